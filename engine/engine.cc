@@ -26,24 +26,6 @@
 
 namespace vigil::engine {
 
-namespace {
-
-// Format 4 had one more database, for whose pages there is no number. And the
-// protected one could once be swapped.
-absl::Status CheckDatabasesOf(ShardSet& shard_set) {
-  const DatabaseNumbers numbers(DataSet::OwnValueIn(shard_set, kMapKey));
-  bool used = numbers.Logical(kDatabasesMax) != kDatabasesMax ||
-              numbers.Logical(kProtectedDatabase) != kProtectedDatabase;
-  for (size_t i = 0; i < shard_set.size(); ++i)
-    used |= shard_set[i].keys(kDatabasesMax) != 0;
-  if (!used) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the data use database 126 or 127, but this version has at most 126 "
-      "databases (0 to 125)");
-}
-
-}  // namespace
-
 // The parts of an engine. Each uses only those above it.
 struct Engine::Parts {
   const EngineOptions options;
@@ -121,8 +103,6 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     pool->EndLoading();
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
-    if (absl::Status s = CheckDatabasesOf(recovered.shard_set); !s.ok())
-      return s;
     vigil::LogMessage(
         logger, LogLevel::kNotice,
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
@@ -229,10 +209,6 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
   parts_->memory.AcceptSurplus();
   parts_->escrow.OnGateOpened();
   return parts_->log.OpenGate(records);
-}
-
-void Engine::AllowCollections(bool allowed) {
-  parts_->log.AllowCollections(allowed);
 }
 
 uint64_t Engine::AppendMarker(const Marker& marker) {

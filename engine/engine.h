@@ -207,9 +207,6 @@ class Engine {
   uint64_t CloseGate();
   // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const;
-  // While false, a write that would log a collection gets kUnavailable: some replica
-  // could not read it. True at first.
-  void AllowCollections(bool allowed);
 
   // --- The replica's side (applier.h, resyncer.h).
   absl::Status Apply(std::string_view records);

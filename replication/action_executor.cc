@@ -87,8 +87,6 @@ bool ActionExecutor::Execute(OpenGate& action) {
   // Before the epoch's first record can be read: its reader must know the
   // epoch.
   publisher_.snapshot().SetHistory(core_.state().history);
-  engine_.AllowCollections(core_.state().configurations.newest().protocol >=
-                           kCollectionsProtocol);
   engine_.OpenGate(markers);
   return true;
 }
@@ -109,8 +107,6 @@ bool ActionExecutor::Execute(ReplicateDurably&) {
 bool ActionExecutor::Execute(AppendConfiguration& action) {
   const uint64_t index = engine_.AppendMarker(
       {engine::RecordType::kConfiguration, std::move(action.record)});
-  if (index != 0)
-    engine_.AllowCollections(action.protocol >= kCollectionsProtocol);
   outcomes_.push_back(ConfigurationAppended{index});
   return true;
 }

@@ -107,9 +107,6 @@ class Log {
   bool gate_open() const { return gate_open_; }
   // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const { return gate_; }
-  // See Engine::AllowCollections. It is for writers to check.
-  void AllowCollections(bool allowed) { allows_collections_ = allowed; }
-  bool allows_collections() const { return allows_collections_; }
 
   // --- The replica's side. REQUIRES: the gate is closed, and the whole
   // log is persisted.
@@ -233,7 +230,6 @@ class Log {
   // Written under mu_, read without it.
   std::atomic<bool> gate_open_{false};
   std::atomic<uint64_t> gate_{1};
-  std::atomic<bool> allows_collections_{true};
   std::atomic<bool> failed_{false};
   Watermarks marks_;
   std::atomic<size_t> unpersisted_bytes_{0};

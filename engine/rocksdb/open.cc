@@ -316,7 +316,7 @@ absl::Status CheckBreak(const Target& target) {
   return CheckSynced(target.dir, *cut.db, *stamped);
 }
 
-// Writes the format into a new database, or checks and raises that of an old one.
+// Writes the format into a new database, or checks that of an old one.
 absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
   rocksdb::WriteOptions durable;
   durable.sync = true;
@@ -325,14 +325,9 @@ absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
       db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) {
     if (format == schema::kFormatNow) return absl::OkStatus();
-    if (format.size() == 1 && format >= schema::kFormatOldest &&
-        format < schema::kFormatNow)
-      return schema::ToStatus(
-          db->Put(durable, db.main(), schema::kFormat, schema::kFormatNow));
     return absl::FailedPreconditionError(absl::StrCat(
         "data_dir '", dir, "' is of format ", format,
-        ", but this version reads format ", schema::kFormatOldest,
-        " to format ", schema::kFormatNow,
+        ", but this version reads format ", schema::kFormatNow,
         " only: open it with the version that wrote it, or give this node an "
         "empty data_dir and let it synchronise from its group"));
   }

@@ -92,26 +92,6 @@ bool MayAdd(const Mutation& mutation) {
          mutation.kind != Mutation::Kind::kCheck;
 }
 
-// For a group in which some node knows only strings.
-absl::Status KeepToStrings(Batch& batch, const TransactionScope& scope,
-                           bool forwarded) {
-  // Such a node could not decode the outcome of an increment with an expiry.
-  if (forwarded) {
-    for (MutationResult& result : batch.results()) result.expires_at = {};
-  }
-  // It would also take writes while it is a mirror, and evict protected keys.
-  bool is_new = scope.mirrors;
-  batch.ForEachEffect([&](const RecordView& effect) {
-    is_new |= effect.type == RecordType::kElement || IsOfATree(effect) ||
-              effect.database == kProtectedDatabase;
-  });
-  if (!is_new) return absl::OkStatus();
-  return absl::UnavailableError(
-      "collections, protected keys and mirrors can be written only when all "
-      "nodes of the group are "
-      "upgraded; nothing was applied");
-}
-
 }  // namespace
 
 // --- One key
@@ -162,8 +142,7 @@ absl::StatusOr<WritePath::Attempt> WritePath::TryOne(const Mutation& mutation,
   const auto write = [&](Shard& shard, DataSet::Location at) {
     if (data_.is_mirror()) return MirrorError();
     Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
-    if ((found != nullptr && found->type() != ValueType::kString) ||
-        (at.database == kProtectedDatabase && !log_.allows_collections())) {
+    if (found != nullptr && found->type() != ValueType::kString) {
       attempt = Attempt::kNeedsTransaction;
       return absl::OkStatus();
     }
@@ -291,8 +270,6 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   RecordView record{.type = RecordType::kBatch};
   std::string effects;
   transaction.Seal();
-  if (!log_.allows_collections())
-    write.verdict.Update(KeepToStrings(batch, write.scope, dedup != nullptr));
   // The record of a plain write costs every node less.
   const bool plain =
       batch.is_one_change() && !transaction.changes_databases() &&

@@ -191,8 +191,7 @@ void MembershipChange::Append(Configuration configuration, uint64_t last,
           ToString(configuration), " (version ", configuration.version, ")")});
   state_.appending = {last, std::move(configuration)};
   actions.push_back(Persist{state_});
-  actions.push_back(AppendConfiguration{
-      std::move(record), state_.appending->configuration.protocol});
+  actions.push_back(AppendConfiguration{std::move(record)});
 }
 
 void MembershipChange::OnAppended(uint64_t index, MonoTime now,

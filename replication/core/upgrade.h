@@ -1,7 +1,7 @@
 // When a master raises the protocol of its group, as etcd does its cluster version.
 //
-//   nodes know    3 3 3     4 3 3     4 4 3     4 4 4
-//   the log       ... only what 3 can read ...  | configuration: 4 | anything
+//   nodes know    6 6 6     7 6 6     7 7 6     7 7 7
+//   the log       ... only what 6 can read ...  | configuration: 7 | anything
 //
 // The protocol is a part of the configuration. So it outlasts restarts and failovers, and
 // every log that has a record of the new protocol has that configuration before it.

@@ -175,7 +175,6 @@ struct ReplicateDurably {};
 // ConfigurationAppended before any other event.
 struct AppendConfiguration {
   std::string record;
-  uint32_t protocol = kProtocol;  // that the records after it may use
 };
 
 struct Dial {

@@ -146,9 +146,7 @@ std::string EncodeConfiguration(const Configuration& configuration) {
   std::string text = absl::StrCat("version ", configuration.version, "\n");
   if (configuration.recovery)
     absl::StrAppend(&text, "recovery ", ToString(configuration.recovery), "\n");
-  // The oldest protocol has no such line.
-  if (configuration.protocol != kOldestProtocol)
-    absl::StrAppend(&text, "protocol ", configuration.protocol, "\n");
+  absl::StrAppend(&text, "protocol ", configuration.protocol, "\n");
   AppendLines("member", configuration.members, text);
   AppendLines("before", configuration.before, text);
   AppendLines("reader", configuration.readers, text);
@@ -156,7 +154,7 @@ std::string EncodeConfiguration(const Configuration& configuration) {
 }
 
 absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
-  Configuration configuration{.protocol = kOldestProtocol};
+  Configuration configuration;
   for (const auto& words : SplitLines(bytes)) {
     Members* list = ListOf(words[0], configuration);
     if (words.size() == 2 && words[0] == "version") {

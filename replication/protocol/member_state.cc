@@ -91,11 +91,9 @@ absl::Status ReadConfigurations(std::string_view text, MemberState& state) {
     if (line_end == std::string_view::npos) break;
     const auto lines = SplitLines(text.substr(0, line_end));
     text.remove_prefix(line_end + 1);
-    if (lines.empty() || lines[0].size() > 2) break;
+    if (lines.empty() || lines[0].size() != 2) break;
     const auto& words = lines[0];
-    // The first format had one configuration, without its index.
-    const auto at =
-        words.size() == 1 ? std::optional<uint64_t>(0) : ParseNumber(words[1]);
+    const auto at = ParseNumber(words[1]);
     const size_t next =
         std::min(text.find("\nconfiguration "), text.find("\nappending "));
     const size_t size = next == std::string_view::npos ? text.size() : next + 1;

@@ -8,10 +8,12 @@ namespace vigil::replication {
 [[gnu::weak]] uint32_t OwnProtocol() { return kProtocol; }
 
 std::string ProtocolRefusal(uint32_t theirs) {
-  const uint32_t next = OwnProtocol() + 1;
-  if (theirs >= kOldestProtocol && theirs <= next) return {};
-  return absl::StrCat("protocol ", theirs, " is not ", kOldestProtocol, " to ",
-                      next, ": upgrade a group by one minor version at a time");
+  if (theirs == 0) theirs = 4;  // 0.2 named none between a client and a node
+  const uint32_t own = OwnProtocol();
+  if (theirs >= own - 1 && theirs <= own + 1) return {};
+  return absl::StrCat("protocol ", theirs, " does not work with protocol ", own,
+                      ", so these two versions of Vigil cannot be mixed (see "
+                      "\"Upgrading\" in docs/operations.md)");
 }
 
 std::string TooOld(const std::string& name, uint32_t of_node,

@@ -9,18 +9,14 @@
 
 namespace vigil::replication {
 
-// The oldest that this version can still speak: that of 0.1.
-inline constexpr uint32_t kOldestProtocol = 3;
-// That of 0.2: collections, procedures, and more conditions for writes.
-inline constexpr uint32_t kCollectionsProtocol = 4;
-inline constexpr uint32_t kProtocol = kCollectionsProtocol;
+// Version 0.2 has protocol 4, and cannot work with this one. Hence the gap.
+inline constexpr uint32_t kProtocol = 6;
 
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();
 
-// Why this node does not talk to a peer of that version; empty: it does. The next
-// version is welcome, because it will have to speak this one: otherwise there
-// could be no rolling upgrade to it.
+// Why this node or client does not talk to a peer of that protocol; empty: it does. The
+// previous and the next one are welcome, or there could be no rolling upgrades.
 std::string ProtocolRefusal(uint32_t theirs);
 
 // Why the node `name` could not read the log of its group; empty: it can.

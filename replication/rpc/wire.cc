@@ -165,7 +165,7 @@ Configuration FromProto(const v1::Configuration& from) {
           .before = ReadMembers(from.before()),
           .readers = ReadMembers(from.readers()),
           .recovery = FromProto(from.recovery()),
-          .protocol = from.protocol() == 0 ? kOldestProtocol : from.protocol()};
+          .protocol = from.protocol()};
 }
 
 void ToProto(const MemberView& from, v1::MemberView* to) {

@@ -294,7 +294,7 @@ absl::StatusOr<Question> FromProto(const v1::Question& from) {
               .body = {},
               .options = replication::FromProto(from.options()),
               .to = from.to(),
-              .protocol = from.protocol() == 0 ? 2 : from.protocol(),
+              .protocol = from.protocol(),
               .takeover = replication::FromProto(from.takeover())};
   switch (from.body_case()) {
     case v1::Question::kPing: {

@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "replication/protocol/version.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/program_run.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
-#include "vigil/operation.h"
 
 namespace vigil::test {
 namespace {
@@ -23,7 +23,8 @@ class RollingUpgrade : public ::testing::Test {
   static constexpr absl::Duration kLongEnough = absl::Seconds(60);
 
   void StartOld(size_t i, const std::string& says = "open") {
-    std::vector<std::string> words = {folder_.path(), absl::StrCat(i)};
+    std::vector<std::string> words = {absl::StrCat(old_protocol_),
+                                      folder_.path(), absl::StrCat(i)};
     for (const int port : ports_) words.push_back(absl::StrCat(port));
     old_[i] = std::make_unique<ProgramRun>(VIGIL_OLDER_NODE, words);
     EXPECT_TRUE(old_[i]->AwaitLine(says, kLongEnough)) << old_[i]->Output();
@@ -43,13 +44,14 @@ class RollingUpgrade : public ::testing::Test {
         [&] { return store.Set(key, "v", {.ack = Ack::Replicas(2)}).ok(); });
   }
 
+  uint32_t old_protocol_ = replication::kProtocol - 1;
   const TempDir folder_;
   std::vector<int> ports_ = process::FreePorts(3).value();
   std::unique_ptr<ProgramRun> old_[3];
   std::unique_ptr<LiveNode> new_[3];
 };
 
-TEST_F(RollingUpgrade, NothingNewIsWrittenUntilTheLastNodeIsUpgraded) {
+TEST_F(RollingUpgrade, TheProtocolRisesWhenTheLastNodeIsUpgraded) {
   ClientOptions options;
   for (const size_t i : {0, 1, 2}) {
     StartOld(i);
@@ -61,16 +63,11 @@ TEST_F(RollingUpgrade, NothingNewIsWrittenUntilTheLastNodeIsUpgraded) {
   for (const size_t i : {0, 1}) {
     ASSERT_NO_FATAL_FAILURE(Upgrade(i));
     ASSERT_TRUE(WriteEverywhere(node(i), absl::StrCat("during", i)));
-    EXPECT_EQ(node(i).status().protocol, replication::kOldestProtocol);
-    EXPECT_THAT(node(i).Hash("h").Set("f", "v").status().ToString(),
-                ::testing::HasSubstr("upgraded"));
-    EXPECT_FALSE(node(i).Set("k", "v", {.database = kProtectedDatabase}).ok());
+    EXPECT_EQ(node(i).status().protocol, old_protocol_);
   }
 
   ASSERT_NO_FATAL_FAILURE(Upgrade(2));
   for (const size_t i : {0, 1, 2}) {
-    EXPECT_TRUE(
-        Eventually([&] { return node(i).Hash("h").Set("f", "v").ok(); }));
     EXPECT_TRUE(Eventually(
         [&] { return node(i).status().protocol == replication::kProtocol; }));
     for (const char* key : {"before", "during0", "during1"})
@@ -89,7 +86,28 @@ TEST_F(RollingUpgrade, ANodeThatIsAloneIsUpgradedWhenItOpens) {
   ports_.resize(1);
   StartOld(0);
   ASSERT_NO_FATAL_FAILURE(Upgrade(0));
-  EXPECT_EQ(node(0).Hash("h").Set("f", "v").status(), absl::OkStatus());
+  EXPECT_EQ(node(0).status().protocol, replication::kProtocol);
+}
+
+TEST_F(RollingUpgrade, FromVersion02IsRefusedAndBothSidesSaySo) {
+  old_protocol_ = 4;
+  ports_.resize(2);
+  StartOld(0);
+  StartOld(1);
+  ASSERT_NO_FATAL_FAILURE(Upgrade(1));
+  EXPECT_TRUE(old_[0]->AwaitLine("cannot be mixed", kLongEnough));
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(node(1).status().refusal, "cannot be mixed");
+  }));
+  EXPECT_THAT(
+      Client::Connect({.addresses = {absl::StrCat("127.0.0.1:", ports_[0])}})
+          .status()
+          .ToString(),
+      ::testing::HasSubstr("cannot be mixed"));
+
+  ASSERT_NO_FATAL_FAILURE(Upgrade(0));
+  EXPECT_TRUE(Eventually(
+      [&] { return node(0).status().protocol == replication::kProtocol; }));
 }
 
 }  // namespace

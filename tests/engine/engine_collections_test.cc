@@ -146,17 +146,5 @@ TEST_F(EngineCollections,
   EXPECT_EQ(engine_->Inspect("k")->version, version);
 }
 
-TEST_F(EngineCollections, DataInTheLastDatabaseOfFormat4AreRefused) {
-  OpenOnDisk();
-  std::string record;
-  EncodeRecord({.index = 1, .key = "k", .database = 127}, record);
-  ASSERT_TRUE(engine_->Apply(record).ok());
-  engine_.reset();
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      Engine::Open(options_, std::make_unique<MemoryStorage>(disk_), clock_,
-                   nullptr)
-          .status()));
-}
-
 }  // namespace
 }  // namespace vigil::engine

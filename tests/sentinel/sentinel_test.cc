@@ -515,7 +515,7 @@ TEST_F(SentinelTest, AnswersTheNextVersionButNotTheOneAfter) {
   EXPECT_TRUE(Only<Reply>(Receive(ping))[0].answer.ok());
   ++ping.protocol;
   EXPECT_THAT(Only<Reply>(Receive(ping))[0].answer.status().ToString(),
-              HasSubstr("one minor version at a time"));
+              HasSubstr("cannot be mixed"));
 }
 
 }  // namespace

@@ -44,8 +44,6 @@ inline constexpr char kBackupFile[] = "BACKUP";
 
 inline constexpr char kFormat[] = "format";
 inline constexpr char kFormatNow[] = "6";
-// Without patches (4) or protocols (5), so all that they hold is valid in the present format.
-inline constexpr char kFormatOldest[] = "4";
 inline constexpr char kHashSeed[] = "hash_seed";
 inline constexpr char kGeneration[] = "generation";
 inline constexpr char kLogGeneration[] = "log_generation";

@@ -38,9 +38,8 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
     std::function<void(Hello&, HandshakeFacts&)> change;
   };
   const Case cases[] = {
-      {"protocol 1", [](Hello& h, auto&) { h.protocol = 1; }},
-      {"one minor version",
-       [](Hello& h, auto&) { h.protocol = kProtocol + 2; }},
+      {"protocol 4 does not work", [](Hello& h, auto&) { h.protocol = 4; }},
+      {"cannot be mixed", [](Hello& h, auto&) { h.protocol = kProtocol + 2; }},
       {"knows 'b' at b:1, not at b:2",
        [](Hello& h, auto&) { h.address = "b:2"; }},
       {"group 'other'", [](Hello& h, auto&) { h.group = "other"; }},

@@ -145,19 +145,6 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
     world_.checks.Fail("5: the autopilot leaves too few members");
 }
 
-void MemberProbe::Before(const replication::Apply& action) {
-  if (core_.options().protocol >= replication::kCollectionsProtocol) return;
-  std::string_view records = action.records;
-  while (!records.empty()) {
-    engine::ForEachEffect(
-        engine::DecodeRecord(records).value(),
-        [&](const engine::RecordView& effect) {
-          if (engine::IsOfATree(effect))
-            world_.checks.Fail("upgrade: an old node gets a collection");
-        });
-  }
-}
-
 void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }
 
 void MemberProbe::Before(const replication::Feed& action) {

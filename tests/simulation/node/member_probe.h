@@ -37,7 +37,6 @@ class MemberProbe {
   void Before(const replication::SendAck& action);
   void Before(const replication::BeginRewind& action);
   void Before(const replication::BeginStaging& action);
-  void Before(const replication::Apply& action);
   void Before(const replication::SettleDropped& action);
   void Before(const replication::AnswerFence& action);
   void Before(const replication::AnswerPromote& action);

@@ -155,7 +155,7 @@ class Process final : public Host {
   uint64_t boots_ = 1;
   uint64_t starts_ = 0;
   uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade
-                           ? replication::kOldestProtocol
+                           ? replication::kProtocol - 1
                            : replication::kProtocol;
   bool wiped_ = false;
   bool rejoins_ = false;  // see FaultProfile::rejoins

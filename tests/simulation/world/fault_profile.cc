@@ -122,8 +122,7 @@ std::optional<FaultProfile> Scripted(std::string_view name,
   }
   if (name == "mirror") return FaultProfile{.script = Script::kMirror};
   if (name == "rolling_upgrade") {
-    return FaultProfile{
-        .script = Script::kRollingUpgrade, .readers = 1, .collections = true};
+    return FaultProfile{.script = Script::kRollingUpgrade, .readers = 1};
   }
   if (name == "failed_promotion") {
     return FaultProfile{.script = Script::kFailedPromotion,

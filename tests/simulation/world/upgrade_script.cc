@@ -1,5 +1,4 @@
-// The script "rolling_upgrade". Clients try to write collections all the time, and MemberProbe
-// checks that no node gets a record that it could not read.
+// The script "rolling_upgrade". The older nodes are today's code with the previous number.
 #include <algorithm>
 #include <utility>
 
@@ -11,8 +10,8 @@ namespace vigil::simulation {
 // The nodes are upgraded in any order. Before its turn each is away for a while, and returns
 // with the old version. Afterwards one of them is replaced by an empty node of the old version.
 void Scripts::UpgradeInTurn(Process& master) {
-  using replication::kOldestProtocol;
   using replication::kProtocol;
+  constexpr uint32_t kPrevious = kProtocol - 1;
   Side nodes = All();
   for (Process* node : nodes) {
     if (!node->reader()) continue;
@@ -39,9 +38,9 @@ void Scripts::UpgradeInTurn(Process& master) {
   };
   while (!nodes.empty()) {
     std::swap(nodes[world_.random.Uniform(nodes.size())], nodes.back());
-    restart(*nodes.back(), kOldestProtocol);
+    restart(*nodes.back(), kPrevious);
     if (!Await("upgrade: an old node is locked out",
-               [&] { return all_use(kOldestProtocol); }))
+               [&] { return all_use(kPrevious); }))
       return;
     restart(*nodes.back(), kProtocol);
     nodes.pop_back();
@@ -53,7 +52,7 @@ void Scripts::UpgradeInTurn(Process& master) {
     return;
 
   Process& outdated = After(master, 1);
-  outdated.Install(kOldestProtocol);
+  outdated.Install(kPrevious);
   Wipe({&outdated});
   Await("upgrade: an old node is not refused", [&] {
     return outdated.member().core().replica().refusal().ends_with(

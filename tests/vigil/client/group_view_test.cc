@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "replication/protocol/version.h"
+
 namespace vigil {
 namespace {
 
@@ -24,7 +26,8 @@ class GroupViewTest : public testing::Test {
             .epoch = epoch,
             .members = {{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}},
             .members_version = 1,
-            .leads = name == master};
+            .leads = name == master,
+            .protocol = replication::kProtocol};
   }
   void Says(const std::string& name, const std::string& master,
             uint64_t epoch) {
@@ -97,6 +100,15 @@ TEST_F(GroupViewTest, ARemovedMemberIsAskedNoMore) {
   report.members.pop_back();
   view_.OnReport("b:1", report);
   EXPECT_THAT(view_.addresses(), ElementsAre("a:1", "b:1"));
+}
+
+TEST_F(GroupViewTest, ANodeOfVersion02IsRefused) {
+  Says("b", "a", 1);
+  admin::NodeReport report = ReportOf("c", "c", 7);
+  report.protocol = 0;
+  EXPECT_FALSE(view_.OnReport("c:1", report));
+  EXPECT_THAT(view_.Choose({"c"}).address.status().ToString(),
+              HasSubstr("protocol 4 does not work with"));
 }
 
 TEST_F(GroupViewTest, ANodeOfAnotherGroupIsIgnored) {

@@ -1,6 +1,7 @@
 // Tests of the connection for forwarded writes, over a Unix socket.
 #include "vigil/internal/forward/grpc_forwarding.h"
 
+#include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
@@ -16,6 +17,7 @@
 #include "replication/net/grpc_loop.h"
 #include "replication/net/listening_sockets.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/internal/forward/wire.h"
 
 namespace vigil {
 namespace {
@@ -100,6 +102,14 @@ TEST(GrpcForwarding, ARequestDoesNotWaitForAConnection) {
              {.command = CopyCommand(Command::Of(Operation::Delete("k"), {}))},
              [&](const auto& reply) { answer = reply.status(); });
   EXPECT_TRUE(IsNotSent(answer)) << answer;
+}
+
+TEST(GrpcForwarding, AClientOfVersion02IsToldWhyItIsRefused) {
+  v1::ForwardRequest sent;
+  ToProto(ForwardRequest{.sequence = 1, .command = CopyCommand({})}, &sent);
+  sent.clear_protocol();
+  EXPECT_THAT(FromProto(std::move(sent)).status().ToString(),
+              testing::HasSubstr("protocol 4 does not work with"));
 }
 
 // A master that is connected, and answers nothing.

@@ -187,17 +187,6 @@ TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
   EXPECT_FALSE(b.pending());
 }
 
-TEST(Seat, TheFileOfAnEarlierVersionIsRead) {
-  EXPECT_EQ(Seat::Decode({"",
-                          "name b-1\njoin \"\"\nreplicaof \"a 1\"\nmember a-1 "
-                          "a:1\nmember b-1 b:1"})
-                .value(),
-            (Seat{.name = "b-1",
-                  .address = "b:1",
-                  .file_master = "a:1",
-                  .voted = true}));
-}
-
 TEST(Seat, IsReadAsItWasWritten) {
   const Seat seat{"b-1",
                   "b:1",

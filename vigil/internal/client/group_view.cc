@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "replication/protocol/version.h"
 
 namespace vigil {
 
@@ -34,10 +35,13 @@ bool GroupView::OnReport(const std::string& address, admin::NodeReport report) {
   const auto it = peers_.find(address);
   if (it == peers_.end()) return false;
   if (group_.empty()) group_ = report.group;
-  if (report.group != group_) {
-    OnFailure(address, absl::FailedPreconditionError(absl::StrCat(
-                           "it belongs to the group '", report.group,
-                           "', not to '", group_, "'")));
+  std::string why =
+      replication::ProtocolRefusal(static_cast<uint32_t>(report.protocol));
+  if (report.group != group_)
+    why = absl::StrCat("it belongs to the group '", report.group, "', not to '",
+                       group_, "'");
+  if (!why.empty()) {
+    OnFailure(address, absl::FailedPreconditionError(why));
     return false;
   }
   it->second = {.reachable = absl::OkStatus(),

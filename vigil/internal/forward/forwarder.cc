@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
-#include "vigil/internal/forward/compatibility.h"
 #include "vigil/internal/forward/settlement.h"
 
 namespace vigil {
@@ -70,11 +69,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
   }
   absl::StatusOr<uint64_t> number =
       absl::CancelledError("the node is being destroyed; nothing was applied");
-  auto copy = CopyForProtocol(command, protocol_);
-  if (!copy.ok()) {
-    done(copy.status());
-    return 0;
-  }
+  std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_ || (draining_ && role != PopRole::kSettlement) ||
         (slot && !core_.Prefer(*slot)))
@@ -88,7 +83,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
                          now, role);
     if (!number.ok()) return worker_.Release();
-    pending_.emplace(*number, Pending{*std::move(copy), std::move(done)});
+    pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
   });
   if (number.ok()) return *number;
   done(std::move(number).status());

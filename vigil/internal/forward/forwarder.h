@@ -39,7 +39,6 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
-#include "replication/protocol/version.h"
 #include "vigil/internal/forward/forward_core.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/tasks/cancellable.h"
@@ -83,8 +82,6 @@ class Forwarder final : public Cancellable {
   }
   // Only stores the route; the thread or the next write applies it.
   void SetRoute(std::optional<ForwardRoute> route);
-  // Of the group. Writes that need a newer one are refused (compatibility.h).
-  void SetProtocol(uint32_t protocol) { protocol_ = protocol; }
 
   // Sends the command and waits for the result, no longer than its timeout.
   absl::StatusOr<Outcome> Await(const Command& command);
@@ -135,7 +132,6 @@ class Forwarder final : public Cancellable {
   ForwardHandler& own_server_;
   const AwaitRecord await_record_;
   const Clock& clock_;
-  std::atomic<uint32_t> protocol_{replication::kProtocol};
 
   mutable Mutex mu_;
   CondVar changed_;

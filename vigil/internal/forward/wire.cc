@@ -8,7 +8,6 @@
 #include "engine/base/reason.h"
 #include "replication/protocol/version.h"
 #include "replication/rpc/wire.h"
-#include "vigil/internal/forward/compatibility.h"
 
 namespace vigil {
 namespace {
@@ -95,13 +94,8 @@ bool FromProto(const v1::Receipt& from, Receipt& to) {
   return Read(from.level(), Ack::kQuorumDurable, to.reached.level);
 }
 
-// In the kind of a command that needs kCollectionsProtocol. A client does not know the
-// protocol of its master, and an older one must refuse the command, not skip its conditions.
-constexpr uint32_t kNewerKindBit = 1 << 16;
-
 void ToProto(const Command& from, v1::WriteCommand* to) {
-  const bool is_new = ProtocolOf(from) > replication::kOldestProtocol;
-  to->set_kind(static_cast<uint32_t>(from.kind) | (is_new ? kNewerKindBit : 0));
+  to->set_kind(static_cast<uint32_t>(from.kind));
   to->set_ack_level(static_cast<uint32_t>(from.ack.level));
   to->set_ack_replicas(from.ack.replicas);
   to->set_database(ToDatabase(from.database));
@@ -123,8 +117,7 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   Command to;
   // On the wire, these two options of a single operation are in the command.
   Operation defaults{.return_previous = from.return_previous()};
-  const uint32_t kind = from.kind() & ~kNewerKindBit;
-  if (!Read(kind, Command::kLastKind, to.kind) || kind == 0 ||
+  if (!Read(from.kind(), Command::kLastKind, to.kind) || from.kind() == 0 ||
       !Read(from.ack_level(), Ack::kQuorumDurable, to.ack.level) ||
       !Read(from.expire_if(), ExpireIf::kLess, defaults.expire_if) ||
       !FromProto(from.receipt(), to.receipt)) {
@@ -163,6 +156,7 @@ std::shared_ptr<const Command> DecodeCommand(const std::string& bytes) {
 }
 
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
+  to->set_protocol(replication::OwnProtocol());
   to->set_session_high(from.session.high);
   to->set_session_low(from.session.low);
   to->set_slot(from.slot);
@@ -174,6 +168,9 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
+  if (const auto why = replication::ProtocolRefusal(from.protocol());
+      !why.empty())
+    return absl::UnimplementedError("the master refuses this client: " + why);
   auto command = CommandFromProto(std::move(*from.mutable_command()));
   if (!command || from.slot() >= kSessionSlots || from.sequence() == 0)
     return Foreign();
@@ -212,7 +209,7 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
   to.popped = from.popped();
   to.status = WithReason(engine::ToReason(from.reason()),
                          absl::Status(code, from.words()));
-  // Only kDone can be a success, even if an older master sends no error.
+  // Only kDone can be a success, whatever the master has sent.
   if (to.kind != ForwardReply::Kind::kDone && to.status.ok())
     to.status = absl::UnknownError("the master gave no reason");
   to.outcome = std::move(*from.mutable_outcome());

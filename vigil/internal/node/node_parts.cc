@@ -531,7 +531,6 @@ void NodeParts::ReportReads() {
 void NodeParts::PublishRole() {
   const replication::ReplicatorStatus status = replicator->status();
   callbacks.roles.Publish(ToRoleView(status));
-  commands->forwarder().SetProtocol(status.view.configuration.protocol);
   commands->forwarder().SetRoute(RouteTo(status));
   admin_server.polls().OnChange();
   engine->waiters()->OnAnyChange();

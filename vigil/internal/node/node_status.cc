@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "replication/protocol/version.h"
 #include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/metrics/stats_status.h"
@@ -260,7 +261,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),
       .command_bytes_max = MessageBytesMax(parts.options) - kMessageOverhead,
-      .leads = from.view.role == replication::Role::kMaster};
+      .leads = from.view.role == replication::Role::kMaster,
+      .protocol = replication::OwnProtocol()};
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);
   }

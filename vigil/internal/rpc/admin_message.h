@@ -62,7 +62,8 @@ struct NodeReport {
   std::string obstacle = {};
   bool ready = false;  // it has the group's data, and takes writes
   uint64_t command_bytes_max = 0;
-  bool leads = false;  // it is master, if only an interim one
+  bool leads = false;     // it is master, if only an interim one
+  uint64_t protocol = 0;  // the newest that it knows
 };
 
 struct PollReply {

@@ -275,7 +275,8 @@ absl::StatusOr<Variant> Decode(const pb::Descriptor* type,
                to);
   if (valid) return to;
   return absl::InvalidArgumentError(
-      absl::StrCat("not a valid ", type->full_name()));
+      absl::StrCat("not a valid ", type->full_name(),
+                   " (is it from another version of Vigil?)"));
 }
 
 // --- JSON. Protobuf's own would quote every 64-bit number.

@@ -70,7 +70,6 @@ SecurityOptions SecretChange::Load(const std::filesystem::path& file,
   wanted_ = std::move(wanted);
   saved_ = ReadWholeFile(file).value_or("");
   shared_ = SplitWords(saved_).value_or(std::vector<std::string>{});
-  std::erase(shared_, "");  // of earlier versions
   return InForce(wanted_);
 }
 
@@ -79,10 +78,7 @@ SecurityOptions SecretChange::InForce(SecurityOptions wanted) const {
   if (IsLocked(wanted)) return wanted;
   std::vector<std::string> secrets = SecretsOrPublic(wanted);
   for (const std::string& former : shared_) {
-    // Earlier versions have saved the secret itself.
-    if (std::ranges::count(secrets, former) ||
-        std::ranges::count(StorableSecrets(secrets), former))
-      continue;
+    if (std::ranges::count(StorableSecrets(secrets), former)) continue;
     // The oldest must stay: it is that of the voter that has missed the changes.
     if (secrets.size() == kSecretsMax) secrets.pop_back();
     secrets.push_back(former);

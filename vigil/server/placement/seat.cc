@@ -28,14 +28,13 @@ absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
   if (!lines.ok()) return lines.status();
   Seat seat;
   for (const ConfigLine& line : *lines) {
-    if (line.values.size() != (line.name == "member" ? 2u : 1u))
-      return line.Error("wrong number of arguments");
+    if (line.values.size() != 1) return line.Error("wrong number of arguments");
     const std::string& value = line.values[0];
     if (line.name == "name") {
       seat.name = value;
     } else if (line.name == "address") {
       seat.address = value;
-    } else if (line.name == "master" || line.name == "join") {
+    } else if (line.name == "master") {
       seat.master = value;
     } else if (line.name == "file-master") {
       seat.file_master = value;
@@ -54,15 +53,6 @@ absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
         return line.Error("no time");
     } else if (line.name == "voted") {
       seat.voted = value == "yes";
-    } else if (line.name ==
-               "member") {  // of earlier versions, like join and replicaof
-      if (value == seat.name) seat.address = line.values[1];
-      seat.voted |= value != seat.name;
-    } else if (line.name == "replicaof") {
-      const size_t space = value.find(' ');
-      if (const auto at =
-              Endpoint::Of(value.substr(0, space), value.substr(space + 1)))
-        seat.file_master = at->ToString();
     } else {
       return line.Error("unknown; was it written by a newer version?");
     }

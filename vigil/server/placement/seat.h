@@ -48,7 +48,6 @@ struct Seat {
   }
 
   std::string Encode() const;
-  // Also reads the files of earlier versions.
   static absl::StatusOr<Seat> Decode(const ConfigFile& file);
 
   friend bool operator==(const Seat&, const Seat&) = default;
