@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "engine/base/mutex.h"
+#include "engine/base/reason.h"
 #include "sentinel/protocol/step.h"
 #include "sentinel/protocol/transport.h"
 
@@ -82,7 +83,8 @@ inline void Send(const Ask& ask, Transport& transport,
         std::string why = result.answer.ok()
                               ? "it answered another question"
                               : std::string(result.answer.status().message());
-        queue->Put(AskFailed{to, topic, round, result.failure, std::move(why)});
+        queue->Put(AskFailed{to, topic, round, result.failure, std::move(why),
+                             engine::ReasonIn(result.answer.status())});
       });
 }
 

@@ -220,6 +220,7 @@ void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   if (failed.failure != Failure::kUnwelcome) return instance.refusal.clear();
   if (instance.refusal == failed.why) return;
   instance.refusal = failed.why;
+  instance.refusal_reason = failed.reason;
   outbox_.Announce(
       event_names::kUnwelcome,
       absl::StrCat(topology_.Describe(instance), " ", instance.refusal));

@@ -413,6 +413,8 @@ Status Sentinel::status(MonoTime now) const {
                             now - peer.detector.quiet_since(),
                             gossip_.RefusalOf(peer),
                             peer.sdown ? peer.down_reason : "", peer.profile});
+    if (!peer.refusal.empty())
+      status.peers.back().refusal_reason = peer.refusal_reason;
   }
   return status;
 }

@@ -30,6 +30,8 @@ enum class Reason {
   kWrongType,  // WRONGTYPE: the key has another type than the operation needs
   // kUnavailable
   kMirror,  // READONLY: the store follows another system (MirrorState)
+  // kUnauthenticated
+  kWrongSecret,  // of PeerStatus: two nodes have no secret in common
 };
 
 // Also of the error of a write that was forwarded to the master.

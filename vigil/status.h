@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "vigil/reason.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -144,6 +145,7 @@ struct PeerStatus {
   std::string refusal;
   // While sdown: why. It refuses connections, is silent, has no address in DNS, ...
   std::string down_reason = {};
+  Reason refusal_reason = Reason::kNone;  // or kWrongSecret
 };
 
 // The node and its process.

@@ -25,8 +25,9 @@ enum class Reason : uint8_t {
   kTooLarge,
   kWrongType,
   kMirror,
+  kWrongSecret,
 };
-inline constexpr Reason kLastReason = Reason::kMirror;
+inline constexpr Reason kLastReason = Reason::kWrongSecret;
 
 // The payload is a name, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
@@ -42,7 +43,8 @@ inline constexpr const char* kReasonNames[] = {"",
                                                "not-a-float",
                                                "too-large",
                                                "wrong-type",
-                                               "mirror"};
+                                               "mirror",
+                                               "wrong-secret"};
 static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {

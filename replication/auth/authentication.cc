@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
+#include "engine/base/reason.h"
 #include "replication/auth/openssl_hmac.h"
 
 namespace vigil::replication {
@@ -87,6 +88,11 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients,
       return CheckAccess(client.access, needed);
   }
   return NotAuthenticated("the token is no client's secret");
+}
+
+absl::Status WrongSecret(std::string why) {
+  return WithReason(engine::Reason::kWrongSecret,
+                    NotAuthenticated(std::move(why)));
 }
 
 std::string KeyOfSecret(std::string_view secret) {
@@ -173,12 +179,11 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
   Granted granted;
   if (secrets.empty()) {
     if (!proof.proof.empty() && !Proves(proof, kOpenSecret))
-      return NotAuthenticated(
+      return WrongSecret(
           "the other side has a shared secret, and this node none");
   } else if (proof.proof.empty()) {
     if (!IsOpen(secrets))
-      return NotAuthenticated(
-          "this node needs a shared secret, but none was shown");
+      return WrongSecret("this node needs a shared secret, but none was shown");
   } else {
     std::vector<ClientCredential> restricted = clients;
     for (const std::string& secret : secrets) {
@@ -192,7 +197,7 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
       granted.access = client.access;
     }
     if (granted.proof.empty())
-      return NotAuthenticated("the shared secret does not match");
+      return WrongSecret("the shared secret does not match");
     if (proof.address != address_ &&
         (endpoint.empty() || proof.address != endpoint)) {
       return NotAuthenticated(absl::StrCat("it means to reach '", proof.address,

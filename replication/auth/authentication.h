@@ -78,6 +78,9 @@ std::string WitnessSecretOf(std::string_view secret);
 // Stands for "no secret" in a list of secrets. A node that has it beside a real one works with
 // nodes of both kinds, so a running group can get its first secret, or lose its last.
 inline constexpr char kOpenSecret[] = "redis-without-password";
+
+// kUnauthenticated, with Reason::kWrongSecret.
+absl::Status WrongSecret(std::string why);
 // Whether a node with `secrets` works with one that has none.
 bool IsOpen(const std::vector<std::string>& secrets);
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
+#include "engine/base/reason.h"
 #include "proto/admission.grpc.pb.h"
 #include "replication/auth/authentication.h"
 #include "replication/auth/openssl_certificate.h"
@@ -85,8 +86,7 @@ class GrpcAuthenticator final : public Authenticator {
         return s;
       const absl::Status checked = CheckToken(
           now->security.clients, token.substr(kBearer.size()), needed);
-      if (absl::IsUnauthenticated(checked))
-        return Refuse(context, std::string(checked.message()));
+      if (absl::IsUnauthenticated(checked)) return Refuse(context, checked);
       connections_.Authenticated(context.peer(),
                                  checked.ok() ? needed : Access::kRead);
       return ToGrpc(checked);
@@ -98,9 +98,8 @@ class GrpcAuthenticator final : public Authenticator {
     // A pass that has expired is normal: the caller asks for another. No log
     // line.
     if (!pass.empty()) return ToGrpc(checked);
-    return Refuse(context,
-                  "it asks for a shared secret or a certificate, and "
-                  "none was shown");
+    return Refuse(context, WrongSecret("it asks for a shared secret or a "
+                                       "certificate, and none was shown"));
   }
 
  private:
@@ -131,8 +130,7 @@ class GrpcAuthenticator final : public Authenticator {
         context.peer(), security.secrets, now->number, RandomBytes(kNonceBytes),
         clock_.Mono(), security.clients,
         connections_.OwnEndpoint(context.peer()));
-    if (!granted.ok())
-      return Refuse(context, std::string(granted.status().message()));
+    if (!granted.ok()) return Refuse(context, granted.status());
     connections_.Authenticated(context.peer(), granted->access);
     out.set_proof(std::move(granted->proof));
     out.set_pass(std::move(granted->pass));
@@ -152,23 +150,26 @@ class GrpcAuthenticator final : public Authenticator {
     const absl::Status verified =
         VerifyPeer({.certificate = certificate, .chain = chain},
                    security.material.authority, Side::kDials, std::nullopt);
-    if (!verified.ok()) return Refuse(context, std::string(verified.message()));
+    if (!verified.ok()) return Refuse(context, verified);
     return grpc::Status::OK;
   }
 
   grpc::Status Refuse(const grpc::ServerContextBase& context,
-                      const std::string& why) {
+                      const absl::Status& why) {
     // Without the port, which differs each time.
     const std::string peer = context.peer();
-    const std::string line =
-        absl::StrCat("refused ", peer.substr(0, peer.rfind(':')), ": ", why);
+    const std::string line = absl::StrCat(
+        "refused ", peer.substr(0, peer.rfind(':')), ": ", why.message());
     bool logs = false;
     {
       MutexLock lock(mu_);
       logs = log_limiter_.ShouldLog(line, clock_.Mono());
     }
     if (logs) LogMessage(logger_, LogLevel::kWarning, line);
-    return {grpc::StatusCode::UNAUTHENTICATED, why};
+    // FailureInWords reads the details.
+    return {grpc::StatusCode::UNAUTHENTICATED, std::string(why.message()),
+            std::string(
+                why.GetPayload(engine::kReasonPayload).value_or(absl::Cord()))};
   }
 
   const Credentials& credentials_;
@@ -245,9 +246,8 @@ class GrpcAuthenticationCall final
     if (IsProofOfDialled(security().secrets, AsProof(), proved_.proof())) {
       return proved_.pass();
     }
-    return absl::UnauthenticatedError(
-        absl::StrCat("this node refused ", connection_.address(),
-                     ": it does not know the shared secret"));
+    return WrongSecret(absl::StrCat("this node refused ", connection_.address(),
+                                    ": it does not know the shared secret"));
   }
 
   Proof AsProof() const {

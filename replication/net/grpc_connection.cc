@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/clock.h"
+#include "engine/base/reason.h"
 #include "replication/dns/address.h"
 #include "replication/net/grpc_credentials.h"
 
@@ -85,7 +86,7 @@ absl::Status GrpcConnection::Explain(const absl::Status& why) const {
     absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ",
                     trouble);
   }
-  return {why.code(), text};
+  return WithReason(engine::ReasonIn(why), {why.code(), text});
 }
 
 }  // namespace vigil::replication

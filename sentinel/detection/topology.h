@@ -36,6 +36,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/base/reason.h"
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/failure_detector.h"
 #include "sentinel/protocol/messages.h"
@@ -88,7 +89,8 @@ struct Instance {
   std::string down_reason;
   bool identity_lost = false;  // already announced
   std::string refusal;  // why the peer rejects this node; empty: it does not
-  MonoTime heard_at;    // when its last view came
+  engine::Reason refusal_reason = {};  // while it does
+  MonoTime heard_at;                   // when its last view came
   FailureDetector detector;
   PingLog ping;
   Profile profile = {};

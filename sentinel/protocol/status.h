@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/base/reason.h"
 #include "sentinel/protocol/recovery.h"
 #include "sentinel/protocol/reports.h"
 
@@ -23,6 +24,7 @@ struct PeerStatus {
   std::string refusal;  // why one node rejects the other; empty: neither does
   std::string down_reason = {};  // empty unless sdown
   Profile profile = {};          // of its last answer
+  engine::Reason refusal_reason = {};
 };
 
 struct Status {

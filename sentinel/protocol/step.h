@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "engine/base/reason.h"
 #include "sentinel/protocol/messages.h"
 #include "sentinel/protocol/options.h"
 
@@ -59,6 +60,7 @@ struct AskFailed {
   uint64_t round = 0;
   Failure failure = Failure::kOther;
   std::string why;
+  engine::Reason reason = {};
 };
 
 // A SaveState failed. The actions after it were not executed.

@@ -234,6 +234,9 @@ TEST(NodeSecurity, ANodeWithAnotherSecretIsRefusedOnBothSides) {
       Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
   EXPECT_THAT(group.at(2)->status().refusal,
               AllOf(HasSubstr("refused this node"), HasSubstr(why)));
+  EXPECT_THAT(group.at(2)->status().peers,
+              ::testing::Contains(::testing::Field(&PeerStatus::refusal_reason,
+                                                   Reason::kWrongSecret)));
   EXPECT_TRUE(group.at(0).AwaitLog("refused ipv4:127.0.0.1: " + why));
   EXPECT_FALSE(group.at(2)->Get("k").ok());
 }

@@ -16,6 +16,7 @@
 
 #include "absl/time/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/base/reason.h"
 #include "engine/base/signal.h"
 #include "proto/replication.grpc.pb.h"
 #include "replication/net/grpc_credentials.h"
@@ -260,6 +261,9 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
     const auto result = Authenticate(c.dials);
     EXPECT_THAT(std::string(result.status().message()),
                 AllOf(HasSubstr(c.who), HasSubstr(c.why)))
+        << c.what;
+    EXPECT_EQ(engine::ReasonIn(result.status()) == engine::Reason::kWrongSecret,
+              std::string(c.why).find("secret") != std::string::npos)
         << c.what;
     if (!c.log.empty()) {
       EXPECT_THAT(b.log(), AllOf(HasSubstr("refused unix"), HasSubstr(c.log)))

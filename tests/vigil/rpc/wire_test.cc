@@ -51,7 +51,9 @@ struct EveryField {
   template <typename T>
   T Next() {
     const std::string word = std::to_string(++number);
-    if constexpr (std::is_enum_v<T>)
+    if constexpr (std::is_same_v<T, Reason>)
+      return Reason::kWrongSecret;
+    else if constexpr (std::is_enum_v<T>)
       return static_cast<T>(1);
     else if constexpr (std::is_arithmetic_v<T>)
       return static_cast<T>(number);

@@ -59,18 +59,18 @@ TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
 
 TEST(SecretChange, OnlyAMajorityShutsANodeOut) {
   NodeStatus status;
-  const auto add = [&](const char* name, MemberKind kind, const char* refusal) {
+  const auto add = [&](const char* name, MemberKind kind, Reason reason) {
     status.members.emplace_back().name = status.peers.emplace_back().name =
         name;
     status.members.back().kind = kind;
-    status.peers.back().refusal = refusal;
+    status.peers.back().refusal_reason = reason;
     return IsShutOut(status);
   };
-  const char* const mismatch = "the shared secret does not match";
+  const Reason mismatch = Reason::kWrongSecret;
   EXPECT_FALSE(add("b", MemberKind::kMember, mismatch));
   EXPECT_FALSE(add("r", MemberKind::kReadReplica, mismatch));
   EXPECT_TRUE(add("c", MemberKind::kMember, mismatch));
-  EXPECT_FALSE(add("d", MemberKind::kMember, "it has another group"));
+  EXPECT_FALSE(add("d", MemberKind::kMember, Reason::kNone));
 }
 
 TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {

@@ -246,9 +246,10 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
           absl::StrCat(*address, " did not answer, so the outcome is unknown (",
                        error.message(), ")"));
     }
-    const bool again = lost || fate != Fate::kAnswered ||
-                       (target.name.empty() && IsNotMaster(error)) ||
-                       (!changes && absl::IsUnavailable(error));
+    const bool again =
+        lost || fate != Fate::kAnswered ||
+        (target.name.empty() && ReasonOf(error) == Reason::kNotMaster) ||
+        (!changes && absl::IsUnavailable(error));
     if (!again || absl::IsUnauthenticated(error) ||
         absl::IsUnimplemented(error))
       return error;

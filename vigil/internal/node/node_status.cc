@@ -56,12 +56,14 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   to.obstacle = from.obstacle;
   to.possible_loss = from.possible_loss;
   for (const sentinel::PeerStatus& peer : from.peers) {
-    to.peers.push_back({.name = peer.name,
-                        .address = peer.address,
-                        .sdown = peer.sdown,
-                        .last_seen = peer.last_seen,
-                        .refusal = peer.refusal,
-                        .down_reason = peer.down_reason});
+    to.peers.push_back(
+        {.name = peer.name,
+         .address = peer.address,
+         .sdown = peer.sdown,
+         .last_seen = peer.last_seen,
+         .refusal = peer.refusal,
+         .down_reason = peer.down_reason,
+         .refusal_reason = static_cast<Reason>(peer.refusal_reason)});
     if (to.refusal.empty() && to.role.master.empty()) to.refusal = peer.refusal;
   }
 }

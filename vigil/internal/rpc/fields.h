@@ -79,7 +79,7 @@ VIGIL_FIELDS(UnreplicatedStatus, F(operations), F(bytes), F(age))
 VIGIL_FIELDS(ForwardingStatus, F(sent), F(retried), F(recognised), F(refused),
              F(unknown), F(under_way), F(waiting), F(received), F(duplicates))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
-             F(refusal), F(down_reason))
+             F(refusal), F(down_reason), F(refusal_reason))
 VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address),
              F(port), F(process_id), F(uptime))
 VIGIL_FIELDS(RefusedWrites, F(memory), F(log_full), F(unreplicated),

@@ -34,20 +34,17 @@ std::optional<std::vector<std::string>> Words(const absl::Status& status,
 absl::Status NotMasterError(const RoleView& view) {
   if (view.master.empty() || view.role == NodeRole::kMaster) {
     // A view that still says kMaster: this node has just stepped down.
-    return absl::FailedPreconditionError(
-        "not the master, and no master is known at this moment");
+    return WithReason(
+        engine::Reason::kNotMaster,
+        absl::FailedPreconditionError(
+            "not the master, and no master is known at this moment"));
   }
   absl::Status status = absl::FailedPreconditionError(absl::StrCat(
       "not the master: that is '", view.master, "' at ", view.master_address));
   status.SetPayload(
       kMasterPayload,
       absl::Cord(absl::StrCat(view.master, " ", view.master_address)));
-  return status;
-}
-
-bool IsNotMaster(const absl::Status& status) {
-  return absl::IsFailedPrecondition(status) &&
-         std::string(status.message()).starts_with("not the master");
+  return WithReason(engine::Reason::kNotMaster, std::move(status));
 }
 
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
@@ -59,11 +56,10 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   return status;
 }
 
-static_assert(static_cast<int>(Reason::kMirror) ==
+static_assert(static_cast<int>(Reason::kWrongSecret) ==
               static_cast<int>(engine::kLastReason));
 
 Reason ReasonOf(const absl::Status& status) {
-  if (IsNotMaster(status)) return Reason::kNotMaster;
   return static_cast<Reason>(engine::ReasonIn(status));
 }
 

@@ -11,8 +11,6 @@
 namespace vigil {
 
 absl::Status NotMasterError(const RoleView& view);
-// Also of one that has crossed the network, and lost its payload.
-bool IsNotMaster(const absl::Status& status);
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt);
 
 }  // namespace vigil

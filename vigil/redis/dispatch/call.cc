@@ -37,6 +37,7 @@ std::string ErrorOf(const absl::Status& status) {
     case Reason::kWrongType:
       return std::string(kWrongTypeError);
     case Reason::kTooLarge:
+    case Reason::kWrongSecret:
     case Reason::kNone:
       break;
   }

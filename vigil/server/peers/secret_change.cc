@@ -56,7 +56,7 @@ absl::Status SplitBySecretError() {
 bool IsShutOut(const NodeStatus& status) {
   const std::vector<MemberStatus> voters = OtherVoters(status);
   const auto refuses = [&](const PeerStatus& peer) {
-    return peer.refusal.find("shared secret") != std::string::npos &&
+    return peer.refusal_reason == Reason::kWrongSecret &&
            std::ranges::count(voters, peer.name, &MemberStatus::name) > 0;
   };
   return 2 * std::ranges::count_if(status.peers, refuses) >
