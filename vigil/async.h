@@ -238,13 +238,6 @@ class Async : public Collections<Async> {
     return ExecuteAs(internal::Command::Wait(receipt, ack, timeout),
                      std::move(done));
   }
-  // As Wait, for servers with an event loop of their own, such as the Redis port. It saves
-  // the detour through the callback thread: `done` runs on any thread, perhaps under locks.
-  // It must only signal, and must not call a node.
-  virtual AsyncOperation WaitInline(const Receipt& receipt, Ack ack,
-                                    Duration timeout, Done<Receipt> done) {
-    return Wait(receipt, ack, timeout, std::move(done));
-  }
 
   // On the master `body` runs before the call returns; on a replica it runs on the
   // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.

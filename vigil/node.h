@@ -53,7 +53,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "absl/types/span.h"
 #include "vigil/admin.h"
 #include "vigil/async.h"
 #include "vigil/freshness.h"
@@ -149,11 +148,6 @@ class Node : public Store {
   // master a moment later.
   virtual absl::StatusOr<bool> Touch(std::string_view key,
                                      const ReadOptions& options = {}) const = 0;
-  // Loads a few dozen keys into the processor's cache, all at once, so that reads
-  // and writes of them that follow on this thread do not each wait for memory. It
-  // has no other effect, and counts as no read.
-  virtual void Prefetch(absl::Span<const std::string_view> keys,
-                        const ReadOptions& options = {}) const = 0;
 
   // Read-through: returns the value of the key; if there is none, calls `loader`
   // and stores what it returns. Threads that miss the same key on this node
@@ -273,17 +267,6 @@ class Node : public Store {
   // Calls `listener` with each event from now on, as Options::on_event is called.
   [[nodiscard]] virtual Subscription OnEvent(
       std::function<void(const Event&)> listener) = 0;
-
-  // For servers that wait for elements in their own event loop, as the Redis port does;
-  // others use PopOptions::wait. Calls `wake` whenever the caller should look at `keys` on
-  // this node: at once, and when one of them, or the role, may have changed. Of those who
-  // name the same `queue` for a key, only the oldest is woken, until it ends its
-  // subscription. Handles use "list", "zset", and "group NAME" for a consumer group; ""
-  // is no queue. `wake` runs on any thread, under locks: it must only signal, and must not
-  // throw, call a node or end a subscription.
-  [[nodiscard]] virtual Subscription WakeOnChange(
-      absl::Span<const KeyName> keys, std::string_view queue,
-      std::function<void()> wake) = 0;
 
  protected:
   Node() = default;

@@ -81,30 +81,6 @@ struct TransactOptions {
   // ends: a master is replaced, and the transaction fails with kUnavailable. No
   // effect on a node that is alone in its group.
   Duration busy_after = absl::Seconds(5);
-  // The body maintains a mirror (MirrorState). It may write to one, may read one that is
-  // loading, and finds keys and fields that have expired. It is never forwarded.
-  bool mirrors = false;
-  // The caller will soon call Node::PersistLog, perhaps once for many transactions, so the
-  // node need not wake a thread to do that (RocksDB's manual_wal_flush). If nobody does, a
-  // write with Ack::kMemory reaches the operating system only after some 200 ms.
-  bool manual_flush = false;
-};
-
-// A store can be the *mirror* of another system, such as a Redis that it follows. That
-// system alone then decides what exists: a mirror deletes no expired keys (though readers do
-// not see them), ignores max_memory, and refuses writes (Reason::kMirror) except those of
-// TransactOptions::mirrors. The state is stored and replicated like a key.
-struct MirrorState {
-  enum class Phase {
-    kOff,
-    kLoading,  // the copy is incomplete, so reads get Reason::kLoading
-    kFollowing,
-  };
-  Phase phase = Phase::kOff;
-  // How far the source is copied, in any format. At most 1 KiB.
-  std::string position = {};
-
-  bool operator==(const MirrorState&) const = default;
 };
 
 struct TransactResult {
@@ -170,11 +146,6 @@ class Transaction : public WriteCommands {
       const ReadOptions& options = {}) = 0;
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
 
-  // Whether this node is a master that holds more than Options::max_memory and may not
-  // evict, as after the limit was lowered. A transaction that adds data is then likely
-  // to fail with Reason::kOutOfMemory, so the body can spare itself the work.
-  virtual bool OverMemoryLimit() = 0;
-
   // Redis' WATCH. Changed() tells a later transaction on the same node whether
   // the key was written, deleted, flushed or evicted, or has expired, since
   // Watch(): also if it did not exist, and came and went. A swap of its database
@@ -183,12 +154,6 @@ class Transaction : public WriteCommands {
   virtual WatchedKey Watch(std::string_view key,
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
-
-  // The new state is in the same record as the writes, so after any crash or failover the
-  // position tells exactly what the data contain. REQUIRES: a node's transaction with
-  // all_keys and mirrors.
-  virtual MirrorState GetMirror() = 0;
-  virtual absl::Status SetMirror(const MirrorState& state) = 0;
 
   // Whether it has taken elements out of a collection, and returned them.
   virtual bool popped() const = 0;

@@ -528,7 +528,7 @@ absl::Status Transaction::SetMirror(Mirror state) {
   if (absl::Status s = CheckWritable(); !s.ok()) return s;
   if (!context_.scope.mirrors || state.position.size() > kPositionBytesMax)
     return absl::InvalidArgumentError(
-        "SetMirror needs TransactOptions::mirrors, and a position of at most 1 "
+        "SetMirror needs UpdateMirror, and a position of at most 1 "
         "KiB");
   if (RequireAllKeys()) mirror_ = std::move(state);
   return status_;

@@ -44,7 +44,7 @@ struct Rule {
   std::string_view name;
   int flags;
   void (*run)(Invocation&);
-  // In which its callers wait for elements, as Node::WakeOnChange names it.
+  // In which its callers wait for elements, as WakeOnChange names it.
   std::string_view queue = {};
   // Of a pop that leaves its elements nowhere. It writes the call that puts them back, as
   // strings: all that comes before its last argument, a list; and then each item of that.

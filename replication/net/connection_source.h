@@ -1,5 +1,5 @@
 // ConnectionSource: the connections of a node that does not listen itself. Explained in
-// vigil/internal/shared_port.h.
+// vigil/internal/hooks.h.
 #ifndef VIGIL_REPLICATION_NET_CONNECTION_SOURCE_H_
 #define VIGIL_REPLICATION_NET_CONNECTION_SOURCE_H_
 

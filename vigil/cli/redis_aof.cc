@@ -13,7 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
-#include "vigil/node.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/aof.h"
 
 namespace vigil::cli {
@@ -43,10 +43,9 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
               << Bytes(report->torn_bytes) << " at the end\n";
   // An export fails if keys are deleted meanwhile. A mirror deletes none.
   const auto freeze = [](Transaction& data) {
-    return data.SetMirror({MirrorState::Phase::kFollowing});
+    return SetMirror(data, {MirrorState::Phase::kFollowing});
   };
-  const auto frozen =
-      (*store)->Update({}, freeze, {.all_keys = true, .mirrors = true});
+  const auto frozen = Hooks(**store).UpdateMirror(freeze, {});
   return frozen.ok() ? ExportRdb(**store, rdb).status() : frozen.status();
 }
 

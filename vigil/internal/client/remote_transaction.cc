@@ -13,7 +13,6 @@ RemoteTransaction::RemoteTransaction(Items<KeyName> keys,
                                      const TransactOptions& options,
                                      CallMaster call)
     : RunningTransaction(options), options_(options), call_(call) {
-  if (options.mirrors) GetMirror();  // which refuses
   for (const KeyName& key : keys)
     keys_.push_back({std::string(key.name), key.database});
 }

@@ -50,7 +50,6 @@ class RemoteTransaction final : public RunningTransaction {
                                  const ReadOptions& options) override {
     return Fetch(key, options).key.info;
   }
-  bool OverMemoryLimit() override { return false; }
   bool popped() const override { return popped_; }
 
   ScanPage Scan(const ScanOptions&) override { return Refuse<ScanPage>(); }

@@ -25,18 +25,6 @@ void AsyncOperation::Cancel() const {
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
-AsyncOperation AsyncImpl::WaitInline(const Receipt& receipt, Ack ack,
-                                     Duration timeout, Done<Receipt> done) {
-  auto answer = [done =
-                     std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
-    if (!done) return;
-    if (!outcome.ok()) return done(std::move(outcome).status());
-    done(std::move(*outcome).As<Receipt>());
-  };
-  return commands_.Begin(Command::Wait(receipt, ack, timeout),
-                         std::move(answer), AckDelivery::kInline);
-}
-
 AsyncOperation AsyncImpl::GetOrLoad(std::string_view key, Loader loader,
                                     const LoadOptions& options,
                                     Done<std::string> done) {

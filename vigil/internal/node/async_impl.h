@@ -43,8 +43,6 @@ class AsyncImpl final : public Async {
     return transactions_->Begin(*this, keys, std::move(body), options,
                                 std::move(done));
   }
-  AsyncOperation WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
-                            Done<Receipt> done) override;
   AsyncOperation GetOrLoad(std::string_view key, Loader loader,
                            const LoadOptions& options,
                            Done<std::string> done) override;

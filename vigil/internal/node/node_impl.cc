@@ -12,8 +12,8 @@
 #include "engine/snapshot/recovery.h"
 #include "vigil/internal/config/absolute_paths.h"
 #include "vigil/internal/config/headroom.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_status.h"
-#include "vigil/internal/shared_port.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/write/expiry.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -383,6 +383,17 @@ Subscription NodeImpl::OfThisProcess(Subscription subscription) {
   auto held =
       std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
   return Subscription([held = std::move(held)]() mutable { held.reset(); });
+}
+
+absl::Status NodeImpl::WaitInline(const Receipt& receipt, Ack ack,
+                                  Duration timeout,
+                                  absl::AnyInvocable<void(absl::Status)> done) {
+  auto answer = [done = std::move(done)](const auto& outcome) mutable {
+    done(outcome.status());
+  };
+  const Command wait = Command::Wait(receipt, ack, timeout);
+  return parts_->commands->Begin(wait, std::move(answer), AckDelivery::kInline)
+      .status();
 }
 
 Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,

@@ -21,16 +21,16 @@
 #include <string_view>
 #include <vector>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/call_guard.h"
-#include "vigil/node.h"
 
 namespace vigil {
 
-class NodeImpl final : public Node {
+class NodeImpl final : public HookedNode {
  public:
   // Implements Node::Open, with any storage and network (null: gRPC).
   // REQUIRES: the options are valid.
@@ -94,9 +94,23 @@ class NodeImpl final : public Node {
   absl::StatusOr<TransactResult> Transact(
       Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->transactions->Transact(keys, body, options);
+    return TransactInLoop(keys, body, options, /*manual_flush=*/false);
   }
+  absl::StatusOr<TransactResult> TransactInLoop(Items<KeyName> keys,
+                                                Transaction::Body body,
+                                                const TransactOptions& options,
+                                                bool manual_flush) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->transactions->Transact(keys, body, options, manual_flush);
+  }
+  absl::StatusOr<Receipt> UpdateMirror(Transaction::Body body,
+                                       TransactOptions options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    options.all_keys = true;
+    return parts_->transactions->Update({}, body, options, /*mirrors=*/true);
+  }
+  absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
+                          absl::AnyInvocable<void(absl::Status)> done) override;
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
                                                  Procedure procedure) override {
     if (guard_.refuses()) return guard_.Refusal();

@@ -16,8 +16,8 @@
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/ports.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/rpc/grpc_admin.h"
-#include "vigil/internal/shared_port.h"
 
 namespace vigil {
 namespace {

@@ -36,6 +36,8 @@ struct Transactions::Call {
   TransactOptions options;
   absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
   absl::Status valid;
+  bool mirrors = false;  // these two as in TransactionScope
+  bool manual_flush = false;
   // Of the last run of the body: what it returned, and the Ack that it needs.
   absl::Status verdict;
   Ack ack;
@@ -82,8 +84,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                               .mode = mode,
                               .busy_after = call.options.busy_after,
                               .gate = call.gate,
-                              .mirrors = call.options.mirrors,
-                              .manual_flush = call.options.manual_flush},
+                              .mirrors = call.mirrors,
+                              .manual_flush = call.manual_flush},
                              run, deadline);
   if (given_up) return 0;
   return index;
@@ -91,9 +93,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
 
 absl::Status Transactions::RunReadOnly(Call& call) {
   const auto check_data = [&] {
-    const bool loads =
-        call.options.mirrors &&
-        ports_.engine.mirror_phase() == engine::MirrorPhase::kLoading;
+    const bool loads = call.mirrors && ports_.engine.mirror_phase() ==
+                                           engine::MirrorPhase::kLoading;
     return loads ? absl::OkStatus() : ports_.check_data();
   };
   if (absl::Status s = check_data(); !s.ok()) return s;
@@ -116,7 +117,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
-       .mirrors = call.options.mirrors},
+       .mirrors = call.mirrors},
       [&](MonoTime deadline, uint64_t gate) {
         call.gate = gate;
         absl::StatusOr<uint64_t> index =
@@ -128,8 +129,9 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
 
 absl::StatusOr<TransactResult> Transactions::Transact(
     absl::Span<const KeyName> keys, Transaction::Body body,
-    const TransactOptions& options) {
+    const TransactOptions& options, bool manual_flush) {
   Call call(keys, body, options, ports_);
+  call.manual_flush = manual_flush;
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
@@ -150,8 +152,10 @@ absl::StatusOr<TransactResult> Transactions::Transact(
 
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
                                              Transaction::Body body,
-                                             const TransactOptions& options) {
+                                             const TransactOptions& options,
+                                             bool mirrors) {
   Call call(keys, body, options, ports_);
+  call.mirrors = mirrors;
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
@@ -160,7 +164,7 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
   const MonoTime deadline = ports_.clock.Mono() + options.timeout;
   absl::StatusOr<Written> written =
       RunOnMaster(call, options.timeout, OnFull::kWait);
-  if (!options.mirrors &&
+  if (!mirrors &&
       ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
@@ -359,8 +363,7 @@ AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
              written.ok()) {
     if (!call.verdict.ok()) written->ack.verdict = call.verdict;
     return commands.AnswerAtAck(*written, finish);
-  } else if (!options.mirrors &&
-             commands.forwarder().Takes(written.status(), options.timeout)) {
+  } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
     commands.acks()->Answer([update](const auto&) { update->Attempt(); },
                             result);
     return {update, 0};

@@ -38,12 +38,15 @@ class Transactions {
 
   explicit Transactions(Ports ports) : ports_(std::move(ports)) {}
 
+  // The last arguments are for TransactInLoop and UpdateMirror (hooks.h).
   absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
                                           Transaction::Body body,
-                                          const TransactOptions& options);
+                                          const TransactOptions& options,
+                                          bool manual_flush = false);
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
                                  Transaction::Body body,
-                                 const TransactOptions& options);
+                                 const TransactOptions& options,
+                                 bool mirrors = false);
 
   // As Async::Update. `async` is that of the same node.
   AsyncOperation Begin(Async& async, absl::Span<const KeyName> keys,

@@ -34,7 +34,7 @@
 
 namespace vigil {
 
-// kInline: the thread that finds the wait ended may call `done` itself (Async::WaitInline).
+// kInline: the thread that finds the wait ended may call `done` itself (WaitInline).
 enum class AckDelivery { kPosted, kInline };
 
 class AckQueue {

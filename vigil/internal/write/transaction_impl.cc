@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/transaction/transaction.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/expiry.h"
 
@@ -60,16 +61,6 @@ std::optional<ValueView> RunningTransaction::Get(std::string_view key,
   if (value && value->type != ValueType::kString)
     Fail(engine::WrongTypeError());
   return value;
-}
-
-MirrorState RunningTransaction::GetMirror() {
-  Fail(absl::InvalidArgumentError("only a node can maintain a mirror"));
-  return {};
-}
-
-absl::Status RunningTransaction::SetMirror(const MirrorState&) {
-  GetMirror();
-  return misuse_;
 }
 
 absl::Status RunningTransaction::Adopt(const Command& command) {
@@ -160,8 +151,6 @@ uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
   return Has(options.database) ? engine_.KeyCount(options.database) : 0;
 }
 
-bool TransactionImpl::OverMemoryLimit() { return engine_.OverMemoryLimit(); }
-
 WatchedKey TransactionImpl::Watch(std::string_view key,
                                   const ReadOptions& options) {
   WatchedKey watched;
@@ -180,16 +169,6 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
-MirrorState TransactionImpl::GetMirror() {
-  auto [phase, position] = engine_.mirror();
-  return {static_cast<MirrorState::Phase>(phase), std::move(position)};
-}
-
-absl::Status TransactionImpl::SetMirror(const MirrorState& state) {
-  return engine_.SetMirror(
-      {static_cast<engine::MirrorPhase>(state.phase), state.position});
-}
-
 bool TransactionImpl::popped() const { return engine_.popped(); }
 
 absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
@@ -200,6 +179,23 @@ absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
   if (!prepared.status().ok()) return prepared.status();
   if (on_command_ && command.kind != Command::Kind::kRead) on_command_(command);
   return prepared.ApplyTo(engine_);
+}
+
+bool OverMemoryLimit(Transaction& transaction) {
+  return static_cast<TransactionImpl&>(transaction).engine().OverMemoryLimit();
+}
+
+MirrorState GetMirror(Transaction& transaction) {
+  auto [phase, position] =
+      static_cast<TransactionImpl&>(transaction).engine().mirror();
+  return {static_cast<MirrorState::Phase>(phase), std::move(position)};
+}
+
+absl::Status SetMirror(Transaction& transaction, const MirrorState& state) {
+  return static_cast<TransactionImpl&>(transaction)
+      .engine()
+      .SetMirror(
+          {static_cast<engine::MirrorPhase>(state.phase), state.position});
 }
 
 }  // namespace vigil

@@ -46,9 +46,6 @@ class RunningTransaction : public Transaction {
 
   std::optional<ValueView> Get(std::string_view key,
                                const ReadOptions& options) override;
-  // These two fail the transaction, as they must on a client.
-  MirrorState GetMirror() override;
-  absl::Status SetMirror(const MirrorState& state) override;
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
@@ -96,12 +93,10 @@ class TransactionImpl final : public RunningTransaction {
   ScanPage Scan(const ScanOptions& options) override;
   std::optional<std::string> RandomKey(const ReadOptions& options) override;
   uint64_t KeyCount(const ReadOptions& options) override;
-  bool OverMemoryLimit() override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
-  MirrorState GetMirror() override;
-  absl::Status SetMirror(const MirrorState& state) override;
   bool popped() const override;
+  engine::Transaction& engine() { return engine_; }
 
  private:
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;

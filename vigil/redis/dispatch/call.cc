@@ -1,5 +1,6 @@
 #include "vigil/redis/dispatch/call.h"
 
+#include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
@@ -53,7 +54,7 @@ std::string WrongArityError(std::string_view command) {
 
 void Call::Run() {
   if (command.has(kDenyOom) && context_.data != nullptr &&
-      data().OverMemoryLimit())
+      OverMemoryLimit(data()))
     return Abort(std::string(kOutOfMemoryError));
   RunAdmitted();
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
@@ -122,13 +123,13 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
   TransactOptions options = OptionsFor(plan, context.service);
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
   if (!options.read_only) options.ack = mode.ack;
-  options.manual_flush = mode.manual_flush;
   const int database = context.database;
   const Reason standby =
       options.read_only ? Reason::kNone : context.service.refusal(mode.ack);
   absl::StatusOr<TransactResult> result =
       standby == Reason::kNone
-          ? node.Transact(plan.keys, run, options)
+          ? Hooks(node).TransactInLoop(plan.keys, run, options,
+                                       mode.manual_flush)
           : engine::WithReason(
                 static_cast<engine::Reason>(standby),
                 absl::FailedPreconditionError("the server takes no writes"));

@@ -58,7 +58,7 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service);
 struct RunMode {
   Ack ack;
   bool forward = false;       // RedisServerOptions::forward_writes
-  bool manual_flush = false;  // as in TransactOptions
+  bool manual_flush = false;  // as in TransactInLoop
 };
 
 // `body` runs the commands, perhaps more than once; it begins by taking back its

@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
 #include "engine/base/mutex.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/lua/interpreter.h"
@@ -224,7 +225,7 @@ class Scripting {
 
   void Run(Call& call, const Script& script, size_t keys) {
     const bool read_only = call.command.has(kReadOnly);
-    const bool deny_oom = !script.allow_oom && call.data().OverMemoryLimit();
+    const bool deny_oom = !script.allow_oom && OverMemoryLimit(call.data());
     // A shebang declares what the script does, so it is refused as a whole.
     if (script.has_shebang && !script.no_writes) {
       if (read_only) {

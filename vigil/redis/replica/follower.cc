@@ -16,6 +16,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/task_pool.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/replica/link.h"
 
 namespace vigil {
@@ -95,7 +96,8 @@ class Follower final : public RedisFollower {
     const Ack ack = node_.admin().GetOptions().data_dir.empty()
                         ? Ack::kQuorum
                         : Ack::kQuorumDurable;
-    absl::Status changed = node_.Update({}, body, Mirroring(ack)).status();
+    absl::Status changed =
+        Hooks(node_).UpdateMirror(body, {.ack = ack}).status();
     // After a time-out it may be applied, too.
     if (!absl::IsFailedPrecondition(changed)) changed.Update(Restart());
     return changed;

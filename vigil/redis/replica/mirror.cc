@@ -11,7 +11,7 @@
 namespace vigil::redis {
 
 Bookmark Bookmark::In(Transaction& data) {
-  const MirrorState state = data.GetMirror();
+  const MirrorState state = GetMirror(data);
   Bookmark bookmark{state.phase};
   std::string_view position = state.position;
   if (state.phase != kOff) internal::Unpack(position, bookmark);
@@ -21,7 +21,7 @@ Bookmark Bookmark::In(Transaction& data) {
 absl::Status Bookmark::StoreIn(Transaction& data) const {
   MirrorState state{phase};
   if (phase != kOff) internal::Pack(state.position, *this);
-  return data.SetMirror(state);
+  return SetMirror(data, state);
 }
 
 absl::StatusOr<Bookmark> Bookmark::Of(Node& node) {
@@ -30,9 +30,8 @@ absl::StatusOr<Bookmark> Bookmark::Of(Node& node) {
     bookmark = In(data);
     return absl::OkStatus();
   };
-  TransactOptions options = Mirroring(Ack::kMemory);
-  options.read_only = true;
-  if (auto s = node.Transact({}, read, options).status(); !s.ok()) return s;
+  const auto ran = Hooks(node).UpdateMirror(read, {.read_only = true});
+  if (!ran.ok()) return ran.status();
   return bookmark;
 }
 
@@ -60,7 +59,7 @@ absl::Status Mirror::Write(
   };
   while (!cancel_.stop_requested()) {
     const absl::Status status =
-        node_.Update({}, write, Mirroring(ack)).status();
+        Hooks(node_).UpdateMirror(write, {.ack = ack}).status();
     if (status.ok()) bookmark_ = next;
     if (ReasonOf(status) != Reason::kBackPressure) return status;
     absl::SleepFor(

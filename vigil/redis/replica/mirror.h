@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/random.h"
-#include "vigil/node.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/replica/psync.h"
 
@@ -37,7 +37,7 @@ struct Bookmark {
   bool stopped = false;
   bool from_redis_6 = false;
 
-  // REQUIRES: the transaction has the options of Mirroring().
+  // REQUIRES: a transaction of UpdateMirror.
   static Bookmark In(Transaction& data);
   absl::Status StoreIn(Transaction& data) const;
   static absl::StatusOr<Bookmark> Of(Node& node);
@@ -48,10 +48,6 @@ struct Bookmark {
   }
   bool operator==(const Bookmark&) const = default;
 };
-
-inline TransactOptions Mirroring(Ack ack) {
-  return {.all_keys = true, .ack = ack, .mirrors = true};
-}
 
 // Only an empty store may become a mirror. Otherwise: kFailedPrecondition.
 absl::Status CheckEmpty(Node& node, Transaction& data);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/base/mutex.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::redis {
 
@@ -72,13 +73,12 @@ void AckBatch::EndTurn() {
 // The node's own thread persists the log for these, so that a disk which hangs or is full
 // holds up neither a quorum of replicas, nor write_timeout, nor other clients.
 absl::Status AckBatch::Begin(const std::shared_ptr<SharedWait>& wait) {
-  const auto ended = [loop = loop_, wait](absl::StatusOr<Receipt> receipt) {
-    loop->Schedule([wait, status = receipt.status()] { wait->End(status); });
+  const auto ended = [loop = loop_, wait](const absl::Status& status) {
+    loop->Schedule([wait, status] { wait->End(status); });
   };
-  const AsyncOperation operation = service_.node()->async().WaitInline(
-      wait->last.receipt, wait->last.ack, service_.options()->write_timeout,
-      ended);
-  return operation.status();
+  return Hooks(*service_.node())
+      .WaitInline(wait->last.receipt, wait->last.ack,
+                  service_.options()->write_timeout, ended);
 }
 
 }  // namespace vigil::redis

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -13,7 +14,7 @@ absl::Time BlockingCommand::Wait(Mailbox& mailbox, absl::Time now) {
   if (!again.empty()) words_ = std::move(again);
   arguments_.assign(words_.begin(), words_.end());
   if (has_waited()) return *deadline_;
-  place_ = node_.WakeOnChange(AwaitedKeys(), Queue(), [this, &mailbox] {
+  place_ = Hooks(node_).WakeOnChange(AwaitedKeys(), Queue(), [this, &mailbox] {
     if (!woken_.exchange(true)) mailbox.Post([](Session&) {});
   });
   return deadline_.emplace(now + timeout);

@@ -3,6 +3,7 @@
 #include <array>
 #include <optional>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/resp/short_header.h"
 
 namespace vigil::redis {
@@ -26,8 +27,8 @@ std::optional<std::string_view> SkipCommand(std::string_view& input) {
 
 }  // namespace
 
-void Prefetcher::BeforeCommand(const Node& node, int database,
-                               std::string_view input, size_t bytes) {
+void Prefetcher::BeforeCommand(Node& node, int database, std::string_view input,
+                               size_t bytes) {
   // What fits the first-level cache, with the values and the replies.
   constexpr size_t kCommandsMax = 32, kBytesMax = 8 << 10;
   if (covered_ == 0 && bytes < input.size()) {
@@ -39,7 +40,7 @@ void Prefetcher::BeforeCommand(const Node& node, int database,
       if (!key) break;
       if (!key->empty()) keys[count++] = *key;
     }
-    if (count > 1) node.Prefetch({keys.data(), count}, {database});
+    if (count > 1) Hooks(node).Prefetch({keys.data(), count}, {database});
   }
   if (covered_ > 0) --covered_;
 }

@@ -16,7 +16,7 @@ namespace vigil::redis {
 class Prefetcher {
  public:
   // Call it before each command, which takes the first `bytes` of `input`.
-  void BeforeCommand(const Node& node, int database, std::string_view input,
+  void BeforeCommand(Node& node, int database, std::string_view input,
                      size_t bytes);
 
  private:

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
-#include "vigil/internal/shared_port.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/net/sockets.h"
 
 namespace vigil::redis {

@@ -1,0 +1,111 @@
+// What the Redis port and vigil-server need of a node beyond the API. This header is not
+// installed, but a shared libvigil exports what it declares.
+#ifndef VIGIL_INTERNAL_HOOKS_H_
+#define VIGIL_INTERNAL_HOOKS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "vigil/node.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// Every node that Node::Open returns is one.
+class HookedNode : public Node {
+ public:
+  // Loads a few dozen keys into the processor's cache, all at once, so that reads
+  // and writes of them that follow on this thread do not each wait for memory. It
+  // has no other effect, and counts as no read.
+  virtual void Prefetch(absl::Span<const std::string_view> keys,
+                        const ReadOptions& options) const = 0;
+
+  // As Transact. `manual_flush`: the caller will soon call PersistLog, perhaps once for many
+  // transactions, so the node need not wake a thread to do that (RocksDB's manual_wal_flush).
+  // If nobody does, a write with Ack::kMemory reaches the operating system after some 200 ms.
+  virtual absl::StatusOr<TransactResult> TransactInLoop(
+      Items<KeyName> keys, Transaction::Body body,
+      const TransactOptions& options, bool manual_flush) = 0;
+
+  // As Async::Wait, without the detour through the callback thread: `done` runs on any
+  // thread, perhaps under locks. It must only signal, and must not call a node. After an
+  // error it is not called.
+  virtual absl::Status WaitInline(
+      const Receipt& receipt, Ack ack, Duration timeout,
+      absl::AnyInvocable<void(absl::Status)> done) = 0;
+
+  // PopOptions::wait for an event loop. Calls `wake` whenever the caller should look at `keys`
+  // on this node: at once, and when one of them, or the role, may have changed. Of those who
+  // name the same `queue` for a key, only the oldest is woken, until it ends its
+  // subscription. Handles use "list", "zset", and "group NAME" for a consumer group; ""
+  // is no queue. `wake` runs on any thread, under locks: it must only signal, and must not
+  // throw, call a node or end a subscription.
+  [[nodiscard]] virtual Subscription WakeOnChange(
+      absl::Span<const KeyName> keys, std::string_view queue,
+      std::function<void()> wake) = 0;
+
+  // As Update with all_keys, but never forwarded. The body may write to a mirror, may read one
+  // that is loading, and finds keys and fields that have expired.
+  virtual absl::StatusOr<Receipt> UpdateMirror(Transaction::Body body,
+                                               TransactOptions options) = 0;
+};
+
+inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+
+// Whether this node is a master that holds more than Options::max_memory and may not
+// evict, as after the limit was lowered. A transaction that adds data is then likely
+// to fail with Reason::kOutOfMemory, so the body can spare itself the work.
+// REQUIRES: it is a node's transaction, not a client's.
+bool OverMemoryLimit(Transaction& transaction);
+
+// A store can be the *mirror* of another system, such as a Redis that it follows. That
+// system alone then decides what exists: a mirror deletes no expired keys (though readers do
+// not see them), ignores max_memory, and refuses writes (Reason::kMirror) except those of
+// UpdateMirror. The state is stored and replicated like a key.
+struct MirrorState {
+  enum class Phase {
+    kOff,
+    kLoading,  // the copy is incomplete, so reads get Reason::kLoading
+    kFollowing,
+  };
+  Phase phase = Phase::kOff;
+  // How far the source is copied, in any format. At most 1 KiB.
+  std::string position = {};
+};
+
+// The new state is in the same record as the writes, so after any crash or failover the
+// position tells exactly what the data contain. REQUIRES: a transaction of UpdateMirror.
+MirrorState GetMirror(Transaction& transaction);
+absl::Status SetMirror(Transaction& transaction, const MirrorState& state);
+
+// A TCP port of the application on which a node is reached, too. The application accepts the
+// connections, and gives those of gRPC to the node. So vigil-server gets by with Redis' port.
+// A node makes one call at a time, on threads of its own. None may wait or throw.
+class SharedPort {
+ public:
+  virtual ~SharedPort() = default;
+
+  // Called when the node has loaded its data; an error is that of its start. Returns a
+  // descriptor, which stays the port's, that is readable while Accept has work to do.
+  virtual absl::StatusOr<int> Listen() = 0;
+  // Returns the node's new connections, if any: non-blocking sockets from which nothing
+  // has been read. The node closes them.
+  virtual std::vector<int> Accept() = 0;
+  // This node will not call Accept again.
+  virtual void Leave() = 0;
+};
+
+// As Node::Open, but the node opens no port, unless `port` is null. Its address in
+// Options::members must lead to `port`; Options::listen only names it in the status.
+absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
+    std::shared_ptr<SharedPort> port, const Options& options,
+    const WorkOptions& work);
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_INTERNAL_HOOKS_H_
