@@ -83,4 +83,11 @@ void Discovery::OnAnswer(const replication::MemberView& view, MonoTime now) {
   outbox_.Announce(event_names::kAddressSwitch, topology_.Describe(*missing));
 }
 
+void Discovery::OnFailure(const AskFailed& failed) {
+  failure_ = failed.why;
+  if (failed.failure == Failure::kUnwelcome && KnowsNobody() &&
+      std::exchange(refusals_[failed.to], failed.why) != failed.why)
+    outbox_.Announce(event_names::kUnwelcome, failed.why);
+}
+
 }  // namespace vigil::sentinel

@@ -18,6 +18,7 @@
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/protocol/options.h"
+#include "sentinel/protocol/step.h"
 
 namespace vigil::sentinel {
 
@@ -35,7 +36,7 @@ class Discovery {
   void OnPing(const Question& question);
   // The outcomes of a probe.
   void OnAnswer(const replication::MemberView& view, MonoTime now);
-  void OnFailure(const std::string& why) { failure_ = why; }
+  void OnFailure(const AskFailed& failed);
 
   // Why the last probe failed; empty: it did not.
   const std::string& failure() const { return failure_; }
@@ -52,7 +53,8 @@ class Discovery {
   const Options& options_;
   Topology& topology_;
   Outbox& outbox_;
-  std::map<std::string, std::string> claimed_;  // addresses, by name
+  std::map<std::string, std::string> claimed_;   // addresses, by name
+  std::map<std::string, std::string> refusals_;  // last announced, by probe
   MonoTime due_{INT64_MIN};
   std::string failure_;
 };

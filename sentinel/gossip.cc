@@ -197,7 +197,7 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
 }
 
 void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
-  if (Discovery::IsProbe(failed.to)) return discovery_.OnFailure(failed.why);
+  if (Discovery::IsProbe(failed.to)) return discovery_.OnFailure(failed);
   Instance* instance = topology_.Find(failed.to);
   if (instance == nullptr) return;
   const bool newest = failed.round > instance->ping.settled;

@@ -191,6 +191,21 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   EXPECT_THAT(sentinel.status(At(11)).obstacle, Not(HasSubstr("to join")));
 }
 
+TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
+  Options options = OptionsFor("d");
+  options.members.clear();
+  options.address = "d:1";
+  options.join = {"b:1"};
+  Sentinel sentinel(options, {}, At(0));
+  const MemberView own = Empty("d");
+  const Ask ask = Only<Ask>(sentinel.Step(TimePassed{}, own, At(0))).at(0);
+  const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kUnwelcome,
+                          "another version"};
+  EXPECT_THAT(Lines(sentinel.Step(refused, own, At(1))),
+              testing::Contains("-unwelcome another version"));
+  EXPECT_THAT(Lines(sentinel.Step(refused, own, At(2))), IsEmpty());
+}
+
 // Regression test: a node that had promised a higher epoch in a failover that
 // failed, and was then removed, could not come back before the next failover.
 TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
