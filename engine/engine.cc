@@ -26,6 +26,50 @@
 
 namespace vigil::engine {
 
+namespace {
+
+// Sets the keys, keyspaces and bytes of `status`.
+void SumShards(DataSet& data, int databases, EngineStatus& status) {
+  const std::string map = data.MapBytes();
+  for (int i = 0; i < databases; ++i)
+    status.keyspaces.push_back({.database = i});
+  for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
+    data.Read(shard_id, [&](const Shard& shard) {
+      status.bytes += shard.bytes();
+      status.keys += shard.keys(kProtectedDatabase);
+      for (KeyspaceStatus& sum : status.keyspaces) {
+        const auto physical = static_cast<uint8_t>(map[sum.database]);
+        if (physical >= shard.databases().size()) continue;
+        const Shard::Database& part = shard.databases()[physical];
+        sum.keys += part.keys;
+        sum.expires += part.expiring;
+        status.keys += part.keys;
+      }
+    });
+  }
+  std::erase_if(status.keyspaces,
+                [](const KeyspaceStatus& sum) { return sum.keys == 0; });
+}
+
+// Completes `memory` with what the shards take, and with the total.
+void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes,
+                    MemoryStatus& memory) {
+  memory.entries_bytes = bytes.cells;
+  memory.table_bytes = bytes.table + bytes.directory;
+  memory.overhead_bytes = bytes.policy;
+  memory.gone_keys_bytes = bytes.tombstones;
+  memory.free_bytes = bytes.empty_pages() + idle_page_bytes;
+  memory.total_bytes = memory.used_bytes + memory.log_bytes +
+                       memory.gone_keys_bytes + memory.free_bytes +
+                       memory.storage_bytes + memory.staging_bytes +
+                       memory.unfreed_bytes;
+  if (bytes.small_cells == 0) return;
+  memory.fragmentation = static_cast<double>(bytes.pages + idle_page_bytes) /
+                         static_cast<double>(bytes.small_cells + bytes.table);
+}
+
+}  // namespace
+
 // The parts of an engine. Each uses only those above it.
 struct Engine::Parts {
   const EngineOptions options;
@@ -39,7 +83,7 @@ struct Engine::Parts {
   MetaTable meta;
   DataSet data;
   Log log;
-  Stats stats{options.slow_log, clock};
+  Stats stats{options.slow_log_threshold, options.slow_log_length};
   SnapshotCache snapshots{};
   RunningBodies bodies{data.shards()};
   MemoryLimit memory{
@@ -148,7 +192,7 @@ void Engine::Halt() {
 void Engine::SetOptions(const EngineOptions& options) {
   parts_->memory.Set(options.max_memory, options.eviction);
   parts_->pool->SetMaxMemory(options.max_memory);
-  parts_->stats.slow.SetOptions(options.slow_log);
+  parts_->stats.SetSlowLog(options.slow_log_threshold, options.slow_log_length);
 }
 
 void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
@@ -354,28 +398,7 @@ std::string Engine::ReadMeta(std::string_view name) const {
 
 EngineStatus Engine::status() const {
   EngineStatus status;
-  status.databases.resize(static_cast<size_t>(parts_->options.databases));
-  const std::string map = parts_->data.MapBytes();
-  for (size_t shard_id = 0; shard_id < parts_->data.shards(); ++shard_id) {
-    parts_->data.Read(shard_id, [&](const Shard& shard) {
-      status.bytes += shard.bytes();
-      status.keys += shard.keys(kProtectedDatabase);
-      for (size_t i = 0; i < status.databases.size(); ++i) {
-        const auto physical = static_cast<uint8_t>(map[i]);
-        if (physical >= shard.databases().size()) continue;
-        const Shard::Database& part = shard.databases()[physical];
-        status.databases[i].keys += part.keys;
-        status.databases[i].expiring += part.expiring;
-        status.keys += part.keys;
-      }
-    });
-  }
-  status.idle_page_bytes =
-      parts_->pool->idle_bytes() + parts_->pool->ready_bytes();
-  status.staging_bytes = parts_->resyncer.bytes();
-  status.max_memory = parts_->memory.max_memory();
-  status.used_bytes =
-      status.max_memory != 0 ? parts_->data.used_bytes() : status.bytes.used();
+  SumShards(parts_->data, parts_->options.databases, status);
   // Read the lowest index first, so that they are in order although writers go
   // on.
   status.checkpoint_index = memory_only() ? 0 : parts_->storage->checkpoint();
@@ -383,37 +406,52 @@ EngineStatus Engine::status() const {
   status.persisted_index = persisted_index();
   status.last_index = last_index();
   status.log_first_index = parts_->log.first_index();
-  status.log_memory_bytes = parts_->log.bytes();
-  if (!memory_only()) status.storage = parts_->storage->size();
   status.expired_keys = parts_->housekeeper.expired();
   status.evicted_keys = parts_->memory.evicted_keys();
-  const Log::Pressure log = parts_->log.pressure();
-  const Reclaimer::Counts freeing = parts_->reclaimer->counts();
-  status.pressure = {
-      .unpersisted_bytes = log.unpersisted_bytes,
-      .delays = log.delays + freeing.delays,
-      .refused_log_full = log.refused,
-      .refused_memory = parts_->memory.refused_writes() + freeing.refused};
-  status.idle_page_bytes += freeing.free_bytes;
-  status.unfreed_values = freeing.waiting;
-  status.unfreed_bytes = freeing.waiting_bytes;
-  status.freed_values = freeing.freed;
+
+  const StorageSize disk =
+      memory_only() ? StorageSize{} : parts_->storage->size();
+  status.persistent = !memory_only();
+  status.state_disk_bytes = disk.state_bytes;
+  status.log_disk_bytes = disk.log_bytes;
   status.health = parts_->log.health();
   status.health.Update(shortage());
+
+  const Reclaimer::Counts freeing = parts_->reclaimer->counts();
+  status.back_pressure = parts_->log.back_pressure();
+  freeing.delays.AddTo(status.back_pressure);
+  status.back_pressure.refused.memory =
+      parts_->memory.refused_writes() + freeing.refused;
+
+  const size_t limit = parts_->memory.max_memory();
+  status.idle_page_bytes = parts_->pool->idle_bytes() +
+                           parts_->pool->ready_bytes() + freeing.free_bytes;
+  status.memory = {
+      .limit_bytes = limit,
+      // With a limit: the very number that writers compare with it.
+      .used_bytes =
+          limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
+      .log_bytes = parts_->log.bytes(),
+      .storage_bytes = disk.memory_bytes,
+      .staging_bytes = parts_->resyncer.bytes(),
+      .unfreed_values = freeing.waiting,
+      .unfreed_bytes = freeing.waiting_bytes,
+      .freed_values = freeing.freed};
+  AddShardMemory(status.bytes, status.idle_page_bytes, status.memory);
   return status;
 }
 
 const Stats& Engine::stats() const { return parts_->stats; }
 
-std::vector<BigKeys::BigKey> Engine::big_keys() const {
+std::vector<BigKey> Engine::big_keys() const {
   const DatabaseNumbers numbers(parts_->data.MapBytes());
-  std::vector<BigKeys::BigKey> largest = parts_->housekeeper.big_keys().Top();
-  for (BigKeys::BigKey& big : largest)
-    big.database = numbers.Logical(big.database);
+  std::vector<BigKey> largest = parts_->housekeeper.big_keys().Top();
+  for (BigKey& big : largest)
+    big.database = numbers.Logical(static_cast<uint8_t>(big.database));
   return largest;
 }
 
-std::vector<TaskStatus> Engine::tasks() const { return parts_->tasks->list(); }
+std::vector<WorkStatus> Engine::tasks() const { return parts_->tasks->list(); }
 
 uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
 

@@ -43,7 +43,6 @@
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/snapshot_iterator.h"
-#include "engine/stats/big_keys.h"
 #include "engine/stats/task_registry.h"
 #include "engine/status.h"
 #include "engine/storage/storage.h"
@@ -71,7 +70,7 @@ class Engine {
   // Syncs the log and ends all threads, the storage's too, but frees nothing:
   // reads go on. For a process that exits.
   void Halt();
-  // Takes max_memory, eviction and slow_log from `options`; the others stay. One
+  // Takes max_memory, eviction and slow_log_* from `options`; the others stay. One
   // caller at a time.
   void SetOptions(const EngineOptions& options);
   // As MemoryLimit::Relax.
@@ -273,9 +272,9 @@ class Engine {
   // --- Status.
   EngineStatus status() const;
   const Stats& stats() const;
-  std::vector<TaskStatus> tasks() const;  // long operations that are running
+  std::vector<WorkStatus> tasks() const;  // long operations that are running
   // The largest keys that the housekeeper found in its last complete scan.
-  std::vector<BigKeys::BigKey> big_keys() const;
+  std::vector<BigKey> big_keys() const;
   // The current mapping of the application's database numbers (databases.h).
   std::string database_map() const;
   // The index of the record that made this mapping; 0: nothing was swapped.

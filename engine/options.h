@@ -7,7 +7,6 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/stats/slow_log_options.h"
 #include "vigil/policies.h"
 
 namespace vigil::engine {
@@ -35,7 +34,10 @@ struct EngineOptions {
   // False: the engine has no threads. Their work is done only when the caller
   // calls Persist(), Sync(), Checkpoint() or DeleteExpired(). For simulations.
   bool background = true;
-  SlowLogOptions slow_log;
+  // The slow log keeps the newest operations that took this long. Zero logs all,
+  // infinity none.
+  absl::Duration slow_log_threshold = absl::Milliseconds(10);
+  size_t slow_log_length = 128;
   // Whether the present data set stays in memory during a full sync. If not, it
   // is on disk only until the sync ends, and reads find nothing meanwhile.
   // Without a storage it always stays.

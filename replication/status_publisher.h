@@ -17,11 +17,11 @@
 #include "engine/engine.h"
 #include "replication/commit_waiters.h"
 #include "replication/core/replication_core.h"
-#include "replication/dropped/dropped_files.h"
 #include "replication/protocol/options.h"
 #include "replication/status_snapshot.h"
 #include "replication/stream/feed_sources.h"
 #include "replication/stream/links.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 

@@ -14,7 +14,7 @@ auto Noticeable(const ReplicatorStatus& s) {
 }
 
 auto OfTheLog(const ReplicatorStatus& s) {
-  return std::tie(s.syncing, s.full_syncs, s.rewinds);
+  return std::tie(s.syncing, s.counters.full_syncs, s.counters.rewinds);
 }
 
 }  // namespace
@@ -44,11 +44,12 @@ LogFacts StatusSnapshot::log_facts() const {
   // `replacing` is published before a sync can replace the log, and withdrawn
   // only together with the history of the new log. A resumed full sync changes
   // the generation, too: until then the old log could be read.
-  return {.generation =
-              status_.full_syncs + status_.resumed_syncs + status_.rewinds,
-          .replacing = status_.syncing,
-          .history = history_,
-          .commit = commit_point_.index};
+  const ReplicaCounters& syncs = status_.counters;
+  return {
+      .generation = syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds,
+      .replacing = status_.syncing,
+      .history = history_,
+      .commit = commit_point_.index};
 }
 
 WriteTerms StatusSnapshot::write_terms() const {

@@ -16,11 +16,11 @@
 #include "engine/base/mutex.h"
 #include "replication/core/master_core.h"
 #include "replication/core/unreplicated.h"
-#include "replication/dropped/dropped_files.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/log_facts.h"
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/position.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 
@@ -34,10 +34,8 @@ struct ReplicatorStatus {
   bool syncing = false;          // in a full sync or a rewind
   uint64_t master_last = 0;      // replica: the master's log end, as last heard
   uint64_t missing_records = 0;  // master: lost in the failover
-  uint64_t full_syncs = 0;
-  uint64_t rewinds = 0;
-  uint64_t resumed_syncs = 0;  // streams that resumed a full sync
-  bool chained = false;        // the log comes from another replica
+  ReplicaCounters counters;
+  bool chained = false;  // the log comes from another replica
   DroppedCounters dropped;
   std::string refusal;  // why the master refuses this node; or empty
   std::string reason;   // why the role is what it is

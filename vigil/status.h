@@ -1,5 +1,5 @@
 // What a node reports about itself: plain snapshots, true at the time of the
-// call.
+// call. The layers count in these structs themselves, so this is a leaf header.
 #ifndef VIGIL_STATUS_H_
 #define VIGIL_STATUS_H_
 
@@ -303,7 +303,52 @@ struct BigKey {
   uint64_t bytes = 0;  // of key and value
 };
 
-struct NodeStatus {
+// A node's copy of the data: its log, keys, memory and disk.
+struct StoreStatus {
+  // How far the log is in memory, handed to the operating system, and synced to
+  // disk.
+  uint64_t last_index = 0;
+  uint64_t persisted_index = 0;
+  uint64_t durable_index = 0;
+  uint64_t checkpoint_index = 0;  // the state on disk includes the log to here
+  uint64_t log_first_index = 0;   // oldest record still in memory
+  uint64_t keys = 0;
+  uint64_t expired_keys = 0;  // deleted by this node after they had expired
+  uint64_t evicted_keys = 0;  // deleted by this node to free memory
+  std::vector<KeyspaceStatus> keyspaces;  // ordered by database
+  MemoryStatus memory;
+  BackPressureStatus back_pressure;
+  bool persistent = false;        // the node has a data_dir
+  uint64_t state_disk_bytes = 0;  // estimated size of the entries on disk
+  uint64_t log_disk_bytes = 0;    // size of the log records kept on disk
+  // kInternal: the storage failed, and why. kResourceExhausted: it lacks space or
+  // descriptors, and takes writes again when that is over.
+  absl::Status health;
+};
+
+// What a node has counted as a replica since it started. A full sync takes all
+// data from a master, a rewind only what differs.
+struct ReplicaCounters {
+  uint64_t full_syncs = 0;
+  uint64_t resumed_full_syncs = 0;  // continued after the stream broke
+  uint64_t rewinds = 0;
+};
+
+// Writes of a node that turned out to be missing in its group, since the node
+// started (dropped_writes.h).
+struct DroppedCounters {
+  uint64_t dropped_writes = 0;  // by key: a batch counts as several
+  uint64_t dropped_bytes = 0;   // of their keys and values
+  // Log records that were dropped, too, but that this node's log no longer
+  // held. What they changed is not known. A limit on what the group may lack
+  // prevents this (max_unreplicated_bytes), if it is lower than the log's size.
+  uint64_t dropped_records_unread = 0;
+  std::string dropped_file;  // the latest file of them; empty: none
+};
+
+// Everything, the members of the three structs above included: status.keys,
+// status.full_syncs.
+struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   RoleView role;
   bool linked = false;   // replica: the stream from the master is up
   bool syncing = false;  // replica: in a full sync or a rewind
@@ -311,32 +356,12 @@ struct NodeStatus {
   // up yet, or has freed them (Options::serve_during_full_sync).
   bool loading = false;
   bool chained = false;  // the stream comes from Options::replicate_from
-  // How far this node's log is in memory, handed to the operating system,
-  // synced to disk, and held by a commit quorum (as far as this node knows).
-  uint64_t last_index = 0;
-  uint64_t persisted_index = 0;
-  uint64_t durable_index = 0;
+  // How far the log is held by a commit quorum, as far as this node knows.
   uint64_t commit_index = 0;
   uint64_t lag = 0;  // replica: records behind the master, as far as known
-  uint64_t keys = 0;
-  uint64_t expired_keys = 0;  // deleted by this node after they had expired
   // Why the master refuses this node: it lost its identity, for example. While
   // there is no master: why a member does. Empty: nobody refuses it.
   std::string refusal;
-  // Counts since this node started. A full sync takes all data from a master, a
-  // rewind only what differs.
-  uint64_t full_syncs = 0;
-  uint64_t resumed_full_syncs = 0;  // continued after the stream broke
-  uint64_t rewinds = 0;
-  // Writes of this node that turned out to be missing in its group, counted by
-  // key, and the bytes of their keys and values (dropped_writes.h).
-  uint64_t dropped_writes = 0;
-  uint64_t dropped_bytes = 0;
-  // Log records that were dropped, too, but that this node's log no longer
-  // held. What they changed is not known. A limit on what the group may lack
-  // prevents this (max_unreplicated_bytes), if it is lower than the log's size.
-  uint64_t dropped_records_unread = 0;
-  std::string dropped_file;  // the latest file of them; empty: none
   // Master: records that the previous master had announced, but that no member
   // in reach had when this node was promoted. They are what the failover cost
   // the writers that did not wait for a quorum. The previous master hands them
@@ -378,25 +403,13 @@ struct NodeStatus {
   // Why there is no master that takes this node's writes, or none that can bring
   // them to a quorum. Empty: there is one.
   std::string obstacle;
-  // kInternal: the storage failed, and why. kResourceExhausted: it lacks space or
-  // descriptors, and takes writes again when that is over.
-  absl::Status health;
 
   ServerStatus server;
   std::string lineage;  // identity of the data set; empty: not formed yet
-  MemoryStatus memory;
-  bool persistent = false;         // the node has a data_dir
-  uint64_t checkpoint_index = 0;   // the state on disk includes the log to here
-  uint64_t log_first_index = 0;    // oldest record still in memory
-  uint64_t state_disk_bytes = 0;   // estimated size of the entries on disk
-  uint64_t log_disk_bytes = 0;     // size of the log records kept on disk
-  uint64_t hits = 0;               // keys that reads have found
-  uint64_t misses = 0;             // and not found
-  uint64_t evicted_keys = 0;       // deleted by this node to free memory
-  uint64_t dropped_log_lines = 0;  // see Options::logger
-  BackPressureStatus back_pressure;
+  uint64_t hits = 0;    // keys that reads have found
+  uint64_t misses = 0;  // and not found
+  uint64_t dropped_log_lines = 0;           // see Options::logger
   std::vector<OperationStatus> operations;  // those called since the start
-  std::vector<KeyspaceStatus> keyspaces;    // ordered by database
   std::vector<WorkStatus> works;            // under way
   std::vector<WatcherStatus> watchers;
   uint64_t callback_exceptions = 0;     // caught; the log says which

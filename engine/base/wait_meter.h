@@ -14,6 +14,7 @@
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "vigil/status.h"
 
 namespace vigil {
 
@@ -21,11 +22,13 @@ struct Waits {
   uint64_t now = 0;      // threads that are waiting
   uint64_t ended = 0;    // waits that are over
   absl::Duration total;  // of the waits that are over
-};
 
-inline Waits operator+(const Waits& a, const Waits& b) {
-  return {a.now + b.now, a.ended + b.ended, a.total + b.total};
-}
+  void AddTo(BackPressureStatus& status) const {
+    status.waiting_writes += now;
+    status.delayed_writes += ended;
+    status.delayed += total;
+  }
+};
 
 class WaitMeter {
  public:

@@ -321,10 +321,11 @@ absl::Status Log::shortage() const {
   return shortage_ == nullptr ? absl::OkStatus() : shortage_->status();
 }
 
-Log::Pressure Log::pressure() const {
-  return {.unpersisted_bytes = unpersisted_bytes_,
-          .delays = delays_.waits(),
-          .refused = refused_};
+BackPressureStatus Log::back_pressure() const {
+  BackPressureStatus status{.backlog_bytes = unpersisted_bytes_,
+                            .refused = {.log_full = refused_}};
+  delays_.waits().AddTo(status);
+  return status;
 }
 
 LogSlice Log::Read(uint64_t from, size_t bytes_max) const {

@@ -40,6 +40,7 @@
 #include "engine/record/record.h"
 #include "engine/storage/shortage.h"
 #include "engine/storage/storage.h"
+#include "vigil/status.h"
 
 namespace vigil::engine {
 
@@ -167,12 +168,7 @@ class Log {
   absl::Status health() const;
   // OK, or what the storage lacks for the time being.
   absl::Status shortage() const;
-  struct Pressure {
-    size_t unpersisted_bytes = 0;
-    Waits delays;          // in Admit
-    uint64_t refused = 0;  // by Admit: timed out
-  };
-  Pressure pressure() const;
+  BackPressureStatus back_pressure() const;  // of Admit
   // The records from `from` on, about `bytes_max`; empty if `from` is
   // not in memory.
   LogSlice Read(uint64_t from, size_t bytes_max) const;

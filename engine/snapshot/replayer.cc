@@ -48,7 +48,7 @@ Replayer::Replayer(ShardSet& shard_set, size_t threads)
     Part& part = *parts_.back();
     part.begin = i * shards / threads;
     part.end = (i + 1) * shards / threads;
-    part.thread = Thread("vigil-load", [this, &part] { TaskStatus(part); });
+    part.thread = Thread("vigil-load", [this, &part] { Work(part); });
   }
 }
 
@@ -75,7 +75,7 @@ absl::Status Replayer::Finish() {
   return applied;
 }
 
-void Replayer::TaskStatus(Part& part) {
+void Replayer::Work(Part& part) {
   Group group;
   for (;;) {
     std::shared_ptr<const Run> run;

@@ -68,7 +68,7 @@ class Replayer {
   };
   class Group;
 
-  void TaskStatus(Part& part);
+  void Work(Part& part);
   void Apply(const Run& run, const Part& part, Group& group);
 
   ShardSet& shard_set_;

@@ -6,9 +6,7 @@ namespace vigil::engine {
 namespace {
 
 // The order of the heap and of Top().
-bool Larger(const BigKeys::BigKey& a, const BigKeys::BigKey& b) {
-  return a.bytes > b.bytes;
-}
+bool Larger(const BigKey& a, const BigKey& b) { return a.bytes > b.bytes; }
 
 }  // namespace
 
@@ -25,7 +23,7 @@ void BigKeys::Add(uint8_t database, std::string_view key, size_t value_bytes) {
   std::push_heap(heap_.begin(), heap_.end(), Larger);
 }
 
-std::vector<BigKeys::BigKey> BigKeys::Top() const {
+std::vector<BigKey> BigKeys::Top() const {
   std::vector<BigKey> top = heap_;
   std::sort(top.begin(), top.end(), Larger);
   return top;

@@ -12,17 +12,13 @@
 #include <string_view>
 #include <vector>
 
+#include "vigil/status.h"
+
 namespace vigil::engine {
 
 class BigKeys {
  public:
   static constexpr size_t kKeyBytes = 128;
-
-  struct BigKey {
-    uint8_t database = 0;
-    std::string key;   // only the first kKeyBytes
-    size_t bytes = 0;  // of key and value
-  };
 
   BigKeys() : BigKeys(16) {}
   // REQUIRES: capacity > 0.

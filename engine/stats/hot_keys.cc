@@ -12,7 +12,7 @@ void HotKeys::Sample(uint8_t database, std::string_view key) {
   counts_.Halve();
 }
 
-std::vector<HotKeys::HotKey> HotKeys::Top(size_t n) const {
+std::vector<HotKey> HotKeys::Top(size_t n) const {
   std::vector<SpaceSaving::Counter> top;
   double total = 0;
   {

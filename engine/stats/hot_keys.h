@@ -13,6 +13,7 @@
 
 #include "engine/base/mutex.h"
 #include "engine/stats/space_saving.h"
+#include "vigil/status.h"
 
 namespace vigil::engine {
 
@@ -23,14 +24,6 @@ class HotKeys {
   // After this many samples, older ones count half: about 2 seconds at a
   // million calls a second, and longer with fewer calls.
   static constexpr uint64_t kHalfLife = 16384;
-
-  struct HotKey {
-    uint8_t database = 0;
-    std::string key;  // its first SpaceSaving::kKeyBytes
-    // The key's share of the sampled calls lies between these two.
-    double share = 0;
-    double share_max = 0;
-  };
 
   HotKeys() : counts_(kCapacity) {}
 

@@ -1,6 +1,25 @@
 #include "engine/stats/operation_stats.h"
 
+#include <string>
+
 namespace vigil::engine {
+namespace {
+
+std::vector<LatencyBucket> BucketsOf(const Histogram::Snapshot& times) {
+  std::vector<LatencyBucket> buckets;
+  for (size_t i = 0; i < times.buckets.size(); ++i) {
+    if (times.buckets[i] == 0) continue;
+    const uint64_t end = Histogram::LowestIn(i) + Histogram::WidthOf(i);
+    buckets.push_back(
+        {.below = absl::Nanoseconds(end), .count = times.buckets[i]});
+  }
+  // The last bucket also counts everything that took longer.
+  if (times.buckets.back() != 0)
+    buckets.back().below = absl::InfiniteDuration();
+  return buckets;
+}
+
+}  // namespace
 
 std::string_view NameOf(OperationKind kind) {
   switch (kind) {
@@ -30,6 +49,26 @@ std::string_view NameOf(OperationKind kind) {
   const size_t nth =
       static_cast<size_t>(kind) - static_cast<size_t>(OperationKind::kSet);
   return nth < std::size(kMutationNames) ? kMutationNames[nth].name : "unknown";
+}
+
+std::vector<OperationStatus> OperationStats::status() const {
+  std::vector<OperationStatus> called;
+  for (size_t i = 0; i < kOperationKinds; ++i) {
+    const auto kind = static_cast<OperationKind>(i);
+    if (calls(kind) == 0) continue;
+    const Histogram::Snapshot timed = times(kind);
+    called.push_back({.name = std::string(NameOf(kind)),
+                      .calls = calls(kind),
+                      .timed = timed.count,
+                      .mean = timed.Mean(),
+                      .p50 = timed.Percentile(50),
+                      .p99 = timed.Percentile(99),
+                      .p999 = timed.Percentile(99.9),
+                      .max = absl::Nanoseconds(timed.max_ns),
+                      .buckets = BucketsOf(timed),
+                      .total = absl::Nanoseconds(timed.sum_ns)});
+  }
+  return called;
 }
 
 }  // namespace vigil::engine

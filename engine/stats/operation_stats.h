@@ -13,10 +13,12 @@
 #include <cstdint>
 #include <iterator>
 #include <string_view>
+#include <vector>
 
 #include "engine/base/striped_counters.h"
 #include "engine/mutation/mutation.h"
 #include "engine/stats/histogram.h"
+#include "vigil/status.h"
 
 namespace vigil::engine {
 
@@ -79,6 +81,8 @@ class OperationStats {
   Histogram::Snapshot times(OperationKind kind) const {
     return times_[static_cast<size_t>(kind)].snapshot();
   }
+  // The kinds that were called. Takes some 10 microseconds for each.
+  std::vector<OperationStatus> status() const;
 
  private:
   static constexpr size_t kHits = kOperationKinds;

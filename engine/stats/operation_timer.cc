@@ -1,6 +1,14 @@
 #include "engine/stats/operation_timer.h"
 
+#include <string>
+
 namespace vigil::engine {
+
+void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
+  slow_from_ns = length == 0 ? INT64_MAX : absl::ToInt64Nanoseconds(threshold);
+  slow_length_max = length;
+  slow.Trim(length);
+}
 
 void OperationTimer::Finish() {
   // A forked child may go on reading in its transaction. These locks may be held there for ever.
@@ -10,7 +18,16 @@ void OperationTimer::Finish() {
   // sample would make all reads look slower.
   if (sampled_ || !IsShortRead(kind_))
     stats_.operations.RecordTime(kind_, took_ns);
-  stats_.slow.Record(kind_, took_ns, key_, value_bytes_);
+  if (took_ns >= stats_.slow_from_ns.load(std::memory_order_relaxed)) {
+    constexpr size_t kKeyBytes = 128;  // as in Redis
+    stats_.slow.Add({.ended = absl::FromUnixMillis(clock_.Wall().ms),
+                     .took = absl::Nanoseconds(took_ns),
+                     .operation = std::string(NameOf(kind_)),
+                     .key = std::string(key_.substr(0, kKeyBytes)),
+                     .key_bytes = key_.size(),
+                     .value_bytes = value_bytes_},
+                    stats_.slow_length_max);
+  }
   if (sampled_ && !key_.empty()) stats_.hot.Sample(database_, key_);
 }
 

@@ -15,26 +15,34 @@
 #ifndef VIGIL_ENGINE_STATS_OPERATION_TIMER_H_
 #define VIGIL_ENGINE_STATS_OPERATION_TIMER_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
+#include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/fork.h"
 #include "engine/base/sampling.h"
+#include "engine/base/slow_log.h"
 #include "engine/stats/hot_keys.h"
 #include "engine/stats/operation_stats.h"
-#include "engine/stats/slow_log.h"
+#include "vigil/status.h"
 
 namespace vigil::engine {
 
 // Statistics on the use of a data set. Thread-safe.
 struct Stats {
-  Stats(const SlowLogOptions& slow_log, const Clock& clock)
-      : slow(slow_log, clock) {}
+  Stats(absl::Duration slow_log_threshold, size_t slow_log_length) {
+    SetSlowLog(slow_log_threshold, slow_log_length);
+  }
+  // See EngineOptions. Drops the oldest entries if there are too many now.
+  void SetSlowLog(absl::Duration threshold, size_t length);
 
   OperationStats operations;
-  SlowLog slow;
+  std::atomic<int64_t> slow_from_ns;
+  std::atomic<size_t> slow_length_max;
+  SlowLog<SlowOperation> slow;
   HotKeys hot;
   const ForkDetector process;
 };

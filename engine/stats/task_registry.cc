@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "absl/time/time.h"
+
 namespace vigil::engine {
 namespace {
 
@@ -53,13 +55,23 @@ void TaskRegistry::Task::Add(uint64_t keys, uint64_t bytes) {
   registry_.listener_(status());
 }
 
-TaskStatus TaskRegistry::Task::status() const {
-  return {.what = what_,
-          .keys = keys_,
-          .bytes = bytes_,
-          .total_keys = total_keys_,
-          .total_bytes = total_bytes_,
-          .elapsed = registry_.clock_.Mono() - began_};
+WorkStatus TaskRegistry::Task::status() const {
+  WorkStatus work{.what = what_,
+                  .keys = keys_,
+                  .total = total_keys_,
+                  .bytes = bytes_,
+                  .total_bytes = total_bytes_};
+  const absl::Duration elapsed = registry_.clock_.Mono() - began_;
+  if (const double seconds = absl::ToDoubleSeconds(elapsed); seconds > 0) {
+    work.keys_per_second = static_cast<double>(work.keys) / seconds;
+    work.bytes_per_second = static_cast<double>(work.bytes) / seconds;
+  }
+  // Estimate by keys if their total is known, else by bytes.
+  const bool by_keys = work.total > 0;
+  const auto done = static_cast<double>(by_keys ? work.keys : work.bytes);
+  const auto all = static_cast<double>(by_keys ? work.total : work.total_bytes);
+  if (done > 0 && all >= done) work.eta = elapsed * ((all - done) / done);
+  return work;
 }
 
 void ProgressTask::Report(const Progress& progress) {
@@ -72,9 +84,9 @@ void ProgressTask::Report(const Progress& progress) {
   reported_ = progress;
 }
 
-std::vector<TaskStatus> TaskRegistry::list() const {
+std::vector<WorkStatus> TaskRegistry::list() const {
   MutexLock lock(mu_);
-  std::vector<TaskStatus> tasks;
+  std::vector<WorkStatus> tasks;
   for (const Task* task : tasks_) tasks.push_back(task->status());
   return tasks;
 }

@@ -17,25 +17,16 @@
 #include <string>
 #include <vector>
 
-#include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/progress.h"
+#include "vigil/status.h"
 
 namespace vigil::engine {
 
-struct TaskStatus {
-  std::string what;
-  uint64_t keys = 0;  // done
-  uint64_t bytes = 0;
-  uint64_t total_keys = 0;  // estimates; 0: unknown
-  uint64_t total_bytes = 0;
-  absl::Duration elapsed;
-};
-
 class TaskRegistry {
  public:
-  using Listener = std::function<void(const TaskStatus&)>;
+  using Listener = std::function<void(const WorkStatus&)>;
 
   // `listener` may be empty. The threads that do the work call it, while the
   // registry is not locked; two of them may do so at the same time, also for
@@ -57,7 +48,7 @@ class TaskRegistry {
 
    private:
     friend class TaskRegistry;
-    TaskStatus status() const;
+    WorkStatus status() const;
 
     TaskRegistry& registry_;
     const std::string what_;
@@ -69,7 +60,7 @@ class TaskRegistry {
     std::atomic<int64_t> report_at_ns_;
   };
 
-  std::vector<TaskStatus> list() const;
+  std::vector<WorkStatus> list() const;
 
  private:
   const Clock& clock_;

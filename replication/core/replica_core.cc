@@ -223,7 +223,7 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
   // The first heartbeat, which AckSender repeats: what follows may take long.
   Acknowledge(progress, now, actions);
   if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);
-  ++counts_.resumed_syncs;
+  ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
   actions.push_back(
       Report{.line = absl::StrCat("full sync from '", upstream_.master().name,
@@ -249,7 +249,7 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
 void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
                               Actions& actions) {
   resync_.emplace(welcome, link());
-  ++(resync_->is_rewind() ? counts_.rewinds : counts_.full_syncs);
+  ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", upstream_.master().name,
                            "' at index ", welcome.from, " begins")});

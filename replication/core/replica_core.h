@@ -40,6 +40,7 @@
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 
@@ -104,10 +105,7 @@ class ReplicaCore {
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
-  uint64_t full_syncs() const { return counts_.full_syncs; }
-  uint64_t rewinds() const { return counts_.rewinds; }
-  // Streams that resumed a full sync.
-  uint64_t resumed_syncs() const { return counts_.resumed_syncs; }
+  const ReplicaCounters& counters() const { return counters_; }
 
  private:
   enum class Phase { kIdle, kDialled, kStreaming, kResyncing };
@@ -125,11 +123,6 @@ class ReplicaCore {
     // A resync has replaced the log, and no LogProgressed has said yet where
     // the new one ends.
     bool switched = false;
-  };
-  struct Counts {
-    uint64_t full_syncs = 0;
-    uint64_t rewinds = 0;
-    uint64_t resumed_syncs = 0;
   };
 
   const Epoch& epoch() const { return upstream_.master().epoch; }
@@ -165,7 +158,7 @@ class ReplicaCore {
   bool rewind_failed_ = false;  // with this master
   MonoTime acked_;
   std::string refusal_;
-  Counts counts_;
+  ReplicaCounters counters_;
 };
 
 }  // namespace vigil::replication

@@ -352,9 +352,9 @@ bool ReplicationCore::LossesAreFinal() const {
 
 void ReplicationCore::SettleDroppedRecords() {
   if (!LossesAreFinal()) return;
+  const ReplicaCounters& syncs = replica_.counters();
   const std::pair current{
-      epoch(),
-      replica_.full_syncs() + replica_.resumed_syncs() + replica_.rewinds()};
+      epoch(), syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds};
   if (std::exchange(settled_, current) == current) return;
   actions_.push_back(SettleDropped{state_.history});
 }

@@ -319,11 +319,11 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
 }
 
 void DroppedFiles::Report(const Item& item, const Losses& losses) {
-  counters_.writes += losses.writes;
-  counters_.bytes += losses.bytes;
-  counters_.unread += losses.lost.unread;
+  counters_.dropped_writes += losses.writes;
+  counters_.dropped_bytes += losses.bytes;
+  counters_.dropped_records_unread += losses.lost.unread;
   const DroppedSource source = SourceOf(item);
-  counters_.last_file = source.path;
+  counters_.dropped_file = source.path;
   LogMessage(
       logger_, LogLevel::kWarning,
       absl::StrCat(losses.writes,

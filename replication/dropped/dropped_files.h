@@ -36,6 +36,7 @@
 #include "engine/engine.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/dropped/dropped_tail.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 
@@ -67,14 +68,6 @@ struct DroppedOptions {
   // because the node that forwarded it got no answer. Such a write is not lost.
   // Empty: never.
   std::function<bool(const engine::RecordView& record)> done_again;
-};
-
-// Since this process started.
-struct DroppedCounters {
-  uint64_t writes = 0;  // of single keys: a batch counts as several
-  uint64_t bytes = 0;   // of keys and values
-  uint64_t unread = 0;  // records that the log no longer held: not in any file
-  std::string last_file;
 };
 
 class DroppedFiles {

@@ -83,7 +83,7 @@ TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
   }
   EXPECT_EQ(index.status().code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(engine_->last_index(), written) << "nothing was written";
-  EXPECT_LT(engine_->status().log_memory_bytes,
+  EXPECT_LT(engine_->status().memory.log_bytes,
             options_.log_memory_bytes + 2000);
   EXPECT_EQ(Get("k").size(), 1000u) << "reads do not wait";
 

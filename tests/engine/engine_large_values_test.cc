@@ -19,10 +19,11 @@ class EngineLargeValues : public EngineTest {
   }
   // Whether writers have left at least `bytes` behind; frees them.
   bool HaveLeft(size_t bytes) {
-    const size_t left = engine_->status().unfreed_bytes;
-    EXPECT_EQ(engine_->status().unfreed_values, 0u) << "no value has gone";
+    const size_t left = engine_->status().memory.unfreed_bytes;
+    EXPECT_EQ(engine_->status().memory.unfreed_values, 0u)
+        << "no value has gone";
     engine_->DeleteExpired();
-    EXPECT_EQ(engine_->status().unfreed_bytes, 0u);
+    EXPECT_EQ(engine_->status().memory.unfreed_bytes, 0u);
     return left >= bytes;
   }
 };

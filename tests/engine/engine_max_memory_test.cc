@@ -40,7 +40,7 @@ class EngineMaxMemory : public EngineTest {
       if (!Write(Key(i)).ok()) return i;
     }
   }
-  size_t used() const { return engine_->status().used_bytes; }
+  size_t used() const { return engine_->status().memory.used_bytes; }
 };
 
 TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
@@ -447,7 +447,7 @@ TEST_F(EngineMaxMemory, ALimitThatIsRemovedEvictsNothingMore) {
   for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   engine_->DeleteExpired();
   EXPECT_EQ(engine_->status().evicted_keys, evicted);
-  EXPECT_EQ(engine_->status().max_memory, 0u);
+  EXPECT_EQ(engine_->status().memory.limit_bytes, 0u);
 }
 
 TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {

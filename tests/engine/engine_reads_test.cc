@@ -136,15 +136,15 @@ TEST_F(EngineReads, PinnedValuesAreWholeWhileTheirKeyChanges) {
 
 // The first reads of a new thread are not sampled.
 TEST_F(EngineReads, TheTimeOfALargeGetIncludesItsCopy) {
-  options_.slow_log.threshold = absl::ZeroDuration();
+  options_.slow_log_threshold = absl::ZeroDuration();
   const SystemClock clock;
   const auto engine = *Engine::Open(options_, nullptr, clock, nullptr);
   engine->OpenGate({});
   const std::string value(16 << 20, 'v');
   ASSERT_TRUE(engine->Set("k", value, {}, kForever).ok());
   std::thread([&] { EXPECT_TRUE(engine->Get("k").has_value()); }).join();
-  const SlowLog::Entry slow = engine->stats().slow.Newest(1).at(0);
-  EXPECT_EQ(slow.kind, OperationKind::kGet);
+  const SlowOperation slow = engine->stats().slow.entries().at(0);
+  EXPECT_EQ(slow.operation, "get");
   EXPECT_EQ(slow.value_bytes, value.size());
   EXPECT_GT(slow.took, absl::Microseconds(100)) << "that were 160 GB a second";
 }
@@ -160,7 +160,7 @@ class CountingClock final : public Clock {
 };
 
 TEST_F(EngineReads, AGetThatWaitsForALockIsTimed) {
-  options_.slow_log.threshold = absl::ZeroDuration();
+  options_.slow_log_threshold = absl::ZeroDuration();
   options_.background = false;
   const CountingClock clock;
   const auto engine = *Engine::Open(options_, nullptr, clock, nullptr);
@@ -175,9 +175,9 @@ TEST_F(EngineReads, AGetThatWaitsForALockIsTimed) {
     while (clock.reads() == before) std::this_thread::yield();
   });
   reader.join();
-  const auto slow = engine->stats().slow.Newest(SIZE_MAX);
+  const auto slow = engine->stats().slow.entries();
   EXPECT_TRUE(std::any_of(slow.begin(), slow.end(), [](const auto& each) {
-    return each.kind == OperationKind::kGet && each.value_bytes == 1;
+    return each.operation == "get" && each.value_bytes == 1;
   }));
 }
 

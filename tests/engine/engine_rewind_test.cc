@@ -90,12 +90,12 @@ TEST_F(EngineRewindOfALittleLog,
     const absl::Status staged = engine_->StageLog(record);
     ASSERT_TRUE(staged.ok()) << staged;
   }
-  EXPECT_GT(engine_->status().staging_bytes, options_.log_memory_bytes);
+  EXPECT_GT(engine_->status().memory.staging_bytes, options_.log_memory_bytes);
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_FALSE(engine_->Exists("mine"));
   EXPECT_EQ(engine_->Get(absl::StrCat("theirs", common + news))->version,
             common + news);
-  EXPECT_EQ(engine_->status().staging_bytes, 0u);
+  EXPECT_EQ(engine_->status().memory.staging_bytes, 0u);
 }
 
 // What counts is how many keys the group has changed, not how often.
@@ -109,7 +109,8 @@ TEST_F(EngineRewindOfALittleLog, AHotKeyCostsOnceHoweverLongTheLogIs) {
     ASSERT_TRUE(engine_->StageLog(record).ok());
     ASSERT_TRUE(master_->Apply(record).ok());
   }
-  EXPECT_LT(engine_->status().staging_bytes, 2 * options_.log_memory_bytes);
+  EXPECT_LT(engine_->status().memory.staging_bytes,
+            2 * options_.log_memory_bytes);
   EXPECT_EQ(disk_->Read().present.last_index(), 11u) << "until the switch";
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   for (int round = 0; round < 2; ++round) {

@@ -161,7 +161,7 @@ TEST_F(EngineGoesOnInMemory, WritesAreTakenAndTheFailureIsSeen) {
 TEST_F(EngineGoesOnInMemory, MemoryIsBoundedAndNobodyWaits) {
   for (int i = 0; i < 1000; ++i)
     ASSERT_TRUE(engine_->Set("k", std::string(1000, 'v'), {}, kAtOnce).ok());
-  EXPECT_LT(engine_->status().log_memory_bytes, size_t{2} << 20);
+  EXPECT_LT(engine_->status().memory.log_bytes, size_t{2} << 20);
   Set("short", "v", {clock_.Wall().ms + 10});
   clock_.Advance(absl::Milliseconds(10));
   EXPECT_EQ(engine_->DeleteExpired(), 1u);

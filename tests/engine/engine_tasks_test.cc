@@ -28,21 +28,21 @@ class EngineTasks : public EngineTest {
 
   void Open() {
     engine_ = *Engine::Open(options_, nullptr, clock_, nullptr,
-                            [this](const TaskStatus& task) {
+                            [this](const WorkStatus& task) {
                               MutexLock lock(mu_);
                               reported_.push_back(task);
                             });
   }
-  std::vector<TaskStatus> reported() {
+  std::vector<WorkStatus> reported() {
     MutexLock lock(mu_);
     return reported_;
   }
   // "what keys/total bytes"
   std::vector<std::string> Running() const {
     std::vector<std::string> tasks;
-    for (const TaskStatus& task : engine_->tasks()) {
+    for (const WorkStatus& task : engine_->tasks()) {
       tasks.push_back(task.what + " " + std::to_string(task.keys) + "/" +
-                      std::to_string(task.total_keys) + " " +
+                      std::to_string(task.total) + " " +
                       std::to_string(task.bytes));
     }
     return tasks;
@@ -50,7 +50,7 @@ class EngineTasks : public EngineTest {
 
  private:
   Mutex mu_;
-  std::vector<TaskStatus> reported_ ABSL_GUARDED_BY(mu_);
+  std::vector<WorkStatus> reported_ ABSL_GUARDED_BY(mu_);
 };
 
 TEST_F(EngineTasks, AFullSyncReportsKeysAndBytes) {
@@ -120,12 +120,12 @@ TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
   ASSERT_EQ(tasks.list().size(), 1u);
   EXPECT_EQ(tasks.list()[0].what, "flush");
   EXPECT_EQ(tasks.list()[0].keys, 0u);
-  EXPECT_EQ(tasks.list()[0].total_keys, kKeys);
+  EXPECT_EQ(tasks.list()[0].total, kKeys);
   for (size_t shard_id = 0; data.flushed_cells() > 0;
        shard_id = (shard_id + 1) % 4) {
     data.Write(shard_id, [](Shard& shard) { shard.EraseSomeFlushed(); });
     flush.Update();
-    const std::vector<TaskStatus> left = tasks.list();
+    const std::vector<WorkStatus> left = tasks.list();
     if (left.empty()) break;
     EXPECT_EQ(left[0].keys, kKeys - data.flushed_cells());
   }
@@ -148,10 +148,10 @@ TEST_F(EngineTasks, ErasingFlushedKeysIsATask) {
     while (engine_->status().bytes.cells > kKeys) std::this_thread::yield();
   }
   while (!engine_->tasks().empty()) std::this_thread::yield();
-  for (const TaskStatus& task : reported()) {
+  for (const WorkStatus& task : reported()) {
     EXPECT_EQ(task.what, "flush");
-    EXPECT_LE(task.keys, task.total_keys);
-    if (task.keys == task.total_keys) keys += task.keys;
+    EXPECT_LE(task.keys, task.total);
+    if (task.keys == task.total) keys += task.keys;
   }
   // Long work reports its end twice: as its last step, and as its end.
   EXPECT_GE(keys, kFlushes * kKeys / 4);
@@ -166,34 +166,36 @@ class EngineWritePressure : public EngineTest {
     OpenMasterOnDisk();
   }
   void TearDown() override { disk_->Hang(false); }
-  WritePressure pressure() const { return engine_->status().pressure; }
+  BackPressureStatus pressure() const {
+    return engine_->status().back_pressure;
+  }
 };
 
 TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
   AwaitPersisted(Set("k", "v"));
-  EXPECT_EQ(pressure().unpersisted_bytes, 0u);
+  EXPECT_EQ(pressure().backlog_bytes, 0u);
   disk_->Hang(true);
   FillLog(100);
-  EXPECT_GE(pressure().unpersisted_bytes, 1000u);
+  EXPECT_GE(pressure().backlog_bytes, 1000u);
   disk_->Hang(false);
   AwaitPersisted(engine_->last_index());
-  EXPECT_EQ(pressure().unpersisted_bytes, 0u);
+  EXPECT_EQ(pressure().backlog_bytes, 0u);
 }
 
 TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
-  EXPECT_EQ(pressure().delays.ended, 0u);
+  EXPECT_EQ(pressure().delayed_writes, 0u);
   disk_->Hang(true);
   FillLog(100);
-  EXPECT_EQ(pressure().refused_log_full, 1u);
-  EXPECT_EQ(pressure().delays.ended, 0u) << "it has not waited";
+  EXPECT_EQ(pressure().refused.log_full, 1u);
+  EXPECT_EQ(pressure().delayed_writes, 0u) << "it has not waited";
   std::thread writer([&] { Set("waits", "v"); });
-  while (pressure().delays.now == 0) std::this_thread::yield();
+  while (pressure().waiting_writes == 0) std::this_thread::yield();
   disk_->Hang(false);
   writer.join();
-  EXPECT_EQ(pressure().delays.now, 0u);
-  EXPECT_EQ(pressure().delays.ended, 1u);
-  EXPECT_GT(pressure().delays.total, absl::ZeroDuration());
-  EXPECT_EQ(pressure().refused_memory, 0u);
+  EXPECT_EQ(pressure().waiting_writes, 0u);
+  EXPECT_EQ(pressure().delayed_writes, 1u);
+  EXPECT_GT(pressure().delayed, absl::ZeroDuration());
+  EXPECT_EQ(pressure().refused.memory, 0u);
 }
 
 TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
@@ -205,7 +207,7 @@ TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
                    std::string(1000, 'v'), {}, kForever)
              .ok()) {
   }
-  EXPECT_EQ(pressure().refused_memory, 2u);
+  EXPECT_EQ(pressure().refused.memory, 2u);
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ TEST_F(EngineTest, InMemoryTheLogIsBoundedAndItsBeginningGoes) {
   OpenMasterInMemory();
   for (int i = 0; i < 3000; ++i) Set("k", std::string(1000, 'v'));
   const EngineStatus status = engine_->status();
-  EXPECT_LE(status.log_memory_bytes, options_.log_memory_bytes);
+  EXPECT_LE(status.memory.log_bytes, options_.log_memory_bytes);
   EXPECT_GT(status.log_first_index, 1u);
   EXPECT_EQ(engine_->ReadLog(1, 100).status().code(),
             absl::StatusCode::kOutOfRange);

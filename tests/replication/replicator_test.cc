@@ -210,13 +210,13 @@ TEST(Replicator, AFullSyncWhileWritingIsExact) {
   Reopen(group, group[2]);
   EXPECT_TRUE(group.Eventually([&] {
     const ReplicatorStatus status = group[2].status();
-    return status.full_syncs > 0 && status.view.linked;
+    return status.counters.full_syncs > 0 && status.view.linked;
   }));
   stop = true;
   writer.join();
   EXPECT_TRUE(group.AreLevel(group[0], group[2]));
   EXPECT_TRUE(group[2].replicator->view().formed);
-  EXPECT_EQ(group[2].status().dropped.writes, 0u);
+  EXPECT_EQ(group[2].status().dropped.dropped_writes, 0u);
 }
 
 TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
@@ -243,18 +243,19 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
   Reopen(group, c);
   for (int cuts = 0; cuts < 5; ++cuts) {
     writes += 5000;
-    const uint64_t before = c.status().resumed_syncs;
+    const uint64_t before = c.status().counters.resumed_full_syncs;
     EXPECT_TRUE(group.Eventually([&] { return c.status().syncing; }));
     group.network().Cut("a:1", "c:1");
     EXPECT_TRUE(group.Eventually([&] {
-      return c.status().resumed_syncs > before || c.status().view.linked;
+      return c.status().counters.resumed_full_syncs > before ||
+             c.status().view.linked;
     }));
   }
   stop = true;
   writer.join();
   EXPECT_TRUE(group.AreLevel(group[0], c));
-  EXPECT_EQ(c.status().full_syncs, 1u);
-  EXPECT_GE(c.status().resumed_syncs, 1u);
+  EXPECT_EQ(c.status().counters.full_syncs, 1u);
+  EXPECT_GE(c.status().counters.resumed_full_syncs, 1u);
 }
 
 TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
@@ -274,8 +275,8 @@ TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
   const uint64_t generation = c.replicator->log_facts().generation;
   group.network().Refuse("a:1", "c:1", false);
   EXPECT_TRUE(group.AreLevel(group[0], c));
-  EXPECT_EQ(c.status().full_syncs, 1u);
-  EXPECT_EQ(c.status().resumed_syncs, 1u);
+  EXPECT_EQ(c.status().counters.full_syncs, 1u);
+  EXPECT_EQ(c.status().counters.resumed_full_syncs, 1u);
   EXPECT_GT(c.replicator->log_facts().generation, generation);
 }
 
@@ -294,7 +295,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
   group[2].disk->Hang(false);
   for (size_t i : {1, 2}) {
     EXPECT_TRUE(group.AreLevel(group[0], group[i]));
-    EXPECT_EQ(group[i].status().full_syncs, 1u);
+    EXPECT_EQ(group[i].status().counters.full_syncs, 1u);
   }
 }
 
@@ -367,8 +368,9 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   EXPECT_TRUE(c.status().syncing);
   c.disk->Hang(false);
   EXPECT_TRUE(group.AreLevel(group[0], c));
-  EXPECT_EQ(c.status().full_syncs, 1u);
-  EXPECT_EQ(c.status().resumed_syncs, 0u) << "the link was given up";
+  EXPECT_EQ(c.status().counters.full_syncs, 1u);
+  EXPECT_EQ(c.status().counters.resumed_full_syncs, 0u)
+      << "the link was given up";
 }
 
 // A read asks both replicas for an echo, on the calling thread if it is its
@@ -554,10 +556,10 @@ TEST_F(OldMaster, RewindsAndHandsItsWritesBack) {
   EXPECT_TRUE(group_.Eventually([&] { return !reported().empty(); }));
   EXPECT_EQ(reported(), written_);
   const ReplicatorStatus status = group_[0].status();
-  EXPECT_EQ(status.rewinds, 1u);
-  EXPECT_EQ(status.full_syncs, 0u);
+  EXPECT_EQ(status.counters.rewinds, 1u);
+  EXPECT_EQ(status.counters.full_syncs, 0u);
   EXPECT_TRUE(group_.Eventually(
-      [&] { return group_[0].status().dropped.writes == 100; }));
+      [&] { return group_[0].status().dropped.dropped_writes == 100; }));
   EXPECT_TRUE(group_[0].replicator->view().formed);
 
   // After a restart it works like any other replica.
@@ -573,7 +575,7 @@ TEST_F(OldMaster, HasNothingToHandBackIfAllArrived) {
   EngineGroup::Node& master = FailOverAndWrite();
   group_.Follow(group_[0], master, kSecond);
   EXPECT_TRUE(group_.AreLevel(group_[0], master));
-  EXPECT_EQ(group_[0].status().rewinds, 0u);
+  EXPECT_EQ(group_[0].status().counters.rewinds, 0u);
   EXPECT_TRUE(reported().empty());
 }
 
@@ -628,7 +630,7 @@ TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
   group_.Follow(group_[0], master, kSecond);
   EXPECT_TRUE(group_.AreLevel(group_[0], master));
   EXPECT_TRUE(group_.Eventually([&] { return reported().size() == 11; }));
-  EXPECT_EQ(group_[0].status().full_syncs, 1u);
+  EXPECT_EQ(group_[0].status().counters.full_syncs, 1u);
 }
 
 TEST_F(OldMasterOfALittleLog, AfterALongTimeAFullSyncHandsItsWritesBack) {
@@ -639,7 +641,7 @@ TEST_F(OldMasterOfALittleLog, AfterALongTimeAFullSyncHandsItsWritesBack) {
   EXPECT_TRUE(group_.AreLevel(group_[0], master));
   EXPECT_TRUE(group_.Eventually([&] { return !reported().empty(); }));
   EXPECT_EQ(reported(), written_);
-  EXPECT_GE(group_[0].status().full_syncs, 1u);
+  EXPECT_GE(group_[0].status().counters.full_syncs, 1u);
 }
 
 TEST(Replicator, ASlowReplicaCostsTheMasterNoMemory) {
@@ -650,7 +652,7 @@ TEST(Replicator, ASlowReplicaCostsTheMasterNoMemory) {
   size_t most = 0;
   for (int i = 0; i < 10'000; ++i) {
     last = group[0].Set("key" + std::to_string(i % 100), std::string(999, 'v'));
-    most = std::max(most, group[0].engine->status().log_memory_bytes);
+    most = std::max(most, group[0].engine->status().memory.log_bytes);
   }
   EXPECT_LE(most, 1u << 20) << "of 10 MB";
   EXPECT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30)))

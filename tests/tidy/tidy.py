@@ -24,6 +24,7 @@ LEAF_HEADERS = [
     "vigil/duration.h",
     "vigil/policies.h",
     "vigil/reason.h",
+    "vigil/status.h",
 ]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")

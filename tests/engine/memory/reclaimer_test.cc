@@ -177,7 +177,8 @@ class EngineReclaim : public EngineTest {
   void AwaitFreed(uint64_t values) {
     EXPECT_TRUE(Soon([&] {
       const EngineStatus status = engine_->status();
-      return status.freed_values >= values && status.unfreed_bytes == 0;
+      return status.memory.freed_values >= values &&
+             status.memory.unfreed_bytes == 0;
     }));
   }
 };
@@ -200,14 +201,14 @@ TEST_F(EngineReclaim, NoValueIsFreedByTheOneWhoDeletesOrReadsIt) {
   ASSERT_TRUE(engine_->MutateMany(deletes, kForever).ok());
   engine_->DeleteExpired();  // what the housekeeper has not deleted yet
   AwaitFreed(kMany - kPinned);
-  EXPECT_EQ(engine_->status().freed_values, kMany - kPinned);
+  EXPECT_EQ(engine_->status().memory.freed_values, kMany - kPinned);
   for (const PinnedEntry& pin : pins) EXPECT_EQ(pin.value(), value);
   pins.clear();
   engine_->DeleteExpired();
   AwaitFreed(kMany);
-  EXPECT_EQ(engine_->status().freed_values, kMany);
-  EXPECT_EQ(engine_->status().unfreed_values, 0u);
-  EXPECT_EQ(engine_->status().unfreed_bytes, 0u);
+  EXPECT_EQ(engine_->status().memory.freed_values, kMany);
+  EXPECT_EQ(engine_->status().memory.unfreed_values, 0u);
+  EXPECT_EQ(engine_->status().memory.unfreed_bytes, 0u);
 }
 
 // For AddressSanitizer and ThreadSanitizer.

@@ -24,7 +24,7 @@ TEST(HotKeys, FindsTheHotOnesAndTheirShare) {
       hot.Sample(0, "cold" + std::to_string(random.Uniform(1'000'000)));
     }
   }
-  const std::vector<HotKeys::HotKey> top = hot.Top(2);
+  const std::vector<HotKey> top = hot.Top(2);
   ASSERT_EQ(top.size(), 2u);
   EXPECT_EQ(top[0].key, "hottest");
   EXPECT_NEAR(top[0].share, 0.2, 0.03);
@@ -48,7 +48,7 @@ TEST(HotKeys, WhatWasHotIsForgotten) {
   for (uint64_t i = 0; i < HotKeys::kHalfLife; ++i) hot.Sample(0, "past");
   for (uint64_t i = 0; i < 3 * HotKeys::kHalfLife; ++i)
     hot.Sample(0, "present");
-  const std::vector<HotKeys::HotKey> top = hot.Top(2);
+  const std::vector<HotKey> top = hot.Top(2);
   EXPECT_EQ(top[0].key, "present");
   EXPECT_LT(top[1].share, 0.1);
 }

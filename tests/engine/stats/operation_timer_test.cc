@@ -4,6 +4,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "tests/support/fakes/manual_clock.h"
 
@@ -19,7 +20,7 @@ class OperationTimerTest : public ::testing::Test {
   }
 
   ManualClock clock_;
-  Stats stats_{{}, clock_};
+  Stats stats_{absl::Milliseconds(10), 128};
 };
 
 TEST_F(OperationTimerTest, EveryWriteIsTimed) {
@@ -45,12 +46,61 @@ TEST_F(OperationTimerTest, EveryShortReadIsCountedAndASampleOfThemTimed) {
   EXPECT_EQ(stats_.hot.Top(1)[0].key, "key");
 }
 
-TEST_F(OperationTimerTest, SlowOnesAreLogged) {
-  Run(OperationKind::kSet, "fast", absl::Milliseconds(9));
-  Run(OperationKind::kSet, "slow", absl::Milliseconds(11));
-  ASSERT_EQ(stats_.slow.size(), 1u);
-  EXPECT_EQ(stats_.slow.Newest(1)[0].key, "slow");
-  EXPECT_EQ(stats_.slow.Newest(1)[0].value_bytes, 3u);
+TEST_F(OperationTimerTest, TheStatusSaysWhatWasCalledAndHowLongItTook) {
+  Run(OperationKind::kSet, "key", absl::Milliseconds(20));
+  for (int i = 1; i < 4000; ++i)
+    Run(OperationKind::kSet, "key", absl::Microseconds(2));
+  Run(OperationKind::kGetMany, "", absl::ZeroDuration());
+
+  const std::vector<OperationStatus> called = stats_.operations.status();
+  ASSERT_EQ(called.size(), 2u);
+  EXPECT_EQ(called[0].name, "mget");
+  const OperationStatus& set = called[1];
+  EXPECT_EQ(set.name, "set");
+  EXPECT_EQ(set.calls, 4000u);
+  EXPECT_EQ(set.timed, 4000u);
+  EXPECT_NEAR(absl::ToDoubleMicroseconds(set.p99), 2, 0.1);
+  EXPECT_EQ(set.max, absl::Milliseconds(20));
+  ASSERT_EQ(set.buckets.size(), 2u);
+  EXPECT_EQ(set.buckets[0].count, 3999u);
+  EXPECT_GT(set.buckets[0].below, absl::Microseconds(2));
+  EXPECT_LE(set.buckets[0].below, absl::Microseconds(2.2));
+  EXPECT_EQ(set.buckets[1].count, 1u);
+  EXPECT_GT(set.buckets[1].below, absl::Milliseconds(20));
+}
+
+TEST_F(OperationTimerTest, SlowOnesAreLoggedWithTheStartOfTheirKey) {
+  const std::string key(1000, 'k');
+  Run(OperationKind::kSet, "fast",
+      absl::Milliseconds(10) - absl::Nanoseconds(1));
+  Run(OperationKind::kSet, key, absl::Milliseconds(10));
+  ASSERT_EQ(stats_.slow.entries().size(), 1u);
+  const SlowOperation slow = stats_.slow.entries()[0];
+  EXPECT_EQ(slow.operation, "set");
+  EXPECT_EQ(slow.took, absl::Milliseconds(10));
+  EXPECT_EQ(absl::ToUnixMillis(slow.ended), clock_.Wall().ms);
+  EXPECT_EQ(slow.key, key.substr(0, 128));
+  EXPECT_EQ(slow.key_bytes, 1000u);
+  EXPECT_EQ(slow.value_bytes, 3u);
+}
+
+TEST_F(OperationTimerTest, InfinityAndNoLengthTurnTheSlowLogOff) {
+  stats_.SetSlowLog(absl::InfiniteDuration(), 128);
+  Run(OperationKind::kSet, "a", absl::Hours(1));
+  EXPECT_TRUE(stats_.slow.entries().empty());
+  stats_.SetSlowLog(absl::ZeroDuration(), 0);
+  Run(OperationKind::kSet, "a", absl::Hours(1));
+  EXPECT_TRUE(stats_.slow.entries().empty());
+}
+
+TEST_F(OperationTimerTest, NewOptionsOfTheSlowLogCountAtOnce) {
+  for (const char* key : {"a", "b", "c"})
+    Run(OperationKind::kSet, key, absl::Milliseconds(10));
+  stats_.SetSlowLog(absl::Milliseconds(1), 2);
+  EXPECT_EQ(stats_.slow.entries().back().key, "b");
+  Run(OperationKind::kSet, "d", absl::Milliseconds(1));
+  EXPECT_EQ(stats_.slow.entries().size(), 2u);
+  EXPECT_EQ(stats_.slow.entries().front().key, "d");
 }
 
 TEST_F(OperationTimerTest, ShortReadsThatMayBeSlowAreAllLoggedButStillSampled) {
@@ -60,7 +110,7 @@ TEST_F(OperationTimerTest, ShortReadsThatMayBeSlowAreAllLoggedButStillSampled) {
     timer.MayBeSlow();
     clock_.Advance(absl::Milliseconds(11));
   }
-  EXPECT_EQ(stats_.slow.Newest(1)[0].id, kReads - 1);
+  EXPECT_EQ(stats_.slow.entries()[0].id, kReads - 1);
   EXPECT_LT(stats_.operations.times(OperationKind::kGet).count, kReads / 10);
 }
 

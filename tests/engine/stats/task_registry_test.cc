@@ -16,9 +16,9 @@ using testing::SizeIs;
 class TaskRegistryTest : public testing::Test {
  protected:
   ManualClock clock_;
-  std::vector<TaskStatus> reported_;
+  std::vector<WorkStatus> reported_;
   TaskRegistry registry_{
-      clock_, [this](const TaskStatus& task) { reported_.push_back(task); }};
+      clock_, [this](const WorkStatus& task) { reported_.push_back(task); }};
 };
 
 TEST_F(TaskRegistryTest, ListsRunningTasks) {
@@ -31,13 +31,15 @@ TEST_F(TaskRegistryTest, ListsRunningTasks) {
     EXPECT_THAT(registry_.list(), SizeIs(2));
   }
   ASSERT_THAT(registry_.list(), SizeIs(1));
-  const TaskStatus task = registry_.list()[0];
+  const WorkStatus task = registry_.list()[0];
   EXPECT_EQ(task.what, "load");
   EXPECT_EQ(task.keys, 10u);
   EXPECT_EQ(task.bytes, 700u);
-  EXPECT_EQ(task.total_keys, 120u);
+  EXPECT_EQ(task.total, 120u);
   EXPECT_EQ(task.total_bytes, 5000u);
-  EXPECT_EQ(task.elapsed, absl::Seconds(2));
+  EXPECT_EQ(task.keys_per_second, 5);
+  EXPECT_EQ(task.bytes_per_second, 350);
+  EXPECT_EQ(task.eta, absl::Seconds(22));
 }
 
 TEST_F(TaskRegistryTest, ManyKeysAreReportedTenTimesASecondAndAtTheEnd) {
@@ -81,7 +83,7 @@ TEST_F(TaskRegistryTest, AProgressTaskIsListedFromItsFirstReportOn) {
     ASSERT_THAT(registry_.list(), SizeIs(1));
     EXPECT_EQ(registry_.list()[0].keys, 30u);
     EXPECT_EQ(registry_.list()[0].bytes, 300u);
-    EXPECT_EQ(registry_.list()[0].total_keys, 40u);
+    EXPECT_EQ(registry_.list()[0].total, 40u);
   }
   EXPECT_THAT(registry_.list(), SizeIs(0));
   ASSERT_THAT(reported_, SizeIs(1));

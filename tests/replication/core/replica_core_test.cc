@@ -229,7 +229,7 @@ TEST_F(DivergedReplica, KeepsItsOldStateUntilTheNewOneIsExact) {
   EXPECT_EQ(commit->state, state);
   EXPECT_EQ(state.history, Full().history);
   EXPECT_TRUE(core.linked());
-  EXPECT_EQ(core.full_syncs(), 1u);
+  EXPECT_EQ(core.counters().full_syncs, 1u);
 }
 
 TEST_F(DivergedReplica, IsNotExactBelowTheIndexOfItsHello) {
@@ -314,8 +314,8 @@ TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
       << "the master was at 40 at the second Hello";
   Receive(Log(40, 40));
   EXPECT_NE(Find<CommitStaging>(Tick(3)), nullptr);
-  EXPECT_EQ(core.full_syncs(), 1u);
-  EXPECT_EQ(core.resumed_syncs(), 1u);
+  EXPECT_EQ(core.counters().full_syncs, 1u);
+  EXPECT_EQ(core.counters().resumed_full_syncs, 1u);
 }
 
 TEST_F(DivergedReplica, ToldTheSameAgainItGoesOnWithWhatIsStaged) {
@@ -431,8 +431,8 @@ TEST_F(DivergedReplica, RewindsKeyByKeyThenByTheLog) {
   ASSERT_NE(commit, nullptr);
   EXPECT_EQ(commit->state.history, Rewind().history);
   EXPECT_TRUE(core.linked());
-  EXPECT_EQ(core.rewinds(), 1u);
-  EXPECT_EQ(core.full_syncs(), 0u);
+  EXPECT_EQ(core.counters().rewinds, 1u);
+  EXPECT_EQ(core.counters().full_syncs, 0u);
 }
 
 TEST_F(DivergedReplica, ARewindIsNotExactBelowTheIndexOfItsHello) {

@@ -112,9 +112,9 @@ TEST_F(DroppedFilesTest, WhatIsDroppedIsToldWhenItIsSettled) {
   ASSERT_EQ(writes.size(), 6u);
   EXPECT_EQ(writes.front(), "k15=v15@2/15");
   EXPECT_EQ(writes.back(), "k20=v20@2/20");
-  EXPECT_EQ(files_->counters().writes, 6u);
-  EXPECT_EQ(files_->counters().bytes, 36u);
-  EXPECT_EQ(files_->counters().last_file, reports_[0].source.path);
+  EXPECT_EQ(files_->counters().dropped_writes, 6u);
+  EXPECT_EQ(files_->counters().dropped_bytes, 36u);
+  EXPECT_EQ(files_->counters().dropped_file, reports_[0].source.path);
   files_->Settle(group_);
   EXPECT_EQ(reports_.size(), 1u) << "once";
 }
@@ -158,7 +158,7 @@ TEST_F(DroppedFilesTest, AProcessThatDiesAfterItsSwitchTellsAtTheNextStart) {
   Restart();
   ASSERT_EQ(reports_.size(), 2u);
   EXPECT_EQ(reports_[1].source.path, reports_[0].source.path);
-  EXPECT_EQ(files_->counters().writes, 6u);
+  EXPECT_EQ(files_->counters().dropped_writes, 6u);
   reports_[1].mark_delivered();
   files_->Tidy();
   Restart();
@@ -201,7 +201,7 @@ TEST_F(DroppedFilesTest, WhatCameBackWhollyLeavesNothing) {
   files_->Settle(H({{1, 1}, {2, 15}, {4, 21}}));
   EXPECT_TRUE(reports_.empty());
   EXPECT_TRUE(Names().empty());
-  EXPECT_EQ(files_->counters().writes, 0u);
+  EXPECT_EQ(files_->counters().dropped_writes, 0u);
 }
 
 TEST_F(DroppedFilesTest, WhatCameBackAndWasDroppedAgainIsToldOnce) {
@@ -211,7 +211,7 @@ TEST_F(DroppedFilesTest, WhatCameBackAndWasDroppedAgainIsToldOnce) {
   files_->Settle(group_);
   ASSERT_EQ(reports_.size(), 1u);
   EXPECT_EQ(Read(reports_[0].source).size(), 6u);
-  EXPECT_EQ(files_->counters().writes, 6u);
+  EXPECT_EQ(files_->counters().dropped_writes, 6u);
 }
 
 TEST_F(DroppedFilesTest, ATailOfMarkersIsNothingToTell) {
@@ -263,7 +263,7 @@ TEST_F(DroppedFilesTest, WhatTheLogNoLongerHoldsIsCounted) {
   ASSERT_TRUE(tail.ok());
   EXPECT_GT(tail->unread, 0u);
   EXPECT_EQ(tail->unread + tail->records, 21u);
-  EXPECT_EQ(files_->counters().unread, tail->unread);
+  EXPECT_EQ(files_->counters().dropped_records_unread, tail->unread);
   EXPECT_EQ(Read(reports_[0].source).size(), tail->records);
 }
 

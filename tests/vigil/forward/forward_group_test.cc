@@ -310,7 +310,7 @@ TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
   group_.Follow(group_[0], group_[master], {2, NodeId{9}});
   ASSERT_TRUE(group_.AreLevel(group_[0], group_[master]));
   for (size_t i = 0; i < 3; ++i) EXPECT_EQ(On(i, "n"), "1");
-  EXPECT_EQ(group_[0].status().full_syncs, 0u) << "a rewind is enough";
+  EXPECT_EQ(group_[0].status().counters.full_syncs, 0u) << "a rewind is enough";
 }
 
 TEST_F(Forwarding,

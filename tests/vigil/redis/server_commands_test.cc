@@ -87,10 +87,10 @@ TEST_F(ServerCommands, TheSlowLogFeedsTheLatencyMonitor) {
             "+OK\r\n");
   client_("SLOWLOG RESET");
   for (const int ms : {10, 30}) {
-    service_.statistics().AddSlow({.at = absl::Now(),
-                                   .took = absl::Milliseconds(ms),
-                                   .arguments = {"keys", "*"}},
-                                  10);
+    service_.statistics().slow_log().Add({.at = absl::Now(),
+                                          .took = absl::Milliseconds(ms),
+                                          .arguments = {"keys", "*"}},
+                                         10);
   }
   EXPECT_EQ(client_("SLOWLOG LEN"), ":2\r\n");
   EXPECT_THAT(client_("SLOWLOG GET 1"),

@@ -331,7 +331,7 @@ TEST_F(RedisSession, MonitorAndTheSlowLogShowCommandsButNoPassword) {
               testing::EndsWith(" [0 127.0.0.1:1] \"set\" \"k\" \"a\\n\"\r\n"));
   EXPECT_THAT(monitor.Next(),
               testing::EndsWith("] \"auth\" \"(redacted)\"\r\n"));
-  EXPECT_THAT(service_.statistics().slow_log().at(0).arguments,
+  EXPECT_THAT(service_.statistics().slow_log().entries().at(0).arguments,
               testing::ElementsAre("auth", "(redacted)"));
   EXPECT_EQ(service_.statistics().Get(*service_.commands().Find("auth")).failed,
             1u);

@@ -10,6 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "tests/vigil/node_writers.h"
+#include "vigil/internal/node/replicator_port.h"
 #include "vigil/node.h"
 #include "vigil/reason.h"
 
@@ -313,6 +314,32 @@ TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
   EXPECT_EQ(counted(), 0u) << "the caller forwards it";
   EXPECT_FALSE(Set(b, "k", {}, absl::ZeroDuration()).ok());
   EXPECT_EQ(counted(), 1u);
+}
+
+TEST(RefusedWrites, AreCountedByReasonTogetherWithThoseOfTheEngine) {
+  EngineGroup group(PatientWithoutSyncs());
+  const SystemClock clock;
+  ReplicatorPort port(*group[0].engine, *group[0].replicator, absl::OkStatus);
+  WriteAdmission admission(*group[0].engine, port, clock, {});
+  for (const absl::Status& refusal :
+       {absl::FailedPreconditionError("role"), absl::UnavailableError("reach"),
+        absl::UnavailableError("reach"), absl::InternalError("disk"),
+        // The engine counts these, or the write itself was wrong.
+        absl::ResourceExhaustedError("full"), absl::InvalidArgumentError("key"),
+        absl::AbortedError("condition")}) {
+    admission.Count(refusal, {});
+  }
+  const BackPressureStatus all =
+      admission.back_pressure({.backlog_bytes = 77,
+                               .delayed_writes = 10,
+                               .refused = {.memory = 9, .log_full = 8}});
+  EXPECT_EQ(all.backlog_bytes, 77u);
+  EXPECT_EQ(all.delayed_writes, 10u);
+  EXPECT_EQ(all.refused.not_master, 1u);
+  EXPECT_EQ(all.refused.quorum, 2u);
+  EXPECT_EQ(all.refused.storage, 1u);
+  EXPECT_EQ(all.refused.log_full, 8u);
+  EXPECT_EQ(all.refused.memory, 9u);
 }
 
 // --- min_replicas_to_write

@@ -3,7 +3,6 @@
 #ifndef VIGIL_INTERNAL_CONFIG_CONVERSIONS_H_
 #define VIGIL_INTERNAL_CONFIG_CONVERSIONS_H_
 
-#include "engine/stats/task_registry.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/shared_options.h"
 #include "vigil/options.h"
@@ -22,8 +21,6 @@ replication::SharedOptions ToSharedOptions(const Options& options);
 // What `member` is in the group. Members are compared by identity, not by name.
 MemberKind KindOf(const replication::Configuration& configuration,
                   const replication::Member& member);
-
-WorkStatus ToWorkStatus(const engine::TaskStatus& work);
 
 }  // namespace vigil
 

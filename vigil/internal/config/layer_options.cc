@@ -38,8 +38,8 @@ engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine.log_shrinks = options.log_memory_bytes == 0;
   engine.log_disk_bytes = options.log_disk_bytes;
   engine.checkpoint_period = options.checkpoint_period;
-  engine.slow_log = {.threshold = options.slow_log_threshold,
-                     .max_length = options.slow_log_length};
+  engine.slow_log_threshold = options.slow_log_threshold;
+  engine.slow_log_length = options.slow_log_length;
   engine.databases = options.databases;
   engine.max_memory = options.max_memory;
   engine.serve_during_full_sync = options.serve_during_full_sync;

@@ -137,7 +137,7 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
     return Retry(number, write, now);
   }
   ForwardReply& reply = *answer;
-  if (reply.duplicate) ++counters_.duplicates;
+  if (reply.duplicate) ++counters_.recognised;
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown) {
     write.popped.reset();
     write.large_entry |=
@@ -253,8 +253,8 @@ MonoTime ForwardCore::next_time() const {
   return next;
 }
 
-ForwardCounters ForwardCore::counters() const {
-  ForwardCounters counters = counters_;
+ForwardingStatus ForwardCore::counters() const {
+  ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
     if (write.settles()) continue;
     counters.under_way += write.state == State::kUnderWay;

@@ -54,6 +54,7 @@
 #include "replication/protocol/position.h"
 #include "vigil/internal/forward/forward_message.h"
 #include "vigil/internal/forward/write_session.h"
+#include "vigil/status.h"
 
 namespace vigil {
 
@@ -73,16 +74,6 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // How long a caller waits, after the answer, until this node has the write.
   absl::Duration catch_up_max = absl::Seconds(1);
-};
-
-struct ForwardCounters {
-  uint64_t sent = 0;        // first copies
-  uint64_t retried = 0;     // more copies
-  uint64_t duplicates = 0;  // answered with the outcome of an earlier copy
-  uint64_t refused = 0;     // ended with an error and nothing applied
-  uint64_t unknown = 0;     // ended with an unknown outcome
-  uint64_t under_way = 0;   // at the master at this moment
-  uint64_t waiting = 0;     // for a master, a slot, or their next try
 };
 
 class ForwardCore {
@@ -145,7 +136,7 @@ class ForwardCore {
   std::vector<Action> TakeActions();
   // When to call OnTime() next.
   MonoTime next_time() const;
-  ForwardCounters counters() const;
+  ForwardingStatus counters() const;
   // Of the writes that have begun and not yet ended.
   size_t bytes() const { return bytes_; }
   bool empty() const { return writes_.empty(); }
@@ -220,7 +211,7 @@ class ForwardCore {
   size_t settlements_ = 0;  // of writes_
   uint64_t numbers_ = 0;
   std::vector<Action> actions_;
-  ForwardCounters counters_;
+  ForwardingStatus counters_;
 };
 
 }  // namespace vigil

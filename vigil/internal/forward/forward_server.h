@@ -22,16 +22,12 @@
 #include "vigil/internal/forward/session_table.h"
 #include "vigil/internal/write/ack_waiter.h"
 #include "vigil/internal/write/writer.h"
+#include "vigil/status.h"
 
 namespace vigil {
 
 class ForwardServer final : public ForwardHandler {
  public:
-  struct Counters {
-    uint64_t received = 0;
-    uint64_t duplicates = 0;  // of these: decided before
-  };
-
   // At most `permits` writes wait for their Ack.
   ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
                 Writer& writer, const Clock& clock, size_t permits);
@@ -43,7 +39,8 @@ class ForwardServer final : public ForwardHandler {
   // Answers the writes that wait, and serves no more. Idempotent.
   void Stop() { acks_.Stop(); }
 
-  Counters counters() const {
+  // Only those of a master.
+  ForwardingStatus counters() const {
     return {.received = received_, .duplicates = duplicates_};
   }
 

@@ -121,7 +121,7 @@ void Forwarder::Stop() {
   while (carrying_out_) changed_.Wait(mu_);
 }
 
-ForwardCounters Forwarder::counters() const {
+ForwardingStatus Forwarder::counters() const {
   MutexLock lock(mu_);
   return core_.counters();
 }

@@ -101,7 +101,7 @@ class Forwarder final : public Cancellable {
   // Idempotent.
   void Stop();
 
-  ForwardCounters counters() const;
+  ForwardingStatus counters() const;
   // The size of the writes that are being forwarded.
   size_t bytes() const;
 

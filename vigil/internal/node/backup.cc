@@ -28,9 +28,8 @@ class ProgressReporter {
  public:
   explicit ProgressReporter(const OnWork& on_work)
       : registry_(clock_, [on_work, exceptions = ExceptionsWithoutNode()](
-                              const engine::TaskStatus& work) {
-          if (on_work)
-            exceptions.Run("on_work", [&] { on_work(ToWorkStatus(work)); });
+                              const WorkStatus& work) {
+          if (on_work) exceptions.Run("on_work", [&] { on_work(work); });
         }) {}
 
   engine::OnProgress listener() { return item_.listener(); }

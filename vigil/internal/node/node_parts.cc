@@ -272,15 +272,9 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
     storage = *std::move(opened);
   }
   engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
-  engine::TaskRegistry::Listener on_progress;
-  if (callbacks.on_progress) {
-    on_progress = [this](const engine::TaskStatus& work) {
-      callbacks.on_progress(ToWorkStatus(work));
-    };
-  }
   auto opened = engine::Engine::Open(
       MakeEngineOptions(options), std::move(storage), clock, callbacks.logger,
-      std::move(on_progress), limit);
+      callbacks.on_progress, limit);
   if (!opened.ok()) return opened.status();
   engine = *std::move(opened);
   shortage_ = shortage;

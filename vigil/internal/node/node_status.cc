@@ -7,11 +7,12 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "engine/stats/operation_timer.h"
 #include "replication/protocol/version.h"
 #include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/layer_options.h"
-#include "vigil/internal/metrics/stats_status.h"
 #include "vigil/internal/node/node_parts.h"
+#include "vigil/internal/option_table.h"
 
 namespace vigil {
 namespace {
@@ -141,18 +142,29 @@ ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
           .uptime = uptime};
 }
 
-ForwardingStatus ForwardingStatusOf(CommandExecutor& commands) {
-  const ForwardCounters from = commands.forwarder().counters();
-  const ForwardServer::Counters server = commands.server().counters();
-  return {.sent = from.sent,
-          .retried = from.retried,
-          .recognised = from.duplicates,
-          .refused = from.refused,
-          .unknown = from.unknown,
-          .under_way = from.under_way,
-          .waiting = from.waiting,
-          .received = server.received,
-          .duplicates = server.duplicates};
+void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
+  constexpr size_t kHotKeys = 16;  // as many as fit on a screen
+  static_cast<StoreStatus&>(to) = engine.status();
+  const engine::Stats& stats = engine.stats();
+  to.hits = stats.operations.hits();
+  to.misses = stats.operations.misses();
+  to.operations = stats.operations.status();
+  to.slow_log = stats.slow.entries();
+  to.hot_keys = stats.hot.Top(kHotKeys);
+  to.big_keys = engine.big_keys();
+  to.works = engine.tasks();
+}
+
+// REQUIRES: `to` has the engine's part, to which this adds.
+void ReportWrites(CommandExecutor& commands, NodeStatus& to) {
+  to.unreplicated = commands.admission().unreplicated();
+  to.back_pressure = commands.admission().back_pressure(to.back_pressure);
+  to.forwarding = commands.forwarder().counters();
+  const ForwardingStatus served = commands.server().counters();
+  to.forwarding.received = served.received;
+  to.forwarding.duplicates = served.duplicates;
+  to.memory.forwarding_bytes = commands.forwarder().bytes();
+  to.memory.total_bytes += to.memory.forwarding_bytes;
 }
 
 }  // namespace
@@ -172,7 +184,6 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status) {
 }
 
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
-  CommandExecutor& commands = *parts.commands;
   const std::shared_ptr<const Options> options = parts.live_options->get();
   const replication::ReplicatorStatus from = parts.replicator->status();
   // Read before the engine's status, so that it is not above last_index.
@@ -180,48 +191,25 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
       from.view.role == replication::Role::kMaster
           ? std::max(from.view.commit, parts.replicator->commit_point().index)
           : from.view.commit;
-  const engine::EngineStatus engine = parts.engine->status();
   NodeStatus to{
       .role = ToRoleView(from),
       .linked = from.view.linked,
       .syncing = from.syncing,
       .loading = parts.engine->loading() || !parts.presence->HasData(),
       .chained = from.chained,
-      .last_index = engine.last_index,
-      .persisted_index = engine.persisted_index,
-      .durable_index = engine.durable_index,
       .commit_index = commit,
-      .lag = Behind(from.master_last, engine.last_index),
-      .keys = engine.keys,
-      .expired_keys = engine.expired_keys,
       .refusal = from.refusal,
-      .full_syncs = from.full_syncs,
-      .resumed_full_syncs = from.resumed_syncs,
-      .rewinds = from.rewinds,
-      .dropped_writes = from.dropped.writes,
-      .dropped_bytes = from.dropped.bytes,
-      .dropped_records_unread = from.dropped.unread,
-      .dropped_file = from.dropped.last_file,
       .missing_records = from.missing_records,
       .good_replicas = from.good_replicas,
-      .unreplicated = commands.admission().unreplicated(),
-      .forwarding = ForwardingStatusOf(commands),
-      .health = engine.health,
-      .server = ServerStatusOf(parts.options, parts.clock.Mono() - opened),
-      .persistent = !parts.engine->memory_only(),
-      .checkpoint_index = engine.checkpoint_index,
-      .log_first_index = engine.log_first_index,
-      .state_disk_bytes = engine.storage.state_bytes,
-      .log_disk_bytes = engine.storage.log_bytes};
+      .server = ServerStatusOf(parts.options, parts.clock.Mono() - opened)};
+  static_cast<ReplicaCounters&>(to) = from.counters;
+  static_cast<DroppedCounters&>(to) = from.dropped;
+  ReportEngine(*parts.engine, to);
+  ReportWrites(*parts.commands, to);
+  to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
-  ReportMemory(engine, options->eviction_policy(), commands.forwarder().bytes(),
-               to);
+  to.memory.policy = NameOf(options->eviction_policy());
   parts.memory_limit->Report(to.memory);
-  to.back_pressure = commands.admission().back_pressure(engine.pressure);
-  ReportStats(parts.engine->stats(), to);
-  to.big_keys = ToBigKeys(parts.engine->big_keys());
-  for (const engine::TaskStatus& work : parts.engine->tasks())
-    to.works.push_back(ToWorkStatus(work));
   to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();
   to.callback_exceptions = parts.callbacks.executor.exceptions().caught();
   to.watchers = parts.changes->status();

@@ -21,7 +21,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
   if (on_full == OnFull::kWait &&
       bounds_.Load().then == OnUnreplicated::kWait) {
     std::optional<WaitMeter::Wait> wait;
-    if (clock_.Mono() < deadline) wait.emplace(meter_.delays());
+    if (clock_.Mono() < deadline) wait.emplace(delays_);
     port_.AwaitCommits(deadline, [&] {
       epoch = TryAdmit(command, mirrors);
       if (!at_bound()) return true;
@@ -29,7 +29,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
       return false;
     });
   }
-  if (at_bound()) meter_.RefusedForBound();
+  if (at_bound()) CountRefusal(&RefusedWrites::unreplicated);
   return epoch;
 }
 
@@ -49,7 +49,7 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
   // A mirror refuses all other writes, and for a better reason.
   if (terms.lacks_replicas && !mirrors &&
       engine_.mirror_phase() == engine::MirrorPhase::kOff) {
-    meter_.RefusedForReplicas();
+    CountRefusal(&RefusedWrites::replicas);
     return WithReason(
         engine::Reason::kNoReplicas,
         absl::UnavailableError(absl::StrCat(
@@ -118,7 +118,27 @@ void WriteAdmission::Count(const absl::Status& refusal,
   const bool forwards =
       options_.forwards && command.timeout > absl::ZeroDuration();
   if (forwards && absl::IsFailedPrecondition(refusal)) return;
-  meter_.Refused(refusal);
+  // Other codes are of invalid writes, or the engine counts them itself.
+  if (absl::IsFailedPrecondition(refusal))
+    CountRefusal(&RefusedWrites::not_master);
+  if (absl::IsUnavailable(refusal)) CountRefusal(&RefusedWrites::quorum);
+  if (absl::IsInternal(refusal)) CountRefusal(&RefusedWrites::storage);
+}
+
+void WriteAdmission::CountRefusal(uint64_t RefusedWrites::*reason) {
+  const MutexLock lock(mu_);
+  ++(refused_.*reason);
+}
+
+BackPressureStatus WriteAdmission::back_pressure(
+    const BackPressureStatus& of_engine) const {
+  BackPressureStatus all = of_engine;
+  delays_.waits().AddTo(all);
+  const MutexLock lock(mu_);
+  all.refused = refused_;
+  all.refused.memory = of_engine.refused.memory;
+  all.refused.log_full = of_engine.refused.log_full;
+  return all;
 }
 
 UnreplicatedStatus WriteAdmission::Unreplicated(

@@ -4,7 +4,8 @@
 //   closed? ─▶ master? ─▶ can the Ack be reached? ─▶ min_replicas_to_write
 //           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
 //
-// Thread-safety: as that of the port; it has no thread or lock of its own.
+// Thread-safety: as that of the port; it has no thread, and takes its lock only
+// to count a refusal.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
 #define VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
@@ -15,11 +16,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/mutex.h"
+#include "engine/base/wait_meter.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/replication_port.h"
 #include "vigil/internal/write/write_bounds.h"
-#include "vigil/internal/write/write_meter.h"
+#include "vigil/status.h"
 
 namespace vigil {
 
@@ -68,15 +71,14 @@ class WriteAdmission {
   bool closed() const { return closed_; }
 
   UnreplicatedStatus unreplicated() const;
-  // Includes what the engine has counted.
-  BackPressureStatus back_pressure(const engine::WritePressure& engine) const {
-    return meter_.Read(engine);
-  }
+  // Adds its own counts to those of the engine.
+  BackPressureStatus back_pressure(const BackPressureStatus& of_engine) const;
 
  private:
   absl::StatusOr<Epoch> TryAdmit(const Command& command, bool mirrors);
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;
+  void CountRefusal(uint64_t RefusedWrites::*reason);
   // `now` is only needed for the age.
   UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms,
                                   MonoTime now) const;
@@ -86,7 +88,9 @@ class WriteAdmission {
   const Clock& clock_;
   const WriterOptions options_;
   AtomicWriteBounds bounds_{options_.bounds};
-  WriteMeter meter_;
+  WaitMeter delays_;  // at a max_unreplicated_ bound
+  mutable Mutex mu_;
+  RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
   std::atomic<bool> closed_{false};
 };
 

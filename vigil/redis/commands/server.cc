@@ -31,11 +31,12 @@ void ConfigResetStat(Call& call) {
 }
 
 void SlowLogLength(Call& call) {
-  call.reply.Integer(std::ssize(call.service().statistics().slow_log()));
+  call.reply.Integer(
+      std::ssize(call.service().statistics().slow_log().entries()));
 }
 
 void SlowLogReset(Call& call) {
-  call.service().statistics().ResetSlowLog();
+  call.service().statistics().slow_log().Trim(0);
   call.reply.Ok();
 }
 

@@ -1,6 +1,6 @@
 // SLOWLOG, LATENCY and MEMORY.
 #include <algorithm>
-#include <deque>
+#include <vector>
 
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -17,7 +17,7 @@ std::map<int64_t, int64_t> LatencySamples(State& state, Service& service) {
   const int64_t threshold = state.latency_threshold_ms;
   if (threshold == 0) return samples;
   const MutexLock lock(state.mutex);
-  for (const SlowCommand& slow : service.statistics().slow_log()) {
+  for (const SlowCommand& slow : service.statistics().slow_log().entries()) {
     const int64_t took = absl::ToInt64Milliseconds(slow.took);
     if (took < threshold || slow.at <= state.latency_reset) continue;
     int64_t& longest = samples[absl::ToUnixSeconds(slow.at)];
@@ -38,7 +38,8 @@ void SlowLogGet(Call& call) {
       call.size() == 2 ? 10 : ParseInteger(call[2]).value_or(-2);
   if (count < -1)
     return call.reply.Error("ERR count should be greater than or equal to -1");
-  std::deque<SlowCommand> log = call.service().statistics().slow_log();
+  std::vector<SlowCommand> log =
+      call.service().statistics().slow_log().entries();
   if (count >= 0 && count < std::ssize(log)) log.resize(count);
   call.reply.Array(log.size());
   for (const SlowCommand& slow : log) {

@@ -1,7 +1,5 @@
 #include "vigil/redis/dispatch/statistics.h"
 
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 
 namespace vigil::redis {
@@ -74,13 +72,6 @@ void Statistics::AddError(std::string_view reply) {
     ++errors_[code];
 }
 
-void Statistics::AddSlow(SlowCommand slow, size_t length_max) {
-  const MutexLock lock(mutex_);
-  slow.id = next_slow_id_++;
-  slow_log_.push_front(std::move(slow));
-  while (slow_log_.size() > length_max) slow_log_.pop_back();
-}
-
 uint64_t Statistics::Get(Counter counter) const {
   uint64_t sum = 0;
   for (const Stripe& stripe : stripes_)
@@ -106,11 +97,6 @@ std::map<std::string, uint64_t> Statistics::errors() const {
   return errors_;
 }
 
-std::deque<SlowCommand> Statistics::slow_log() const {
-  const MutexLock lock(mutex_);
-  return slow_log_;
-}
-
 void Statistics::Reset() {
   for (Stripe& stripe : stripes_) {
     for (Cell& cell : stripe.counters) cell = 0;
@@ -119,11 +105,6 @@ void Statistics::Reset() {
   }
   const MutexLock lock(mutex_);
   errors_.clear();
-}
-
-void Statistics::ResetSlowLog() {
-  const MutexLock lock(mutex_);
-  slow_log_.clear();
 }
 
 }  // namespace vigil::redis

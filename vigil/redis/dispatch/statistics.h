@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <string>
 #include <string_view>
@@ -17,6 +16,7 @@
 
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
+#include "engine/base/slow_log.h"
 #include "vigil/redis/dispatch/command_table.h"
 
 namespace vigil::redis {
@@ -72,18 +72,14 @@ class Statistics {
   void AddRejection(const Command& command);
   // `reply` begins with '-'.
   void AddError(std::string_view reply);
-  // Sets the id, and keeps the newest `length_max`.
-  void AddSlow(SlowCommand slow, size_t length_max);
 
   uint64_t Get(Counter counter) const;
   CommandCounts Get(const Command& command) const;
   // By code: "ERR", "NOAUTH".
   std::map<std::string, uint64_t> errors() const;
-  // The newest first.
-  std::deque<SlowCommand> slow_log() const;
+  SlowLog<SlowCommand>& slow_log() { return slow_log_; }
 
   void Reset();  // all but the slow log
-  void ResetSlowLog();
 
  private:
   using Cell = std::atomic<uint64_t>;
@@ -102,8 +98,7 @@ class Statistics {
   std::vector<Stripe> stripes_ = std::vector<Stripe>(kStripes);
   mutable Mutex mutex_;
   std::map<std::string, uint64_t> errors_ ABSL_GUARDED_BY(mutex_);
-  std::deque<SlowCommand> slow_log_ ABSL_GUARDED_BY(mutex_);
-  uint64_t next_slow_id_ ABSL_GUARDED_BY(mutex_) = 0;
+  SlowLog<SlowCommand> slow_log_;
 };
 
 }  // namespace vigil::redis

@@ -339,9 +339,10 @@ void Session::Record(const Command& command, Arguments arguments, int database,
   const Peer& peer = mailbox_->peer();
   if (const absl::Duration took = absl::Nanoseconds(nanoseconds);
       took >= options_->slow_log_threshold && !command.has(kSkipSlowLog)) {
-    service_.statistics().AddSlow({0, now_, took, Abridged(command, arguments),
-                                   peer.address, state_.name},
-                                  options_->slow_log_length);
+    service_.statistics().slow_log().Add(
+        {0, now_, took, Abridged(command, arguments), peer.address,
+         state_.name},
+        options_->slow_log_length);
   }
   if (service_.clients().monitored() && !command.has(kAdmin)) {
     const std::string source =
