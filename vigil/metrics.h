@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "vigil/status.h"
 
@@ -41,6 +42,14 @@ std::string Metrics(const NodeStatus& status);
 // Latencystats, Latencyhistogram, Keyspace, Slowlog, Hotkeys, Bigkeys. Empty if
 // there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
+
+// The lines of one of these sections.
+struct InfoField {
+  std::string name;
+  std::string value;
+};
+std::vector<InfoField> InfoFields(const NodeStatus& status,
+                                  std::string_view section);
 
 // The whole status as one line of JSON, with the names of status.h. Durations are
 // in seconds, times in seconds since 1970. What is infinite, absent or OK is null.

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/record/glob.h"
+#include "vigil/metrics.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/dispatch/call.h"
@@ -72,7 +74,7 @@ class Sentinel {
     const MutexLock lock(events_mutex_);
     for (const SentinelEvent& each : scripts_.Poll(absl::Now())) Publish(each);
   }
-  std::string Info();
+  std::vector<InfoField> Info();
   void SaveIfDue() {
     const std::vector<MonitorConfig> present = Present().monitors;
     if (std::exchange(last_seen_, present) != present) save_due_ = true;
@@ -167,20 +169,24 @@ void Sentinel::OnEvent(MasterView& view, const SentinelEvent& event) {
   scripts_.Add(std::move(words));
 }
 
-std::string Sentinel::Info() {
-  std::string masters;
-  int count = 0;
+std::vector<InfoField> Sentinel::Info() {
+  std::vector<InfoField> masters;
   for (const auto& [name, monitor] : monitors()) {
     monitor->WithView([&](MasterView& view) {
-      absl::StrAppend(&masters, "master", count++, ":", view.Summary(), "\n");
+      masters.push_back(
+          {absl::StrCat("master", masters.size()), view.Summary()});
     });
   }
   const MutexLock lock(events_mutex_);
-  return absl::StrCat("sentinel_masters:", count,
-                      "\nsentinel_tilt:0\nsentinel_tilt_since_seconds:-1",
-                      "\nsentinel_running_scripts:", scripts_.running(),
-                      "\nsentinel_scripts_queue_length:", scripts_.queued(),
-                      "\nsentinel_simulate_failure_flags:0\n", masters);
+  std::vector<InfoField> fields = {
+      {"sentinel_masters", absl::StrCat(masters.size())},
+      {"sentinel_tilt", "0"},
+      {"sentinel_tilt_since_seconds", "-1"},
+      {"sentinel_running_scripts", absl::StrCat(scripts_.running())},
+      {"sentinel_scripts_queue_length", absl::StrCat(scripts_.queued())},
+      {"sentinel_simulate_failure_flags", "0"}};
+  fields.insert(fields.end(), masters.begin(), masters.end());
+  return fields;
 }
 
 std::shared_ptr<Monitor> Sentinel::Named(Call& call) {

@@ -1,6 +1,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <sstream>
 #include <string>
 
 #include "vigil/metrics.h"
@@ -136,7 +138,6 @@ used_memory:1000
 used_memory_human:1000B
 used_memory_dataset:700
 used_memory_table:200
-used_memory_overhead:300
 log_memory:5000
 deleted_keys_memory:123
 free_memory:11
@@ -151,6 +152,7 @@ lazyfreed_objects:12
 maxmemory:1610612736
 maxmemory_human:1.50G
 maxmemory_policy:s3-fifo
+used_memory_overhead:300
 allocator_frag_ratio:1.07
 
 # Persistence
@@ -351,6 +353,25 @@ log_disk_bytes:0
 
 TEST(Info, AnUnknownSectionIsEmpty) {
   EXPECT_EQ(InfoText(Master(), "clients"), "");
+}
+
+TEST(Info, TheFieldsOfASectionAreItsLines) {
+  const auto fields = InfoFields(Master(), "KEYSPACE");
+  ASSERT_EQ(fields.size(), 2u);
+  EXPECT_EQ(fields[1].name, "db7");
+  EXPECT_EQ(fields[1].value, "keys=1,expires=0");
+}
+
+// Prometheus refuses a text in which a metric begins twice.
+TEST(Metrics, EachHasOneHeading) {
+  std::set<std::string> headings;
+  std::istringstream text(Metrics(Master()));
+  for (std::string line; std::getline(text, line);) {
+    if (!line.starts_with("# TYPE")) continue;
+    EXPECT_TRUE(headings.insert(line).second) << line;
+  }
+  EXPECT_TRUE(headings.contains("# TYPE vigil_unreplicated_bytes gauge"));
+  EXPECT_FALSE(headings.contains("# TYPE vigil_replication_linked gauge"));
 }
 
 TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {

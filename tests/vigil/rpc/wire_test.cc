@@ -9,6 +9,7 @@
 #include <sstream>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "vigil/internal/rpc/fields.h"
@@ -22,6 +23,10 @@ using testing::HasSubstr;
 // Describes every field, a line each. With `fill` it first gives each a value that
 // is not its default.
 struct EveryField {
+  void operator()(const char* name, auto& value, const auto& /*column*/,
+                  const auto&... /*more*/) {
+    (*this)(name, value);
+  }
   template <typename T>
   void operator()(const char* name, T& value) {
     if constexpr (requires { VisitFields(value, *this); }) {
@@ -94,6 +99,33 @@ TEST(AdminWire, EveryFieldOfEveryMessageArrives) {
     Reply returned = DecodeReply(request, EncodeReply(request, reply)).value();
     EXPECT_EQ(Describe(returned, false), answered);
   }
+}
+
+// A base counts as one.
+template <typename Struct, size_t kAtLeast = 0>
+constexpr size_t CountMembers() {
+  if constexpr (HasMembers<Struct>(std::make_index_sequence<kAtLeast + 1>()))
+    return CountMembers<Struct, kAtLeast + 1>();
+  else
+    return kAtLeast;
+}
+
+template <typename Struct, typename... Bases>
+void ExpectARowForEachMember() {
+  const Struct status;
+  size_t rows = 0;
+  VisitFields(status, [&](const auto&...) { ++rows; });
+  EXPECT_EQ(rows, (CountMembers<Struct>() + ... + (CountMembers<Bases>() - 1)));
+}
+
+TEST(StatusTable, HasARowForEachMember) {
+  ExpectARowForEachMember<MemoryStatus>();
+  ExpectARowForEachMember<RefusedWrites>();
+  ExpectARowForEachMember<BackPressureStatus>();
+  ExpectARowForEachMember<UnreplicatedStatus>();
+  ExpectARowForEachMember<ForwardingStatus>();
+  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters,
+                          DroppedCounters>();
 }
 
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {

@@ -1,5 +1,7 @@
 #include <algorithm>
 #include <cstdint>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -8,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "vigil/internal/metrics/status_table.h"
 #include "vigil/metrics.h"
 
 namespace vigil {
@@ -52,18 +55,39 @@ HostPort Split(const std::string& address) {
 // The lines of one section.
 class Lines {
  public:
-  template <typename Value>
-  void Add(std::string_view name, const Value& value) {
-    absl::StrAppend(&text_, View(name), ":", value, "\n");
+  template <typename... Parts>
+  void Add(std::string name, const Parts&... parts) {
+    fields_.push_back({std::move(name), absl::StrCat(parts...)});
   }
-  // For text of unknown content: escaped, so that it stays on one line.
-  void AddWords(std::string_view name, absl::string_view words) {
-    Add(name, absl::CHexEscape(words));
+  // For text of unknown content: escaped, so that it stays on one line. No line
+  // if it is empty.
+  void AddWords(std::string name, absl::string_view words) {
+    if (!words.empty()) Add(std::move(name), absl::CHexEscape(words));
   }
-  const std::string& text() const { return text_; }
+  // What status_table.h has for this section.
+  void AddRows(const NodeStatus& status, metrics::Section section) {
+    metrics::ForEachRow<metrics::Info>(
+        status, [&](const metrics::Info& row, const auto& value) {
+          if (row.section == section) AddRow(row, value);
+        });
+  }
+  std::vector<InfoField> Take() { return std::move(fields_); }
 
  private:
-  std::string text_;
+  void AddRow(const metrics::Info& row, uint64_t value) {
+    if (row.unit != metrics::kErrors) Add(row.name, value);
+    if (row.unit == metrics::kErrors && value != 0)
+      Add(row.name, "count=", value);
+    if (row.unit == metrics::kHumanBytes)
+      Add(absl::StrCat(row.name, "_human"), Human(value));
+  }
+  void AddRow(const metrics::Info& row, absl::Duration value) {
+    Add(row.name, row.unit == metrics::kMilliseconds
+                      ? absl::ToInt64Milliseconds(value)
+                      : absl::ToInt64Microseconds(value));
+  }
+
+  std::vector<InfoField> fields_;
 };
 
 void Server(const NodeStatus& s, Lines& lines) {
@@ -80,26 +104,10 @@ void Server(const NodeStatus& s, Lines& lines) {
 
 void Memory(const NodeStatus& s, Lines& lines) {
   const MemoryStatus& m = s.memory;
-  lines.Add("used_memory", m.used_bytes);
-  lines.Add("used_memory_human", Human(m.used_bytes));
-  lines.Add("used_memory_dataset", m.entries_bytes);
-  lines.Add("used_memory_table", m.table_bytes);
-  lines.Add("used_memory_overhead", m.table_bytes + m.overhead_bytes);
-  lines.Add("log_memory", m.log_bytes);
-  lines.Add("deleted_keys_memory", m.gone_keys_bytes);
-  lines.Add("free_memory", m.free_bytes);
-  lines.Add("storage_memory", m.storage_bytes);
-  lines.Add("staging_memory", m.staging_bytes);
-  lines.Add("forwarding_memory", m.forwarding_bytes);
-  lines.Add("total_memory", m.total_bytes);
-  lines.Add("total_memory_human", Human(m.total_bytes));
-  lines.Add("lazyfree_pending_objects", m.unfreed_values);
-  lines.Add("lazyfree_pending_bytes", m.unfreed_bytes);
-  lines.Add("lazyfreed_objects", m.freed_values);
-  lines.Add("maxmemory", m.limit_bytes);
-  lines.Add("maxmemory_human", Human(m.limit_bytes));
+  lines.AddRows(s, metrics::kMemory);
   lines.Add("maxmemory_policy", m.policy);
   if (!m.warning.empty()) lines.Add("maxmemory_warning", m.warning);
+  lines.Add("used_memory_overhead", m.table_bytes + m.overhead_bytes);
   if (m.fragmentation != 0) {
     lines.Add("allocator_frag_ratio", absl::StrFormat("%.2f", m.fragmentation));
   }
@@ -120,25 +128,16 @@ std::string InWords(const WorkStatus& work) {
 
 void Persistence(const NodeStatus& s, Lines& lines) {
   lines.Add("loading", s.syncing || s.loading ? 1 : 0);
-  lines.Add("persistent", s.persistent ? 1 : 0);
-  lines.Add("last_index", s.last_index);
-  lines.Add("persisted_index", s.persisted_index);
-  lines.Add("durable_index", s.durable_index);
-  lines.Add("log_first_index_in_memory", s.log_first_index);
-  lines.Add("state_disk_bytes", s.state_disk_bytes);
-  lines.Add("log_disk_bytes", s.log_disk_bytes);
+  lines.AddRows(s, metrics::kPersistence);
   if (s.persistent) {
-    lines.Add("checkpoint_index", s.checkpoint_index);
     // The two indexes were read one after the other: the checkpoint may be
     // ahead.
     const uint64_t saved = std::min(s.checkpoint_index, s.last_index);
     lines.Add("rdb_changes_since_last_save", s.last_index - saved);
     lines.Add("aof_last_write_status", s.health.ok() ? "ok" : "err");
-    if (!s.health.ok())
-      lines.AddWords("aof_last_write_error", s.health.message());
-  }
-  if (s.persistent)
+    lines.AddWords("aof_last_write_error", s.health.message());
     lines.Add("aof_buffer_length", s.back_pressure.backlog_bytes);
+  }
   for (size_t i = 0; i < s.works.size(); ++i)
     lines.Add(absl::StrFormat("work%d", i), InWords(s.works[i]));
 }
@@ -149,22 +148,7 @@ void Stats(const NodeStatus& s, Lines& lines) {
     calls += operation.calls;
   }
   lines.Add("total_commands_processed", calls);
-  lines.Add("keyspace_hits", s.hits);
-  lines.Add("keyspace_misses", s.misses);
-  lines.Add("dropped_log_lines", s.dropped_log_lines);
-  lines.Add("callback_exceptions", s.callback_exceptions);
-  lines.Add("expired_keys", s.expired_keys);
-  lines.Add("evicted_keys", s.evicted_keys);
-  lines.Add("waiting_writes", s.back_pressure.waiting_writes);
-  lines.Add("delayed_writes", s.back_pressure.delayed_writes);
-  lines.Add("delayed_writes_usec",
-            absl::ToInt64Microseconds(s.back_pressure.delayed));
-  lines.Add("full_syncs_taken", s.full_syncs);
-  lines.Add("full_syncs_resumed", s.resumed_full_syncs);
-  lines.Add("rewinds_taken", s.rewinds);
-  lines.Add("dropped_writes", s.dropped_writes);
-  lines.Add("dropped_bytes", s.dropped_bytes);
-  lines.Add("dropped_records_unread", s.dropped_records_unread);
+  lines.AddRows(s, metrics::kStats);
   if (!s.dropped_file.empty()) lines.Add("dropped_file", s.dropped_file);
 }
 
@@ -196,73 +180,40 @@ void Replication(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.replicas.size(); ++i) {
     const ReplicaStatus& replica = s.replicas[i];
     const HostPort at = Split(replica.address);
-    lines.Add(absl::StrFormat("slave%d", i),
-              absl::StrCat(
-                  "ip=", at.host, ",port=", at.port,
-                  ",state=", StateOf(replica), ",offset=", replica.held_index,
-                  ",lag=", absl::ToInt64Seconds(replica.silence),
-                  ",name=", replica.name, ",records_behind=", replica.lag,
-                  ",kind=", View(ToString(replica.kind))));
+    lines.Add(absl::StrFormat("slave%d", i), "ip=", at.host, ",port=", at.port,
+              ",state=", StateOf(replica), ",offset=", replica.held_index,
+              ",lag=", absl::ToInt64Seconds(replica.silence),
+              ",name=", replica.name, ",records_behind=", replica.lag,
+              ",kind=", View(ToString(replica.kind)));
   }
   lines.Add("member_kind", View(ToString(s.kind)));
   lines.Add("members_version", s.members_version);
   for (size_t i = 0; i < s.members.size(); ++i) {
     const MemberStatus& member = s.members[i];
-    lines.Add(absl::StrFormat("group_member%d", i),
-              absl::StrCat("name=", member.name, ",address=", member.address,
-                           ",kind=", View(ToString(member.kind))));
+    lines.Add(absl::StrFormat("group_member%d", i), "name=", member.name,
+              ",address=", member.address,
+              ",kind=", View(ToString(member.kind)));
   }
   if (!s.members_change.empty()) lines.Add("members_change", s.members_change);
   lines.Add("master_replid", s.lineage);
   lines.Add("master_repl_offset", master ? s.last_index : s.last_index + s.lag);
   lines.Add("epoch", s.role.epoch);
-  lines.Add("commit_index", s.commit_index);
-  if (master) {
-    lines.Add("missing_records", s.missing_records);
-    lines.Add("min_slaves_good_slaves", s.good_replicas);
-    lines.Add("unreplicated_operations", s.unreplicated.operations);
-    lines.Add("unreplicated_bytes", s.unreplicated.bytes);
-    lines.Add("unreplicated_age_ms",
-              absl::ToInt64Milliseconds(s.unreplicated.age));
-  }
-  if (!s.role.reason.empty()) lines.AddWords("role_reason", s.role.reason);
+  lines.AddRows(s, metrics::kReplication);
+  lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
-  if (!s.obstacle.empty()) lines.AddWords("failover_obstacle", s.obstacle);
-  if (!s.possible_loss.empty())
-    lines.AddWords("possible_loss", s.possible_loss);
-  if (!s.refusal.empty()) lines.AddWords("master_refusal", s.refusal);
+  lines.AddWords("failover_obstacle", s.obstacle);
+  lines.AddWords("possible_loss", s.possible_loss);
+  lines.AddWords("master_refusal", s.refusal);
 }
 
 // Writes that replicas forward to the master. Redis has no such section.
 void Forwarding(const NodeStatus& s, Lines& lines) {
-  const ForwardingStatus& forwarding = s.forwarding;
-  lines.Add("forwarded_writes", forwarding.sent);
-  lines.Add("forwarded_writes_retried", forwarding.retried);
-  lines.Add("forwarded_writes_recognised", forwarding.recognised);
-  lines.Add("forwarded_writes_refused", forwarding.refused);
-  lines.Add("forwarded_writes_unknown", forwarding.unknown);
-  lines.Add("forwarded_writes_under_way", forwarding.under_way);
-  lines.Add("forwarded_writes_waiting", forwarding.waiting);
-  lines.Add("forwarded_writes_received", forwarding.received);
-  lines.Add("forwarded_writes_duplicates", forwarding.duplicates);
+  lines.AddRows(s, metrics::kForwarding);
 }
 
-// The errors of refused writes. The first four names are Redis'.
+// The errors of refused writes.
 void Errorstats(const NodeStatus& s, Lines& lines) {
-  const RefusedWrites& refused = s.back_pressure.refused;
-  const struct {
-    std::string_view name;
-    uint64_t count;
-  } errors[] = {
-      {"OOM", refused.memory},          {"NOREPLICAS", refused.replicas},
-      {"READONLY", refused.not_master}, {"MISCONF", refused.storage},
-      {"LOGFULL", refused.log_full},    {"UNREPLICATED", refused.unreplicated},
-      {"NOQUORUM", refused.quorum}};
-  for (const auto& [name, count] : errors) {
-    if (count == 0) continue;
-    lines.Add(absl::StrCat("errorstat_", View(name)),
-              absl::StrCat("count=", count));
-  }
+  lines.AddRows(s, metrics::kErrorstats);
 }
 
 // The sentinel in this process, which watches one group. A private store has
@@ -277,39 +228,32 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
   lines.Add("sentinel_masters", 1);
   lines.Add("sentinel_tilt", s.tilt ? 1 : 0);
   const size_t members = s.peers.size() + 1;
-  lines.Add(
-      "master0",
-      absl::StrCat("name=", s.server.group, ",status=",
-                   s.odown                                        ? "odown"
-                   : s.role.master.empty() || down(s.role.master) ? "sdown"
-                                                                  : "ok",
-                   ",address=", s.role.master_address, ",slaves=", members - 1,
-                   ",sentinels=", members));
+  lines.Add("master0", "name=", s.server.group, ",status=",
+            s.odown                                        ? "odown"
+            : s.role.master.empty() || down(s.role.master) ? "sdown"
+                                                           : "ok",
+            ",address=", s.role.master_address, ",slaves=", members - 1,
+            ",sentinels=", members);
   for (size_t i = 0; i < s.peers.size(); ++i) {
     const PeerStatus& peer = s.peers[i];
     const HostPort at = Split(peer.address);
     const bool master = peer.name == s.role.master;
     lines.Add(
-        absl::StrFormat("member%d", i),
-        absl::StrCat(
-            "name=", peer.name, ",ip=", at.host, ",port=", at.port,
-            ",role=", master ? "master" : "slave",
-            ",status=", peer.sdown ? "sdown" : "ok",
-            ",last-ok-ping-reply=", absl::ToInt64Milliseconds(peer.last_seen)));
-    if (!peer.refusal.empty())
-      lines.AddWords(absl::StrFormat("member%d_refusal", i), peer.refusal);
-    if (!peer.down_reason.empty())
-      lines.AddWords(absl::StrFormat("member%d_down_reason", i),
-                     peer.down_reason);
+        absl::StrFormat("member%d", i), "name=", peer.name, ",ip=", at.host,
+        ",port=", at.port, ",role=", master ? "master" : "slave",
+        ",status=", peer.sdown ? "sdown" : "ok",
+        ",last-ok-ping-reply=", absl::ToInt64Milliseconds(peer.last_seen));
+    lines.AddWords(absl::StrFormat("member%d_refusal", i), peer.refusal);
+    lines.AddWords(absl::StrFormat("member%d_down_reason", i),
+                   peer.down_reason);
   }
 }
 
 void Watchers(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.watchers.size(); ++i) {
     const WatcherStatus& watcher = s.watchers[i];
-    lines.Add(absl::StrFormat("watcher%d", i),
-              absl::StrCat("index=", watcher.index, ",records_behind=",
-                           watcher.behind, ",gaps=", watcher.gaps));
+    lines.Add(absl::StrFormat("watcher%d", i), "index=", watcher.index,
+              ",records_behind=", watcher.behind, ",gaps=", watcher.gaps);
   }
 }
 
@@ -332,9 +276,8 @@ void Latencystats(const NodeStatus& s, Lines& lines) {
   for (const OperationStatus& operation : s.operations) {
     if (operation.timed == 0) continue;
     lines.Add(absl::StrCat("latency_percentiles_usec_", operation.name),
-              absl::StrCat("p50=", Usec(operation.p50), ",p99=",
-                           Usec(operation.p99), ",p99.9=", Usec(operation.p999),
-                           ",max=", Usec(operation.max)));
+              "p50=", Usec(operation.p50), ",p99=", Usec(operation.p99),
+              ",p99.9=", Usec(operation.p999), ",max=", Usec(operation.max));
   }
 }
 
@@ -365,20 +308,18 @@ void Latencyhistogram(const NodeStatus& s, Lines& lines) {
 
 void Keyspace(const NodeStatus& s, Lines& lines) {
   for (const KeyspaceStatus& keyspace : s.keyspaces) {
-    lines.Add(
-        absl::StrFormat("db%d", keyspace.database),
-        absl::StrCat("keys=", keyspace.keys, ",expires=", keyspace.expires));
+    lines.Add(absl::StrFormat("db%d", keyspace.database),
+              "keys=", keyspace.keys, ",expires=", keyspace.expires);
   }
 }
 
 void Slowlog(const NodeStatus& s, Lines& lines) {
   for (const SlowOperation& slow : s.slow_log) {
     lines.Add(absl::StrFormat("slow%d", slow.id),
-              absl::StrCat("time=", absl::ToUnixSeconds(slow.ended),
-                           ",usec=", absl::ToInt64Microseconds(slow.took),
-                           ",command=", slow.operation, ",key_bytes=",
-                           slow.key_bytes, ",value_bytes=", slow.value_bytes,
-                           ",key=", Quoted(slow.key)));
+              "time=", absl::ToUnixSeconds(slow.ended),
+              ",usec=", absl::ToInt64Microseconds(slow.took),
+              ",command=", slow.operation, ",key_bytes=", slow.key_bytes,
+              ",value_bytes=", slow.value_bytes, ",key=", Quoted(slow.key));
   }
 }
 
@@ -395,13 +336,16 @@ void Hotkeys(const NodeStatus& s, Lines& lines) {
 void Bigkeys(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.big_keys.size(); ++i) {
     const BigKey& big = s.big_keys[i];
-    lines.Add(absl::StrFormat("big%d", i),
-              absl::StrCat("db=", big.database, ",bytes=", big.bytes,
-                           ",key=", Quoted(big.key)));
+    lines.Add(absl::StrFormat("big%d", i), "db=", big.database,
+              ",bytes=", big.bytes, ",key=", Quoted(big.key));
   }
 }
 
 struct Section {
+  bool Is(std::string_view asked) const {
+    return absl::EqualsIgnoreCase(View(asked), View(name));
+  }
+
   std::string_view name;
   void (*write)(const NodeStatus&, Lines&);
 };
@@ -426,16 +370,22 @@ constexpr Section kSections[] = {
 
 }  // namespace
 
+std::vector<InfoField> InfoFields(const NodeStatus& status,
+                                  std::string_view section) {
+  Lines lines;
+  for (const Section& each : kSections) {
+    if (each.Is(section)) each.write(status, lines);
+  }
+  return lines.Take();
+}
+
 std::string InfoText(const NodeStatus& status, std::string_view section) {
   std::string text;
   for (const Section& each : kSections) {
-    const bool wanted = section.empty() ||
-                        absl::EqualsIgnoreCase(View(section), View(each.name));
-    if (!wanted) continue;
-    Lines lines;
-    each.write(status, lines);
-    absl::StrAppend(&text, text.empty() ? "" : "\n", "# ", View(each.name),
-                    "\n", lines.text());
+    if (!section.empty() && !each.Is(section)) continue;
+    absl::StrAppend(&text, text.empty() ? "# " : "\n# ", View(each.name), "\n");
+    for (const auto& [name, value] : InfoFields(status, each.name))
+      absl::StrAppend(&text, name, ":", value, "\n");
   }
   return text;
 }

@@ -5,24 +5,24 @@
 //   VisitFields(s, visit)  calls  visit("role", s.role), visit("epoch", s.epoch), ...
 //
 // A member that is missing from its table does not compile. One that is missing
-// from the .proto file fails tests/vigil/rpc/wire_test.cc.
+// from the .proto file fails tests/vigil/rpc/wire_test.cc. The tables of NodeStatus
+// and its counters have more columns, and are in metrics/status_table.h.
 #ifndef VIGIL_INTERNAL_RPC_FIELDS_H_
 #define VIGIL_INTERNAL_RPC_FIELDS_H_
 
 #include <algorithm>
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 
+#include "vigil/internal/metrics/status_table.h"
 #include "vigil/internal/rpc/admin_message.h"
 
 namespace vigil::admin {
 
-// google.protobuf.Duration and Timestamp, Error, and an entry of a map.
+// google.protobuf.Duration and Timestamp, Error, and entries of maps.
 struct Seconds {
   int64_t seconds = 0;
   int nanos = 0;
@@ -34,6 +34,10 @@ struct Error {
 struct MapEntry {
   std::string key;
   std::string value;
+};
+struct NamedCounter {
+  std::string key;
+  uint64_t value = 0;
 };
 
 template <size_t>
@@ -48,8 +52,8 @@ constexpr bool HasMembers(std::index_sequence<kIndex...>) {
   return requires { Struct{AnyValue<kIndex>{}...}; };
 }
 
-template <typename S, typename Struct>
-concept MaybeConst = std::same_as<std::remove_const_t<S>, Struct>;
+using metrics::MaybeConst;
+using metrics::VisitFields;
 
 #define F(name) visit(#name, s.name)
 #define VIGIL_FIELDS(Struct, ...)                                              \
@@ -66,6 +70,7 @@ concept MaybeConst = std::same_as<std::remove_const_t<S>, Struct>;
 VIGIL_FIELDS(Seconds, F(seconds), F(nanos))
 VIGIL_FIELDS(Error, F(code), F(message))
 VIGIL_FIELDS(MapEntry, F(key), F(value))
+VIGIL_FIELDS(NamedCounter, F(key), F(value))
 
 VIGIL_FIELDS(RoleView, F(role), F(epoch), F(master), F(master_address),
              F(reason))
@@ -75,23 +80,10 @@ VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
              F(ended), F(took), F(cause), F(candidates), F(steps))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
              F(held_index), F(lag), F(silence))
-VIGIL_FIELDS(UnreplicatedStatus, F(operations), F(bytes), F(age))
-VIGIL_FIELDS(ForwardingStatus, F(sent), F(retried), F(recognised), F(refused),
-             F(unknown), F(under_way), F(waiting), F(received), F(duplicates))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
              F(refusal), F(down_reason), F(refusal_reason))
 VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address),
              F(port), F(process_id), F(uptime))
-VIGIL_FIELDS(RefusedWrites, F(memory), F(log_full), F(unreplicated),
-             F(replicas), F(quorum), F(not_master), F(storage))
-VIGIL_FIELDS(BackPressureStatus, F(backlog_bytes), F(waiting_writes),
-             F(delayed_writes), F(delayed), F(refused))
-VIGIL_FIELDS(MemoryStatus, F(policy), F(limit_bytes), F(used_bytes),
-             F(entries_bytes), F(table_bytes), F(overhead_bytes), F(log_bytes),
-             F(gone_keys_bytes), F(free_bytes), F(storage_bytes),
-             F(staging_bytes), F(forwarding_bytes), F(total_bytes),
-             F(unfreed_values), F(unfreed_bytes), F(freed_values),
-             F(fragmentation), F(warning))
 VIGIL_FIELDS(LatencyBucket, F(below), F(count))
 VIGIL_FIELDS(OperationStatus, F(name), F(calls), F(timed), F(mean), F(p50),
              F(p99), F(p999), F(max), F(buckets), F(total))
@@ -103,22 +95,6 @@ VIGIL_FIELDS(SlowOperation, F(id), F(ended), F(took), F(operation), F(key),
              F(key_bytes), F(value_bytes))
 VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(share_max))
 VIGIL_FIELDS(BigKey, F(database), F(key), F(bytes))
-VIGIL_FIELDS(NodeStatus, F(role), F(linked), F(syncing), F(loading), F(chained),
-             F(last_index), F(persisted_index), F(durable_index),
-             F(commit_index), F(lag), F(keys), F(expired_keys), F(refusal),
-             F(full_syncs), F(resumed_full_syncs), F(rewinds),
-             F(dropped_writes), F(dropped_bytes), F(dropped_records_unread),
-             F(dropped_file), F(missing_records), F(good_replicas),
-             F(unreplicated), F(forwarding), F(replicas), F(kind), F(members),
-             F(members_version), F(members_change), F(peers), F(failover),
-             F(obstacle), F(health), F(server), F(lineage), F(memory),
-             F(persistent), F(checkpoint_index), F(log_first_index),
-             F(state_disk_bytes), F(log_disk_bytes), F(hits), F(misses),
-             F(evicted_keys), F(dropped_log_lines), F(back_pressure),
-             F(operations), F(keyspaces), F(works), F(watchers), F(slow_log),
-             F(hot_keys), F(big_keys), F(possible_loss), F(odown), F(tilt),
-             F(last_failover), F(candidates), F(callback_exceptions),
-             F(protocol))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))

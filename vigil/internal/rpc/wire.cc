@@ -27,6 +27,9 @@ namespace {
 namespace pb = google::protobuf;
 using Field = pb::FieldDescriptor;
 
+// The map in which a counter of the status travels if it has no field of its own.
+constexpr char kMoreCounters[] = "more_counters";
+
 // The types of proto/admin/, in a pool of their own: the application may have
 // linked gRPC's health checking or reflection, and a second definition in the
 // global pool would abort the process.
@@ -94,8 +97,11 @@ class Encoder {
   explicit Encoder(pb::Message& to) : to_(&to), how_(*to.GetReflection()) {}
 
   template <typename T>
-  void operator()(const char* name, const T& from) {
-    if (Find(name)) Put(from);
+  void operator()(const char* name, const T& from, const auto&... /*columns*/) {
+    if (Find(name)) return Put(from);
+    if constexpr (std::is_same_v<T, uint64_t>) {
+      if (Find(kMoreCounters)) Put(NamedCounter{name, from});
+    }
   }
   // For a message that has no struct.
   Encoder Inner(const char* name) {
@@ -171,8 +177,15 @@ class Decoder {
       : from_(from), how_(*from.GetReflection()), valid_(valid) {}
 
   template <typename T>
-  void operator()(const char* name, T& to) {
-    if (Find(name)) Get(to);
+  void operator()(const char* name, T& to, const auto&... /*columns*/) {
+    if (Find(name)) return Get(to);
+    if constexpr (std::is_same_v<T, uint64_t>) {
+      std::vector<NamedCounter> counters;
+      if (Find(kMoreCounters)) Get(counters);
+      for (const NamedCounter& counter : counters) {
+        if (counter.key == name) to = counter.value;
+      }
+    }
   }
 
  private:
@@ -345,8 +358,13 @@ std::string JsonOf(const pb::Message& message) {
   }
   std::vector<std::string> members;
   for (int i = 0; i < type.field_count(); ++i) {
-    members.push_back(absl::StrCat("\"", type.field(i)->name(),
-                                   "\":", JsonOf(message, type.field(i))));
+    const Field* const field = type.field(i);
+    const std::string json = JsonOf(message, field);
+    if (field->name() != kMoreCounters) {
+      members.push_back(absl::StrCat("\"", field->name(), "\":", json));
+    } else if (json != "{}") {  // its entries are members like the others
+      members.push_back(json.substr(1, json.size() - 2));
+    }
   }
   return "{" + absl::StrJoin(members, ",") + "}";
 }

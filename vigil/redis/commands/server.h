@@ -6,9 +6,11 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "vigil/metrics.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/endpoint.h"
@@ -46,7 +48,7 @@ struct Host {
       write_rdb = {};
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
   // ACL, INFO and SHUTDOWN.
-  std::function<std::string()> sentinel_info = {};
+  std::function<std::vector<InfoField>()> sentinel_info = {};
 };
 
 class Service;

@@ -1,5 +1,5 @@
 // INFO: Redis' fields for the port and the process, followed in each section by
-// those of vigil::InfoText that it does not have yet.
+// those of vigil::InfoFields that it does not have yet.
 #include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -11,7 +11,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
 #include "vigil/metrics.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -26,15 +25,11 @@ class Fields {
     if (names_.insert(name).second)
       absl::StrAppend(&text_, name, ":", parts..., "\r\n");
   }
-  // Of InfoText, but not its lines "slave0:...", which have the nodes' own ports.
-  // Nor "role_reason": the probes of charts expect one line from `INFO | grep role`.
-  void AddLines(const std::string& text) {
-    const std::vector<std::string> lines = absl::StrSplit(text, '\n');
-    for (const std::string& line : lines) {
-      const size_t colon = line.find(':');
-      if (colon != std::string::npos && line.compare(colon, 4, ":ip=") != 0 &&
-          !line.starts_with("role_"))
-        Add(line.substr(0, colon), line.substr(colon + 1));
+  // Not the node's lines "slave0:ip=...", which have the nodes' own ports. Nor
+  // "role_reason": the probes of charts expect one line from `INFO | grep role`.
+  void AddAll(const std::vector<InfoField>& more) {
+    for (const auto& [name, value] : more) {
+      if (!value.starts_with("ip=") && name != "role_reason") Add(name, value);
     }
   }
   const std::string& text() const { return text_; }
@@ -280,13 +275,13 @@ void KeyspaceSection(Facts& facts, Fields& fields) {
 }
 
 void SentinelSection(Facts& facts, Fields& fields) {
-  fields.AddLines(facts.state.host.sentinel_info());
+  fields.AddAll(facts.state.host.sentinel_info());
 }
 
 enum SectionFlag {
   kOfServer = 1,
   kOfSentinel = 2,
-  kWithNode = 4,  // InfoText has more of it
+  kWithNode = 4,  // InfoFields has more of it
   kOnlyInAll = 8,
   kOnlyByName = 16,
 };
@@ -339,7 +334,7 @@ void Info(State& state, Call& call) {
     Fields fields;
     if (section.add) section.add(facts, fields);
     if (node && (section.flags & kWithNode))
-      fields.AddLines(InfoText(facts.status, section.name));
+      fields.AddAll(InfoFields(facts.status, section.name));
     absl::StrAppend(&text, text.empty() ? "# " : "\r\n# ", section.title,
                     "\r\n", fields.text());
   }
