@@ -378,8 +378,7 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
   const uint64_t keys =
       loading() ? parts_->storage->size().state_keys : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
-  ProgressTask task(*parts_->tasks);
-  return parts_->storage->Backup(dir, all_labels, task.listener(), limit);
+  return parts_->storage->Backup(dir, all_labels, *parts_->tasks, limit);
 }
 
 absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {

@@ -118,7 +118,7 @@ absl::Status CheckIfTable(const std::string& path) {
 }
 
 // Adds the files of `dir` to the manifest, and makes them durable.
-absl::Status MeasureFiles(const std::string& dir, const OnProgress& on_progress,
+absl::Status MeasureFiles(const std::string& dir, TaskRegistry& tasks,
                           const Limit& limit, BackupManifest& manifest) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
@@ -126,14 +126,13 @@ absl::Status MeasureFiles(const std::string& dir, const OnProgress& on_progress,
   std::error_code ignored;
   for (const std::string& name : *names)
     total += std::filesystem::file_size(dir + "/" + name, ignored);
-  ProgressMeter meter("backup", total, on_progress, KeysIn(manifest.labels));
+  TaskRegistry::Task task(tasks, "backup", KeysIn(manifest.labels), total);
   for (const std::string& name : *names) {
-    auto file = MeasureFile(dir, name, /*sync=*/true, limit, meter);
+    auto file = MeasureFile(dir, name, /*sync=*/true, limit, task);
     if (!file.ok()) return file.status();
     if (absl::Status s = CheckIfTable(dir + "/" + name); !s.ok()) return s;
     manifest.files.push_back(*std::move(file));
   }
-  meter.Report();
   return SyncDirectory(dir);
 }
 
@@ -197,16 +196,15 @@ absl::Status DropMeta(const std::string& dir,
 
 absl::Status CopyAll(const BackupManifest& manifest,
                      const RestoreRequest& request, const std::string& to,
-                     const OnProgress& on_progress, const Limit& limit) {
-  ProgressMeter meter("restore", manifest.bytes(), on_progress,
-                      KeysIn(manifest.labels));
+                     TaskRegistry& tasks, const Limit& limit) {
+  TaskRegistry::Task task(tasks, "restore", KeysIn(manifest.labels),
+                          manifest.bytes());
   for (const BackupFile& file : manifest.files) {
     const auto copied =
-        CopyFile(request.backup_dir, to, file.name, limit, meter);
+        CopyFile(request.backup_dir, to, file.name, limit, task);
     if (absl::Status s = CheckFile(request.backup_dir, file, copied); !s.ok())
       return s;
   }
-  meter.Report();
   // The log of a backup that was made during writes may have a torn end.
   if (absl::Status s = SyncedMark::Create(to); !s.ok()) return s;
   if (absl::Status s = DropMeta(to, request.dropped_meta); !s.ok()) return s;
@@ -218,7 +216,7 @@ absl::Status CopyAll(const BackupManifest& manifest,
 absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
                                             const std::string& backup_dir,
                                             const MetaMap& labels,
-                                            const OnProgress& on_progress,
+                                            TaskRegistry& tasks,
                                             const Limit& limit) {
   const std::string dir = WithoutSlash(backup_dir);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
@@ -235,9 +233,9 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
     // A full sync has ended meanwhile. Its tables are not in the write-ahead
     // log, so the copy may lack some of them.
     std::move(remove).Invoke();
-    return CreateBackup(db, backup_dir, labels, on_progress, limit);
+    return CreateBackup(db, backup_dir, labels, tasks, limit);
   }
-  if (absl::Status s = MeasureFiles(dir, on_progress, limit, manifest); !s.ok())
+  if (absl::Status s = MeasureFiles(dir, tasks, limit, manifest); !s.ok())
     return s;
   absl::Status s = limit.Check();
   if (!s.ok()) return s;
@@ -249,23 +247,22 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
 }
 
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
-                                            const OnProgress& on_progress,
+                                            TaskRegistry& tasks,
                                             const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   auto manifest = ReadManifest(dir);
   if (!manifest.ok()) return manifest;
-  ProgressMeter meter("verify", manifest->bytes(), on_progress,
-                      KeysIn(manifest->labels));
+  TaskRegistry::Task task(tasks, "verify", KeysIn(manifest->labels),
+                          manifest->bytes());
   for (const BackupFile& file : manifest->files) {
-    const auto read = MeasureFile(dir, file.name, /*sync=*/false, limit, meter);
+    const auto read = MeasureFile(dir, file.name, /*sync=*/false, limit, task);
     if (absl::Status s = CheckFile(dir, file, read); !s.ok()) return s;
   }
-  meter.Report();
   return manifest;
 }
 
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
-                                             const OnProgress& on_progress,
+                                             TaskRegistry& tasks,
                                              const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   auto manifest = ReadManifest(request.backup_dir);
@@ -280,8 +277,7 @@ absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
   const auto claim = ClaimDirectory(copy);
   if (!claim.ok()) return claim.status();
   auto remove = absl::MakeCleanup([&] { RemoveTree(copy).IgnoreError(); });
-  if (s = CopyAll(*manifest, request, copy, on_progress, limit); !s.ok())
-    return s;
+  if (s = CopyAll(*manifest, request, copy, tasks, limit); !s.ok()) return s;
   if (s = limit.Check(); !s.ok()) return s;
   if (s = RenameDurably(copy, dir); !s.ok()) return s;
   std::move(remove).Cancel();

@@ -22,7 +22,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/limit.h"
-#include "engine/base/progress.h"
+#include "engine/stats/task_registry.h"
 #include "engine/storage/backup_manifest.h"
 #include "engine/storage/storage.h"
 
@@ -37,14 +37,14 @@ class RocksDb;
 absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
                                             const std::string& dir,
                                             const MetaMap& labels,
-                                            const OnProgress& on_progress,
+                                            TaskRegistry& tasks,
                                             const Limit& limit);
 
 // Reads every byte of the backup in `dir`.
 //   kFailedPrecondition  it is no backup, or unfinished, or of another format
 //   kDataLoss            it is damaged; the message names the file
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
-                                            const OnProgress& on_progress,
+                                            TaskRegistry& tasks,
                                             const Limit& limit);
 
 struct RestoreRequest {
@@ -65,7 +65,7 @@ struct RestoreRequest {
 //   kFailedPrecondition  the data_dir is not empty; a label differs
 //   kPermissionDenied    the data_dir cannot be written
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
-                                             const OnProgress& on_progress,
+                                             TaskRegistry& tasks,
                                              const Limit& limit);
 
 }  // namespace vigil::engine

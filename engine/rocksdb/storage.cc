@@ -88,8 +88,7 @@ class RocksDbStorage final : public Storage {
   bool IsLow() const override { return volume_.FreeBytes() < 0; }
   Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      const OnProgress& on_progress,
-                      const Limit& limit) override;
+                      TaskRegistry& tasks, const Limit& limit) override;
   void Halt() override {
     db_->jobs().Begin();  // a job that is held back would be waited for
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
@@ -421,8 +420,7 @@ absl::Status RocksDbStorage::LoadLog(
 }
 
 absl::Status RocksDbStorage::Backup(const std::string& dir,
-                                    const MetaMap& labels,
-                                    const OnProgress& on_progress,
+                                    const MetaMap& labels, TaskRegistry& tasks,
                                     const Limit& limit) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
   // It begins by writing tables, and would wait for that beyond its limit.
@@ -430,7 +428,7 @@ absl::Status RocksDbStorage::Backup(const std::string& dir,
     if (absl::Status lack = shortage_->status(); !lack.ok()) return lack;
   }
   if (!shortage_->low()) compactor_.MergeSmallTables();
-  return CreateBackup(*db_, dir, labels, on_progress, limit).status();
+  return CreateBackup(*db_, dir, labels, tasks, limit).status();
 }
 
 // --- Another tail

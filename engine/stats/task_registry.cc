@@ -55,6 +55,14 @@ void TaskRegistry::Task::Add(uint64_t keys, uint64_t bytes) {
   registry_.listener_(status());
 }
 
+void TaskRegistry::Task::AddFileBytes(uint64_t bytes) {
+  const auto done = static_cast<double>(bytes_ + bytes);
+  const auto all = static_cast<double>(total_bytes_);
+  const double share = done < all ? done / all : 1;
+  const double keys = share * static_cast<double>(total_keys_);
+  Add(static_cast<uint64_t>(keys) - keys_, bytes);
+}
+
 WorkStatus TaskRegistry::Task::status() const {
   WorkStatus work{.what = what_,
                   .keys = keys_,
@@ -72,16 +80,6 @@ WorkStatus TaskRegistry::Task::status() const {
   const auto all = static_cast<double>(by_keys ? work.total : work.total_bytes);
   if (done > 0 && all >= done) work.eta = elapsed * ((all - done) / done);
   return work;
-}
-
-void ProgressTask::Report(const Progress& progress) {
-  if (!task_.has_value()) {
-    task_.emplace(registry_, std::string(progress.what),
-                  progress.total_keys_estimate, progress.total_bytes_estimate);
-  }
-  task_->Add(progress.done_keys - reported_.done_keys,
-             progress.done_bytes - reported_.done_bytes);
-  reported_ = progress;
 }
 
 std::vector<WorkStatus> TaskRegistry::list() const {

@@ -12,14 +12,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/progress.h"
 #include "vigil/status.h"
 
 namespace vigil::engine {
@@ -43,6 +41,9 @@ class TaskRegistry {
     Task& operator=(const Task&) = delete;
 
     void Add(uint64_t keys, uint64_t bytes);
+    // Files do not tell where a key begins, so the share of keys done is taken to
+    // be the share of bytes done. REQUIRES: only one thread adds to the task.
+    void AddFileBytes(uint64_t bytes);
     // There is more to do than was thought.
     void AddTotal(uint64_t keys) { total_keys_ += keys; }
 
@@ -67,29 +68,6 @@ class TaskRegistry {
   const Listener listener_;
   mutable Mutex mu_;
   std::set<const Task*> tasks_ ABSL_GUARDED_BY(mu_);
-};
-
-// A Task for an operation that reports through OnProgress. It is registered
-// from the first report on, which has the totals, until this object is
-// destroyed.
-// Thread-compatible. Lifetime: `registry` and this object outlive the
-// operation.
-class ProgressTask {
- public:
-  explicit ProgressTask(TaskRegistry& registry) : registry_(registry) {}
-  ProgressTask(const ProgressTask&) = delete;
-  ProgressTask& operator=(const ProgressTask&) = delete;
-
-  OnProgress listener() {
-    return [this](const Progress& progress) { Report(progress); };
-  }
-
- private:
-  void Report(const Progress& progress);
-
-  TaskRegistry& registry_;
-  std::optional<TaskRegistry::Task> task_;
-  Progress reported_;
 };
 
 }  // namespace vigil::engine

@@ -37,7 +37,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/progress.h"
 #include "engine/record/hash.h"
 #include "engine/record/record.h"
 
@@ -47,7 +46,8 @@ struct Limit;  // engine/base/limit.h
 
 namespace vigil::engine {
 
-class Shortage;  // engine/storage/shortage.h
+class Shortage;      // engine/storage/shortage.h
+class TaskRegistry;  // engine/stats/task_registry.h
 
 // A run of whole records, encoded. Empty when first == 0.
 struct LogSlice {
@@ -160,13 +160,12 @@ class Storage {
 
   // Copies everything that was written before this call to a new directory on
   // the same machine, while others read and write (backup.h).
-  // `labels` say whose data these are. May be called from any thread, one at
-  // a time for each `dir`.
+  // `labels` say whose data these are; `tasks` gets the progress. May be called
+  // from any thread, one at a time for each `dir`.
   //   kFailedPrecondition  `dir` is not empty; or this storage has no files
   //   kDeadlineExceeded, kCancelled  as `limit` says; nothing is left in `dir`
   virtual absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                              const OnProgress& on_progress,
-                              const Limit& limit) = 0;
+                              TaskRegistry& tasks, const Limit& limit) = 0;
 
   // Ends the work in the background for good, and waits for it. Only reads may
   // follow. For a process that exits, and does not destroy the storage.

@@ -6,10 +6,12 @@
 #ifndef VIGIL_TESTING_DETACHABLE_STORAGE_H_
 #define VIGIL_TESTING_DETACHABLE_STORAGE_H_
 
+#include <functional>
 #include <memory>
 #include <type_traits>
 #include <utility>
 
+#include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
@@ -65,9 +67,8 @@ class DetachableStorage final : public Storage {
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      const OnProgress& on_progress,
-                      const Limit& limit) override {
-    return Pass(&Storage::Backup, dir, labels, on_progress, limit);
+                      TaskRegistry& tasks, const Limit& limit) override {
+    return Pass(&Storage::Backup, dir, labels, std::ref(tasks), limit);
   }
   absl::Status BeginStaging(uint64_t begin_index, uint64_t seed) override {
     return Pass(&Storage::BeginStaging, begin_index, seed);

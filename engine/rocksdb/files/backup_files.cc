@@ -103,13 +103,13 @@ std::string PathOf(const std::string& dir, const std::string& name) {
 absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
                                        const std::string& name, bool sync,
                                        const Limit& limit,
-                                       ProgressMeter& meter) {
+                                       TaskRegistry::Task& task) {
   absl::StatusOr<File> file = File::Open(PathOf(dir, name), O_RDONLY);
   if (!file.ok()) return file.status();
   Measure measure;
   absl::Status s = file->Read([&](std::string_view block) {
     measure.Add(block);
-    meter.Add(block.size());
+    task.AddFileBytes(block.size());
     return limit.Check();
   });
   if (s.ok() && sync) s = file->Sync();
@@ -120,7 +120,7 @@ absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
 absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
                                     const std::string& to_dir,
                                     const std::string& name, const Limit& limit,
-                                    ProgressMeter& meter) {
+                                    TaskRegistry::Task& task) {
   absl::StatusOr<File> from = File::Open(PathOf(from_dir, name), O_RDONLY);
   if (!from.ok()) return from.status();
   absl::StatusOr<File> to =
@@ -129,7 +129,7 @@ absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
   Measure measure;
   absl::Status s = from->Read([&](std::string_view block) {
     measure.Add(block);
-    meter.Add(block.size());
+    task.AddFileBytes(block.size());
     const absl::Status within = limit.Check();
     return within.ok() ? to->Write(block) : within;
   });

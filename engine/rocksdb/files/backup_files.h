@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/limit.h"
-#include "engine/base/progress.h"
 #include "engine/rocksdb/files/directory.h"
+#include "engine/stats/task_registry.h"
 #include "engine/storage/backup_manifest.h"
 
 namespace vigil::engine {
@@ -22,14 +22,14 @@ namespace vigil::engine {
 absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
                                        const std::string& name, bool sync,
                                        const Limit& limit,
-                                       ProgressMeter& meter);
+                                       TaskRegistry::Task& task);
 
 // Copies from_dir/name to a new file in to_dir. Its content is durable on
 // return, its name is not.
 absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
                                     const std::string& to_dir,
                                     const std::string& name, const Limit& limit,
-                                    ProgressMeter& meter);
+                                    TaskRegistry::Task& task);
 
 // Returns the content of dir/name. kNotFound: it does not exist.
 absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,

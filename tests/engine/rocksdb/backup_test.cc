@@ -13,6 +13,7 @@
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
+#include "engine/stats/task_registry.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/engine/rocksdb/fault_files.h"
 #include "tests/engine/rocksdb/file_bytes.h"
@@ -34,17 +35,17 @@ class RocksDbBackup : public ::testing::Test {
     for (int i = 0; i < steps; ++i) ASSERT_TRUE(model_.Step(*storage_).ok());
   }
   absl::Status Backup() {
-    return storage_->Backup(backup(), kLabels, nullptr, {});
+    return storage_->Backup(backup(), kLabels, tasks_, {});
   }
   absl::StatusOr<BackupManifest> Verify() {
-    return VerifyBackup(backup(), nullptr, {});
+    return VerifyBackup(backup(), tasks_, {});
   }
   absl::StatusOr<BackupManifest> Restore(const MetaMap& expected = kLabels) {
     return RestoreBackup({.backup_dir = backup(),
                           .data_dir = restored(),
                           .expected_labels = expected,
                           .dropped_meta = {"vote", "not there"}},
-                         nullptr, {});
+                         tasks_, {});
   }
   absl::StatusOr<Found> ReadRestored() const {
     const auto copy = OpenRocksDbStorage(restored());
@@ -85,6 +86,8 @@ class RocksDbBackup : public ::testing::Test {
   std::vector<Copy> found_;
   std::unique_ptr<Storage> storage_ = *OpenRocksDbStorage(
       data(), RocksDbOptions{.write_buffer_bytes = 64 << 10});
+  SystemClock task_clock_;
+  TaskRegistry tasks_{task_clock_, nullptr};
 };
 
 TEST_F(RocksDbBackup, RestoresExactlyWhatThereWasWithoutTheNodesIdentity) {
@@ -206,9 +209,8 @@ TEST_F(RocksDbBackup, RefusesADamagedAnUnfinishedAndAForeignOne) {
   EXPECT_EQ(with("a shopping list"), absl::StatusCode::kFailedPrecondition);
   fs::remove(manifest);
   EXPECT_EQ(Verify().status().code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(
-      VerifyBackup(temp_.path() + "/nothing", nullptr, {}).status().code(),
-      absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(VerifyBackup(temp_.path() + "/nothing", tasks_, {}).status().code(),
+            absl::StatusCode::kFailedPrecondition);
   EXPECT_TRUE(NothingRestored());
 }
 
@@ -219,7 +221,7 @@ TEST_F(RocksDbBackup, OverwritesNothing) {
   EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_TRUE(Verify().ok()) << "and left the one that is there alone";
   EXPECT_EQ(
-      storage_->Backup(temp_.path() + "/no/parent", {}, nullptr, {}).code(),
+      storage_->Backup(temp_.path() + "/no/parent", {}, tasks_, {}).code(),
       absl::StatusCode::kFailedPrecondition);
 
   fs::remove_all(backup());
@@ -292,17 +294,18 @@ TEST_F(RocksDbBackup, TwoRestoresDoNotShareADirectory) {
 
 TEST_F(RocksDbBackup, ReportsItsProgress) {
   Run(100);
-  std::vector<Progress> reported;
-  const OnProgress report = [&](const Progress& p) { reported.push_back(p); };
+  std::vector<WorkStatus> reported;
+  TaskRegistry report(
+      task_clock_, [&](const WorkStatus& work) { reported.push_back(work); });
   ASSERT_TRUE(storage_->Backup(backup(), kLabels, report, {}).ok());
   ASSERT_FALSE(reported.empty());
   EXPECT_EQ(reported.back().what, "backup");
   const uint64_t bytes = Verify()->bytes();
-  EXPECT_EQ(reported.back().done_bytes, bytes);
-  EXPECT_EQ(reported.back().total_bytes_estimate, bytes);
+  EXPECT_EQ(reported.back().bytes, bytes);
+  EXPECT_EQ(reported.back().total_bytes, bytes);
   ASSERT_TRUE(VerifyBackup(backup(), report, {}).ok());
   EXPECT_EQ(reported.back().what, "verify");
-  EXPECT_EQ(reported.back().done_bytes, bytes);
+  EXPECT_EQ(reported.back().bytes, bytes);
 }
 
 // Each file operation fails in turn: the result is a complete backup, or
@@ -324,13 +327,13 @@ TEST_F(RocksDbBackup, AnErrorInTheMiddleLeavesNothing) {
     files->Fail([&](FileChange,
                     const std::string& path) { return path.starts_with(to); },
                 nth, 1, rocksdb::IOStatus::NoSpace("full"));
-    const absl::Status s = (*storage)->Backup(to, kLabels, nullptr, {});
+    const absl::Status s = (*storage)->Backup(to, kLabels, tasks_, {});
     if (!s.ok()) {
       ++failed;
       EXPECT_FALSE(fs::exists(to));
       EXPECT_FALSE(fs::exists(to + ".tmp"));
     } else {
-      EXPECT_TRUE(VerifyBackup(to, nullptr, {}).ok());
+      EXPECT_TRUE(VerifyBackup(to, tasks_, {}).ok());
     }
     EXPECT_TRUE(model.Step(**storage).ok()) << "the node goes on";
   }
@@ -341,11 +344,12 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
   Run(100);
   Limit late;
   late.deadline = SystemClock().Mono();
-  EXPECT_EQ(storage_->Backup(backup(), kLabels, nullptr, late).code(),
+  EXPECT_EQ(storage_->Backup(backup(), kLabels, tasks_, late).code(),
             absl::StatusCode::kDeadlineExceeded);
   // Cancel in the middle of the copy.
   std::stop_source stop;
-  const auto cancel = [&](const Progress&) { stop.request_stop(); };
+  TaskRegistry cancel(task_clock_,
+                      [&](const WorkStatus&) { stop.request_stop(); });
   Limit cancelled;
   cancelled.stop = stop.get_token();
   EXPECT_EQ(storage_->Backup(backup(), kLabels, cancel, cancelled).code(),
@@ -353,7 +357,7 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
   EXPECT_FALSE(fs::exists(backup()));
 
   ASSERT_TRUE(Backup().ok());
-  EXPECT_EQ(VerifyBackup(backup(), nullptr, late).status().code(),
+  EXPECT_EQ(VerifyBackup(backup(), tasks_, late).status().code(),
             absl::StatusCode::kDeadlineExceeded);
   stop = std::stop_source();
   cancelled.stop = stop.get_token();

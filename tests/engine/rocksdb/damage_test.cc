@@ -19,6 +19,7 @@
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "engine/rocksdb/wal/wal_reader.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
+#include "engine/stats/task_registry.h"
 #include "tests/engine/records.h"
 #include "tests/engine/rocksdb/fault_files.h"
 #include "tests/engine/rocksdb/file_bytes.h"
@@ -403,8 +404,10 @@ TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
                 absl::StatusCode::kDataLoss);
       const auto db = OpenRocksDb(copy.path(), {});
       if (!db.ok()) continue;
+      const SystemClock clock;
+      TaskRegistry tasks(clock, nullptr);
       EXPECT_EQ(
-          CreateBackup(**db, backup.path(), {}, nullptr, {}).status().code(),
+          CreateBackup(**db, backup.path(), {}, tasks, {}).status().code(),
           absl::StatusCode::kDataLoss);
     }
   }

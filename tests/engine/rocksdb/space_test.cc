@@ -10,6 +10,7 @@
 #include "engine/base/limit.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
+#include "engine/stats/task_registry.h"
 #include "tests/engine/records.h"
 #include "tests/engine/rocksdb/storage_model.h"
 #include "tests/support/temp_dir.h"
@@ -97,7 +98,9 @@ TEST_F(RocksDbSpace, OnlyTheOwnerCanReadItsFilesAndThoseOfABackup) {
   for (int i = 0; i < 10; ++i) Append(kBufferBytes / 4);
   const TempDir backups(TempDir::FastParent());
   const std::string backup = backups.path() + "/backup";
-  EXPECT_TRUE(storage_->Backup(backup, {}, nullptr, Limit()).ok());
+  const SystemClock clock;
+  TaskRegistry tasks(clock, nullptr);
+  EXPECT_TRUE(storage_->Backup(backup, {}, tasks, Limit()).ok());
   ExpectPrivate(dir_.path());
   ExpectPrivate(backup);
   EXPECT_EQ(umask(before), 0u);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "tests/support/fakes/manual_clock.h"
@@ -68,26 +69,13 @@ TEST_F(TaskRegistryTest, SoAreManyBytesWithoutKeys) {
   EXPECT_LE(reported_.size(), 11u);
 }
 
-TEST_F(TaskRegistryTest, AProgressTaskIsListedFromItsFirstReportOn) {
-  {
-    ProgressTask task(registry_);
-    const OnProgress report = task.listener();
-    EXPECT_THAT(registry_.list(), SizeIs(0));
-    for (const uint64_t done : {10, 30}) {
-      report({.what = "verify",
-              .done_keys = done,
-              .done_bytes = done * 10,
-              .total_keys_estimate = 40,
-              .total_bytes_estimate = 400});
-    }
-    ASSERT_THAT(registry_.list(), SizeIs(1));
-    EXPECT_EQ(registry_.list()[0].keys, 30u);
-    EXPECT_EQ(registry_.list()[0].bytes, 300u);
-    EXPECT_EQ(registry_.list()[0].total, 40u);
+TEST_F(TaskRegistryTest, InFilesAsLargeAPartOfTheKeysIsDoneAsOfTheBytes) {
+  TaskRegistry::Task task(registry_, "verify", 50, 1000);
+  for (const auto& [bytes, keys] :
+       {std::pair(0, 0), {20, 1}, {480, 25}, {499, 49}, {1, 50}, {10, 50}}) {
+    task.AddFileBytes(static_cast<uint64_t>(bytes));
+    EXPECT_EQ(registry_.list()[0].keys, static_cast<uint64_t>(keys));
   }
-  EXPECT_THAT(registry_.list(), SizeIs(0));
-  ASSERT_THAT(reported_, SizeIs(1));
-  EXPECT_EQ(reported_[0].keys, 30u);
 }
 
 }  // namespace

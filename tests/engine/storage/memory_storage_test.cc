@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/stats/task_registry.h"
 #include "tests/engine/storage/storage_contract.h"
 
 namespace vigil::engine {
@@ -75,7 +76,9 @@ TEST_F(MemoryDiskTest, AfterOneFailureEverythingFails) {
 }
 
 TEST_F(MemoryDiskTest, HasNoDirectoryToBackUpTo) {
-  EXPECT_EQ(storage_->Backup("/tmp/x", {}, nullptr, {}).code(),
+  const SystemClock clock;
+  TaskRegistry tasks(clock, nullptr);
+  EXPECT_EQ(storage_->Backup("/tmp/x", {}, tasks, {}).code(),
             absl::StatusCode::kFailedPrecondition);
 }
 

@@ -276,7 +276,7 @@ absl::Status MemoryStorage::FinishCheckpoint(uint64_t index,
 }
 
 absl::Status MemoryStorage::Backup(const std::string&, const MetaMap&,
-                                   const OnProgress&, const Limit&) {
+                                   TaskRegistry&, const Limit&) {
   if (absl::Status s = disk_->AwaitAnswer(boot_); !s.ok()) return s;
   return absl::FailedPreconditionError(
       "a disk in memory has no directory to back up to");

@@ -138,8 +138,7 @@ class MemoryStorage : public Storage {
                                 uint64_t log_bytes_kept) override;
   // Not supported: waits while the disk hangs, and then fails.
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      const OnProgress& on_progress,
-                      const Limit& limit) override;
+                      TaskRegistry& tasks, const Limit& limit) override;
   absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
   absl::Status StageState(std::string entries) override;
   absl::Status StageLog(uint64_t first, uint64_t last,

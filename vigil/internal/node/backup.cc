@@ -23,22 +23,14 @@
 namespace vigil {
 namespace {
 
-// Reports the progress of work that runs without a node.
-class ProgressReporter {
- public:
-  explicit ProgressReporter(const OnWork& on_work)
-      : registry_(clock_, [on_work, exceptions = ExceptionsWithoutNode()](
-                              const WorkStatus& work) {
-          if (on_work) exceptions.Run("on_work", [&] { on_work(work); });
-        }) {}
-
-  engine::OnProgress listener() { return item_.listener(); }
-
- private:
-  const SystemClock clock_;
-  engine::TaskRegistry registry_;
-  engine::ProgressTask item_{registry_};
-};
+// For work that runs without a node.
+engine::TaskRegistry::Listener ListenerOf(const OnWork& on_work) {
+  if (!on_work) return nullptr;
+  return
+      [on_work, exceptions = ExceptionsWithoutNode()](const WorkStatus& work) {
+        exceptions.Run("on_work", [&] { on_work(work); });
+      };
+}
 
 absl::Time BackupTimeIn(const engine::MetaMap& labels) {
   const auto label = labels.find(kBackupTimeLabel);
@@ -90,13 +82,14 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
   dropped.push_back(kSentinelMeta);
   engine::MetaMap expected;
   if (!node.is_private()) expected["group"] = node.group;
-  ProgressReporter reporter(on_work);
+  const SystemClock clock;
+  engine::TaskRegistry tasks(clock, ListenerOf(on_work));
   const auto manifest =
       engine::RestoreBackup({.backup_dir = dir,
                              .data_dir = node.data_dir,
                              .expected_labels = std::move(expected),
                              .dropped_meta = std::move(dropped)},
-                            reporter.listener(), limit);
+                            tasks, limit);
   if (!manifest.ok()) return manifest.status();
   // If the process ends before this, the directory has data but no identity,
   // and Node::Open refuses it.
@@ -147,9 +140,10 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                  [from = AbsolutePath(dir)](
                      const OnWork& guarded,
                      const Limit& limit) -> absl::StatusOr<BackupInfo> {
-                   ProgressReporter reporter(guarded);
+                   const SystemClock clock;
+                   engine::TaskRegistry tasks(clock, ListenerOf(guarded));
                    const auto manifest =
-                       engine::VerifyBackup(from, reporter.listener(), limit);
+                       engine::VerifyBackup(from, tasks, limit);
                    if (!manifest.ok()) return manifest.status();
                    return ToInfo(*manifest);
                  });
