@@ -1,14 +1,22 @@
 // Tests that this version reads what earlier ones have written to disk: the
 // folders in testdata/formats, whose README.md says when to add one.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
+#include "engine/engine.h"
+#include "engine/record/databases.h"
+#include "engine/rocksdb/storage.h"
 #include "tests/cluster/live_group.h"
+#include "tests/support/collections/forest.h"
+#include "tests/support/fakes/manual_clock.h"
 
 namespace vigil::test {
 namespace {
@@ -16,6 +24,13 @@ namespace {
 constexpr char kFormatsFolder[] =
     VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats";
 constexpr int64_t kFormatsExpiry = 32'503'680'000;  // the year 3000
+constexpr int kFormatsCollections = 4;              // their database
+const KeyName kFormatsJobs{"jobs", kFormatsCollections};
+const KeyName kFormatsHash{"hash", kFormatsCollections};
+const KeyName kFormatsSet{"set", kFormatsCollections};
+const KeyName kFormatsRanks{"ranks", kFormatsCollections};
+const KeyName kFormatsStream{"stream", kFormatsCollections};
+constexpr uint64_t kFormatsFields = 50;  // of 100 bytes: several pages
 
 // The addresses are recorded in the directory, so they cannot be free ports.
 void UseFixedAddresses(Options& options) {
@@ -23,16 +38,7 @@ void UseFixedAddresses(Options& options) {
     member.address = "unix:/tmp/vigil_formats_" + member.name;
 }
 
-// Leaves the directory of a replica, and its backup, in `folder`. They have a vote,
-// a change of members, forwarded writes, each kind of record, rows of the state,
-// and records after the last checkpoint.
-void WriteFormats(const std::string& folder) {
-  LiveGroup group(3, [](Options& options) {
-    UseFixedAddresses(options);
-    options.checkpoint_period = absl::Milliseconds(100);
-  });
-  const size_t kept = group.master_index() == 0 ? 1 : 0;
-  Node& node = *group.live(kept);
+void WriteStringsOfFormats(Node& node) {
   ASSERT_TRUE(node.Set("flushed", "x", {.database = 3}).ok());
   ASSERT_TRUE(node.FlushDatabase({.database = 3}).ok());
   ASSERT_TRUE(node.Set("swapped", "s", {.database = 1}).ok());
@@ -42,6 +48,52 @@ void WriteFormats(const std::string& folder) {
                        {.expires_at = absl::FromUnixSeconds(kFormatsExpiry)})
                   .ok());
   ASSERT_TRUE(node.Set("long", std::string(3000, 'l')).ok());
+  ASSERT_TRUE(
+      node.Set("protected", "p", {.database = kProtectedDatabase}).ok());
+}
+
+void WriteCollectionsOfFormats(Node& node) {
+  for (const char* job : {"1", "2", "3", "4", "5"})
+    ASSERT_TRUE(node.List(kFormatsJobs).PushBack(job).ok());
+  for (uint64_t i = 0; i < kFormatsFields; ++i) {
+    ASSERT_TRUE(node.Hash(kFormatsHash)
+                    .Set(std::to_string(i), std::string(100, 'h'))
+                    .ok());
+  }
+  ASSERT_TRUE(node.UnorderedSet(kFormatsSet).Add("member").ok());
+  ASSERT_TRUE(node.SortedSet(kFormatsRanks).Add("member", 1.5).ok());
+  ASSERT_TRUE(node.Stream(kFormatsStream).Add({{"field", "value"}}).ok());
+}
+
+// The pop does not end: one of the two replicas is down.
+void BeginPopOfFormats(Node& node, uint64_t jobs_left) {
+  ASSERT_TRUE(
+      node.async()
+          .List(kFormatsJobs)
+          .PopFront({.ack = Ack::Replicas(2), .timeout = absl::Hours(1)})
+          .Then(nullptr)
+          .accepted());
+  ASSERT_TRUE(Eventually(
+      [&] { return node.List(kFormatsJobs).Size().value_or(0) == jobs_left; }));
+}
+
+// Leaves the directory of a replica, and its backup, in `folder`. They have a vote,
+// a change of members, forwarded writes, each kind of record, rows of the state,
+// and records after the last checkpoint. The state and those records each have a pop
+// that is still under way.
+void WriteFormats(const std::string& folder) {
+  LiveGroup group(3, [](Options& options) {
+    UseFixedAddresses(options);
+    options.checkpoint_period = absl::Milliseconds(100);
+    options.close_timeout = absl::Seconds(4);  // half of it for the pop
+  });
+  const size_t kept = group.master_index() == 0 ? 1 : 0;
+  const size_t removed = 3 - kept - group.master_index();
+  Node& node = *group.live(kept);
+  WriteStringsOfFormats(node);
+  WriteCollectionsOfFormats(node);
+  group.Close(removed);
+  BeginPopOfFormats(node, /*jobs_left=*/4);
   const uint64_t last = node.status().last_index;
   ASSERT_TRUE(
       Eventually([&] { return node.status().checkpoint_index >= last; }));
@@ -49,9 +101,10 @@ void WriteFormats(const std::string& folder) {
   group.Close(kept);
   group.options(kept).checkpoint_period = absl::Hours(1);
   group.Open(kept);
-  const size_t removed = 3 - kept - group.master_index();
+  BeginPopOfFormats(*group.live(kept), /*jobs_left=*/3);
   ASSERT_TRUE(
       group.master().admin().RemoveMember(group.options(removed).node_id).ok());
+  ASSERT_EQ(group.live(kept)->List(kFormatsJobs).PopFront().value().value, "3");
   Batch batch;
   batch.Delete("deleted");
   batch.Increment("counter", 42);
@@ -65,8 +118,9 @@ void WriteFormats(const std::string& folder) {
                         std::filesystem::copy_options::recursive);
 }
 
-void ExpectDataOfFormats(const Node& node) {
-  std::map<std::string, std::string> values = DataOf(node);
+void ExpectDataOfFormats(Node& node) {
+  std::map<std::string, std::string> values =
+      DataOf(node, /*databases=*/kFormatsCollections);
   for (auto& [key, value] : values) value.resize(value.find(' '));
   EXPECT_EQ(values, (std::map<std::string, std::string>{
                         {"0 counter", "42"},
@@ -75,6 +129,18 @@ void ExpectDataOfFormats(const Node& node) {
                         {"2 swapped", "s"}}));
   EXPECT_EQ(node.Get("expiring").value().expires_at,
             absl::FromUnixSeconds(kFormatsExpiry));
+  EXPECT_EQ(
+      node.Get("protected", {.database = kProtectedDatabase}).value().data,
+      "p");
+
+  EXPECT_THAT(node.List(kFormatsJobs).Range().value(),
+              ::testing::ElementsAre("4", "5"));
+  EXPECT_EQ(node.Hash(kFormatsHash).Fields().value().size(), kFormatsFields);
+  EXPECT_EQ(node.Hash(kFormatsHash).Get("7").value(), std::string(100, 'h'));
+  EXPECT_THAT(node.UnorderedSet(kFormatsSet).Members().value(),
+              ::testing::ElementsAre("member"));
+  EXPECT_EQ(node.SortedSet(kFormatsRanks).Score("member").value(), 1.5);
+  EXPECT_EQ(node.Stream(kFormatsStream).Range().value().size(), 1u);
 }
 
 void ExpectFormatsReadable(const std::filesystem::path& original) {
@@ -113,6 +179,36 @@ TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
     ExpectFormatsReadable(entry.path());
   }
   EXPECT_GT(folders, 0);
+}
+
+// 0.2 kept a copy of each popped element, a deposit, until its delivery was confirmed.
+TEST(NodeFormats, TheDepositsOfVersion02Expire) {
+  const TempDir copy;
+  std::filesystem::copy(std::string(kFormatsFolder) + "/0.2/b", copy.path());
+  ManualClock clock;  // long before they were written
+  const auto opened =
+      engine::Engine::Open({.background = false},
+                           engine::OpenRocksDbStorage(copy.path()).value(),
+                           clock, {})
+          .value();
+  const auto versions_of_deposits = [&] {
+    std::set<uint64_t> versions;
+    for (const auto& [key, cell] : engine::CellsOf(*opened)) {
+      if (key.first == engine::kOwnDatabase &&
+          key.second.starts_with("deposit/"))
+        versions.insert(cell.version);
+    }
+    return versions;
+  };
+  const uint64_t checkpoint = opened->status().checkpoint_index;
+  EXPECT_THAT(versions_of_deposits(),
+              ::testing::ElementsAre(::testing::Le(checkpoint),
+                                     ::testing::Gt(checkpoint)));
+
+  opened->OpenGate({});
+  clock.Advance(absl::Hours(10 * 365 * 24));
+  EXPECT_EQ(opened->DeleteExpired(), 0u) << "they are no keys";
+  EXPECT_THAT(versions_of_deposits(), ::testing::IsEmpty());
 }
 
 }  // namespace
