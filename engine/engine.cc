@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
-#include "engine/escrow.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/key_waiters.h"
@@ -101,7 +100,6 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
-  Escrow escrow{options, writes, clock, logger};
   Housekeeper housekeeper{data,
                           log,
                           *pool,
@@ -110,8 +108,7 @@ struct Engine::Parts {
                           clock,
                           options.housekeeping_period,
                           std::bind_front(&MemoryLimit::EvictSurplus, &memory),
-                          std::bind_front(&WritePath::ExpireFields, &writes),
-                          std::bind_front(&Escrow::OnExpired, &escrow)};
+                          std::bind_front(&WritePath::ExpireFields, &writes)};
   Applier applier{data, log, persistence, *reclaimer, clock};
   Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
 };
@@ -251,7 +248,6 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
     records.push_back({.type = marker.type, .value = marker.value});
   }
   parts_->memory.AcceptSurplus();
-  parts_->escrow.OnGateOpened();
   return parts_->log.OpenGate(records);
 }
 
@@ -464,8 +460,6 @@ absl::Status Engine::storage_health() const {
 }
 absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 bool Engine::memory_only() const { return parts_->storage == nullptr; }
-
-Escrow& Engine::escrow() const { return parts_->escrow; }
 
 size_t Engine::DeleteExpired() { return parts_->housekeeper.RunOnce(); }
 

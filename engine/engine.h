@@ -52,7 +52,6 @@
 
 namespace vigil::engine {
 
-class Escrow;
 class KeyWaiters;
 
 class Engine {
@@ -173,8 +172,6 @@ class Engine {
                                          DedupEntry* dedup = nullptr) {
     return writes_.SwapDatabases(a, b, deadline, dedup);
   }
-  // What forwarded pops have taken.
-  Escrow& escrow() const;
   // The transactions that hold locks. It takes none itself.
   RunningBodies& running_bodies() const;
   // Those who wait for keys to change. They may leave after the engine has ended.

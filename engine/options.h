@@ -53,8 +53,6 @@ struct EngineOptions {
   absl::Duration checkpoint_period = absl::Seconds(30);
   // How often the housekeeper looks for expired keys and unused memory.
   absl::Duration housekeeping_period = absl::Milliseconds(100);
-  // How long a master still waits for the confirmation of a deposit that has expired (escrow.h).
-  absl::Duration escrow_grace = absl::Seconds(30);
 };
 
 }  // namespace vigil::engine

@@ -20,7 +20,6 @@
 #define VIGIL_PROCEDURE_H_
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,11 +46,6 @@ struct CallOptions {
   Ack ack = Ack::Default();
   Duration timeout = absl::Seconds(5);
   Duration busy_after = absl::Seconds(5);
-  // The procedure may pop, move or claim elements, and make another write as well. The master
-  // cannot put such elements back, only keep them as dead letters (docs/guarantees.md). So while
-  // its answer is missing, the call outlasts its time-out, for up to ten minutes. Without this,
-  // such a procedure is kInvalidArgument, and nothing is applied.
-  bool pops = false;
   // If the argument has versions of keys: where they were read (Node::Read). The call is
   // kAborted if a failover or SwapDatabases may have given them to other values.
   ReadPoint read_at = {};
@@ -63,15 +57,7 @@ struct CallResult {
   Receipt receipt;
 };
 
-// What a procedure or Update returned that has popped elements, and has then missed its Ack; nullopt
-// for any other status. The elements may be gone, so do not drop them.
-std::optional<std::string> PoppedResultOf(const absl::Status& status);
-
 namespace internal {
-
-// Attaches `result` for PoppedResultOf, unless `error` says that nothing was applied.
-absl::Status WithPoppedResult(absl::Status error,
-                              const std::optional<std::string>& result);
 
 // A Command::kCall. Its batch has the name and the argument, as a message; then the keys.
 struct ProcedureCall {

@@ -121,7 +121,7 @@ class Store : public WriteCommands {
   // Otherwise the body runs again. An error of the body is confirmed likewise.
   // After two such conflicts it pauses between its attempts. It never holds up other
   // writers, so on a hot key it may lose every time: call a procedure instead.
-  // If the outcome is unknown, what the body has popped may be gone: do not drop it.
+  // If the outcome is unknown, what the body has popped may be gone.
   //   kAborted             other writers came first until the time-out; nothing
   //                        was applied
   //   kFailedPrecondition  also: the body used a whole database, which only the
@@ -132,29 +132,16 @@ class Store : public WriteCommands {
       Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options = {}) = 0;
   // For a body that returns an absl::StatusOr<T>: `value` is that of the run that counted.
-  // An error has room only for a string, so a body that pops must return one (or else is
-  // kInvalidArgument). If the outcome is unknown, PoppedResultOf has that string.
   template <typename Body, typename T = typename std::invoke_result_t<
                                Body&, Transaction&>::value_type>
   absl::StatusOr<WriteResult<T>> Update(Items<KeyName> keys, Body&& body,
                                         const TransactOptions& options = {}) {
     std::optional<absl::StatusOr<T>> last;
-    std::optional<std::string> popped;
     const auto run = [&](Transaction& transaction) -> absl::Status {
-      popped.reset();
-      if (!last.emplace(body(transaction)).ok() || !transaction.popped())
-        return last->status();
-      if constexpr (std::is_convertible_v<T&, std::optional<std::string>>) {
-        popped = **last;
-        return absl::OkStatus();
-      }
-      return absl::InvalidArgumentError(
-          "a body that pops must return a string, or only a status; nothing "
-          "was applied");
+      return last.emplace(body(transaction)).status();
     };
     const absl::StatusOr<Receipt> receipt = Update(keys, run, options);
-    if (!receipt.ok())
-      return internal::WithPoppedResult(receipt.status(), popped);
+    if (!receipt.ok()) return receipt.status();
     return WriteResult<T>{**std::move(last), *receipt};
   }
 

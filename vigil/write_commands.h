@@ -218,7 +218,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kUnknown        the procedure threw an exception
   //   others          the procedure's, with code, message and Reason; and those of
   //                   Node::Transact
-  // Beyond those, the errors of all writes; see also PoppedResultOf.
+  // Beyond those, the errors of all writes.
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument,
                                   const CallOptions& options = {}) {

@@ -1,8 +1,6 @@
 #include "engine/housekeeping/expirer.h"
 
 #include <algorithm>
-#include <string>
-#include <utility>
 
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
@@ -58,7 +56,6 @@ bool Expirer::DeleteSome(WallTime now) {
   if (!log_.gate_open() || !log_.HasCapacity() || !log_.accepts()) return false;
   uint64_t deleted = 0;
   uint64_t internal = 0;  // of these: dedup entries, not the application's keys
-  std::vector<std::pair<std::string, WallTime>> deposits;
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     if (data_.is_mirror()) return false;
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
@@ -71,10 +68,6 @@ bool Expirer::DeleteSome(WallTime now) {
       if (position_ >= Table::kPositionEnd) break;
       looked = shard.VisitExpired(
           position_, now, kExpiredPerLock, [&](const Cell& cell) {
-            if (IsDeposit(cell.database(), cell.key())) {
-              deposits.emplace_back(cell.key(), cell.expires_at());
-              return true;
-            }
             if (SpansShards(cell)) {
               deferred_.emplace_back(cell);
               return true;
@@ -97,7 +90,6 @@ bool Expirer::DeleteSome(WallTime now) {
   });
   expired_ += deleted - internal;
   if (deleted > 0) log_.Announce();
-  for (const auto& [key, at] : deposits) expire_deposit_(key, at);
   return possible;
 }
 

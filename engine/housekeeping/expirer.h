@@ -14,7 +14,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <string_view>
 #include <vector>
 
 #include "engine/base/clock.h"
@@ -28,16 +27,13 @@ class Expirer {
  public:
   // Deletes some expired fields of a hash. False: it has changed nothing.
   using ExpireFields = std::function<bool(const KeyName& hash)>;
-  // As Escrow::OnExpired.
-  using ExpireDeposit = std::function<void(std::string_view key, WallTime at)>;
 
   Expirer(DataSet& data, Log& log, const Clock& clock,
-          ExpireFields expire_fields, ExpireDeposit expire_deposit)
+          ExpireFields expire_fields)
       : data_(data),
         log_(log),
         clock_(clock),
         expire_fields_(std::move(expire_fields)),
-        expire_deposit_(std::move(expire_deposit)),
         lazy_free_(data, log) {}
 
   // Goes on where the last call stopped. Returns false if `deadline`
@@ -58,7 +54,6 @@ class Expirer {
   Log& log_;
   const Clock& clock_;
   const ExpireFields expire_fields_;
-  const ExpireDeposit expire_deposit_;
   LazyFree lazy_free_;
   std::vector<CellCopy> deferred_;  // of one segment: due, and SpansShards()
   size_t shard_id_ = 0;

@@ -21,16 +21,14 @@ constexpr int64_t kTickNs = 100'000'000;
 Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
                          Reclaimer& reclaimer, TaskRegistry& tasks,
                          const Clock& clock, absl::Duration period, Evict evict,
-                         Expirer::ExpireFields expire_fields,
-                         Expirer::ExpireDeposit expire_deposit)
+                         Expirer::ExpireFields expire_fields)
     : data_(data),
       log_(log),
       pool_(pool),
       reclaimer_(reclaimer),
       period_(period),
       evict_(std::move(evict)),
-      expirer_(data, log, clock, std::move(expire_fields),
-               std::move(expire_deposit)),
+      expirer_(data, log, clock, std::move(expire_fields)),
       sweeper_(data),
       big_key_scanner_(data),
       flush_task_(data, tasks) {}

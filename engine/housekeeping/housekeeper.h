@@ -45,8 +45,7 @@ class Housekeeper {
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
               TaskRegistry& tasks, const Clock& clock, absl::Duration period,
-              Evict evict, Expirer::ExpireFields expire_fields,
-              Expirer::ExpireDeposit expire_deposit);
+              Evict evict, Expirer::ExpireFields expire_fields);
   ~Housekeeper() { Stop(); }
 
   // Starts the thread. It calls `on_tick` ten times a second, whatever the period.

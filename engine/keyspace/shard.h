@@ -116,11 +116,9 @@ inline uint64_t PageBytesOf(const Cell& cell) {
              ? 0
              : Head::Decode(cell.value()).page_bytes;
 }
-// Whether its expiry or eviction concerns another shard, too: such a head, a timer, or
-// a deposit.
+// Whether its expiry or eviction concerns another shard, too: such a head, or a timer.
 inline bool SpansShards(const Cell& cell) {
-  return IsPageDatabase(cell.database()) || CollectionIdOf(cell) != 0 ||
-         IsDeposit(cell.database(), cell.key());
+  return IsPageDatabase(cell.database()) || CollectionIdOf(cell) != 0;
 }
 
 // Cells with more bytes are copied after the shard's lock is released: a copy

@@ -47,12 +47,6 @@ struct DedupEntry {
       value;
   // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;
-
-  // If set, the elements that the write pops are deposited under this key (escrow.h).
-  std::string deposit = {};
-  WallTime deposit_expires_at = {};
-  // Output, for value(). False: beside the deposit, the record has no room for the results.
-  bool results_fit = true;
 };
 
 }  // namespace vigil::engine

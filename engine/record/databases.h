@@ -15,8 +15,8 @@
 //   "mirror"                                    a MirrorPhase, one byte
 //   "mirror/position"                           how far the source is copied
 //
-// All other keys of kOwnDatabase are dedup entries (dedup_entry.h) or belong to
-// the escrow (escrow.h). They concern no database.
+// All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no
+// database, and expire.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_DATABASES_H_
@@ -98,11 +98,6 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
 inline bool ConcernsDatabases(std::string_view own_key) {
   return own_key == kMapKey || own_key == kMirrorKey ||
          FlushedBy(own_key).has_value();
-}
-
-inline constexpr std::string_view kDepositPrefix = "deposit/";
-inline bool IsDeposit(uint8_t physical, std::string_view key) {
-  return physical == kOwnDatabase && key.starts_with(kDepositPrefix);
 }
 
 // Maps physical databases back to the application's numbers.

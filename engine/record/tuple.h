@@ -71,13 +71,6 @@ class TupleWriter {
   const size_t bytes_max_;
 };
 
-template <typename... Values>
-std::string EncodeTuple(const Values&... values) {
-  std::string tuple;
-  TupleWriter(tuple).Add(values...);
-  return tuple;
-}
-
 // A copy reads the same again. Lifetime: the bytes outlive it and its strings.
 class TupleReader {
  public:

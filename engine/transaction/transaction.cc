@@ -66,7 +66,7 @@ Transaction::Stored Transaction::Locate(uint8_t physical,
   Shard& shard = context_.at(ShardOf(hash, context_.data.shards()));
   Cell* cell = shard.FindStored(hash, physical, key);
   if (cell != nullptr && cell->expires() && !context_.scope.mirrors &&
-      cell->ExpiredAt(LocalNow()) && !IsDeposit(physical, key)) {
+      cell->ExpiredAt(LocalNow())) {
     if (CollectionIdOf(*cell) != 0 && std::ranges::count(expired_, cell) == 0)
       expired_.push_back(cell);
     cell = nullptr;
@@ -146,8 +146,7 @@ size_t Transaction::HeldBytesMax() const {
 }
 
 bool Transaction::HasRoomFor(size_t bytes) {
-  bytes += batch_.held_bytes() + returned_bytes_ + proposal_bytes_ +
-           deposited_pops_.size();
+  bytes += batch_.held_bytes() + returned_bytes_ + proposal_bytes_;
   if (bytes <= HeldBytesMax()) return true;
   status_.Update(TooLargeError(absl::StrCat(
       "the transaction needs ", bytes,
@@ -384,8 +383,6 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
   const size_t bytes_max =
       writes ? context_.limits.batch_bytes_max() : HeldBytesMax();
   MutationResult result;
-  const bool deposits = context_.deposits && call.rule->invert != nullptr;
-  const KeyName source = deposits ? SourceOf(call) : KeyName{};
   const int64_t grown = batch_.tree_growth();
   const absl::Status ran = Invocation::Run(
       call, {*this, batch_, context_.limits, seed, bytes_max}, result);
@@ -398,38 +395,14 @@ absl::StatusOr<MutationResult> Transaction::Run(const Mutation& mutation,
     Mutation seeded = mutation;
     seeded.offset = seed;
     OnApplied(seeded);
-    if (deposits) Deposit(source, call, result.tuple);
   }
   return result;
 }
 
-KeyName Transaction::SourceOf(const RuleCall& pop) {
-  for (const KeyName& key : pop.keys) {
-    if (Exists(Physical(key.database), key.name)) return key;
-  }
-  return {};
-}
-
-void Transaction::Deposit(const KeyName& source, const RuleCall& pop,
-                          std::string_view result) {
-  std::string inverse;
-  TupleWriter out(inverse);
-  pop.rule->invert(TupleReader(pop.arguments), TupleReader(result), out);
-  const uint8_t physical = Physical(source.database);
-  const KeyState before = StateOf(Locate(physical, source.name).cell);
-  TupleWriter(deposited_pops_)
-      .Add(physical, source.name, before.expires_at.ms, inverse);
-}
-
-std::string Transaction::deposit() const {
-  if (deposited_pops_.empty()) return {};
-  return EncodeTuple(is_lone_write()) + deposited_pops_;
-}
-
 void Transaction::OnApplied(const Mutation& applied) {
-  if (applied.kind == Mutation::Kind::kCheck) return;
-  writes_ += applied.kind != Mutation::Kind::kPublish;
-  if (context_.scope.mode == Mode::kPropose) Propose(applied);
+  if (context_.scope.mode == Mode::kPropose &&
+      applied.kind != Mutation::Kind::kCheck)
+    Propose(applied);
 }
 
 // Without its conditions: the checks stand for them.
@@ -465,7 +438,6 @@ absl::Status Transaction::MutateAll(absl::Span<const Mutation> mutations) {
               batch_.Decide(mutation, lookup, expiry_cutoff(), context_.limits);
           !s.ok())
         return s;
-      if (context_.deposits) OnApplied(mutation);
     }
   }
   return absl::OkStatus();
@@ -549,7 +521,6 @@ void Transaction::Discard() {
   flushed_.reset();
   map_.clear();
   mirror_.reset();
-  deposited_pops_.clear();
 }
 
 // Flushed keys still take their memory, until they are overwritten or erased.

@@ -58,7 +58,6 @@ class Transaction final : private Store {
     Stats& stats;
     const Clock& clock;
     absl::FunctionRef<uint64_t()> random;
-    bool deposits = false;  // whether deposit() is wanted
   };
 
   explicit Transaction(const Context& context) : context_(context) {}
@@ -110,11 +109,6 @@ class Transaction final : private Store {
 
   // Whether a rule has taken something away that must reach the caller (Rule::kPops).
   bool popped() const { return popped_; }
-  // Whether it has applied one mutation, besides messages. Only such a pop can be put back:
-  // other writes may depend on the element being gone.
-  bool is_lone_write() const { return writes_ == 1 && !changes_databases(); }
-  // What its pops have taken (escrow.h); empty: nothing.
-  std::string deposit() const;
   // What a DedupEntry is made of. The body adds them.
   std::vector<MutationResult>& results() { return batch_.results(); }
   // An entry of kOwnDatabase. REQUIRES: its shard is locked.
@@ -165,10 +159,6 @@ class Transaction final : private Store {
   WallTime LocalNow();
   void OnApplied(const Mutation& applied);
   void Propose(Mutation applied);
-  // The key from which `pop` is about to take: the first that exists.
-  KeyName SourceOf(const RuleCall& pop);
-  void Deposit(const KeyName& source, const RuleCall& pop,
-               std::string_view result);
   // Before the transaction; and the same as a read that its flushes hide, and on
   // which a proposal depends.
   Stored Locate(uint8_t physical, std::string_view key);
@@ -194,8 +184,6 @@ class Transaction final : private Store {
   WallTime now_;
   WallTime replayed_at_;
   bool popped_ = false;
-  size_t writes_ = 0;
-  std::string deposited_pops_;
   size_t drain_bytes_ = 0;  // what Rule::kDrains have added
   absl::Status status_;
   Batch batch_;

@@ -75,12 +75,12 @@ struct MutatedKeys {
   RuleCall call;  // the last one
 };
 
-// Appends a dedup entry or a deposit to the effects of its write.
-void AddOwnEntry(std::string_view key, std::string_view value,
-                 WallTime expires_at, std::string& effects) {
+// Appends a dedup entry to the effects of its write.
+void AddDedupEntry(const DedupEntry& dedup, std::string_view value,
+                   std::string& effects) {
   AppendEffect({.type = RecordType::kSet,
-                .expires_at = expires_at,
-                .key = key,
+                .expires_at = dedup.expires_at,
+                .key = dedup.key,
                 .value = value,
                 .database = kOwnDatabase},
                effects);
@@ -283,12 +283,6 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
     for (const MutationResult& result : batch.results())
       bytes += result.tuple.size();
     write.verdict = CheckBatchSize(bytes, limits_);
-    if (const std::string deposit = transaction.deposit(); !deposit.empty()) {
-      write.verdict.Update(
-          CheckBatchSize(effects.size() + deposit.size(), limits_));
-      dedup->results_fit = CheckBatchSize(bytes + deposit.size(), limits_).ok();
-      AddOwnEntry(dedup->deposit, deposit, dedup->deposit_expires_at, effects);
-    }
   }
   if (!write.verdict.ok()) {
     effects.clear();
@@ -298,8 +292,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   write.changed = !batch.empty() || transaction.changes_databases();
 
   // It looks every key up again.
-  if (memory_.max_memory() != 0 && write.scope.deposit.empty())
-    write.need = transaction.Need();
+  if (memory_.max_memory() != 0) write.need = transaction.Need();
   write.adds = batch.adds();
   if (!memory_.Fits(write.need) ||
       (write.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
@@ -313,8 +306,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   }
   if (dedup != nullptr) {
     const std::string value = dedup->value(write.verdict, batch.results());
-    if (write.changed || dedup->always)
-      AddOwnEntry(dedup->key, value, dedup->expires_at, effects);
+    if (write.changed || dedup->always) AddDedupEntry(*dedup, value, effects);
   }
   if (write.changed || !effects.empty()) {
     record.value = effects;
@@ -337,15 +329,12 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
   const TransactionScope& scope = write.scope;
   LockPlan locks(data_, scope);
   if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
-  const bool deposits = write.dedup != nullptr && !write.dedup->deposit.empty();
-  if (deposits) locks.AddOwn(write.dedup->deposit);
-  if (!scope.deposit.empty()) locks.AddOwn(scope.deposit);
   if (scope.read_at != 0) locks.AddOwn(kMapKey);
   const auto random = [this] { return data_.Draw(log_.last_index()); };
   return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
-    const Transaction::Context context{data_,   at,      scope,  locks.hashes(),
-                                       limits_, memory_, stats_, clock_,
-                                       random,  deposits};
+    const Transaction::Context context{data_,          at,      scope,
+                                       locks.hashes(), limits_, memory_,
+                                       stats_,         clock_,  random};
     const RunningBodies::Run run(bodies_, locks.shards(), scope.busy_after);
     Transaction transaction(context);
     if (write.dedup != nullptr) {

@@ -71,8 +71,6 @@ struct TransactionScope {
   // It may write to a mirror, and nothing has expired for it.
   bool mirrors = false;
   bool manual_flush = false;  // see Log::Announce
-  // The deposit that it settles (escrow.h). That is locked, too, and max_memory does not apply.
-  std::string_view deposit = {};
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;

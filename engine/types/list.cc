@@ -146,16 +146,6 @@ void ListPop(Invocation& op) {
   }
 }
 
-void InvertListPop(TupleReader arguments, TupleReader result,
-                   TupleWriter& out) {
-  out.Add(EncodeTuple("list.push", /*other keys*/ false, arguments.Bool(),
-                      /*only if it exists*/ false));
-  std::vector<std::string_view> values;
-  while (result.More()) values.push_back(result.String());
-  for (; !values.empty(); values.pop_back())
-    out.Add(EncodeTuple(values.back()));
-}
-
 // From the first key to the second. from the back, to the back ─▶ optional value
 void ListMove(Invocation& op) {
   auto source = OpenList::Of(op, 0);
@@ -245,7 +235,7 @@ constexpr Rule kListRules[] = {
     {"list.range", Rule::kReads, ListRange},
     {"list.find", Rule::kReads, ListFind},
     {"list.push", Rule::kWrites, ListPush},
-    {"list.pop", Rule::kPops, ListPop, "list", InvertListPop},
+    {"list.pop", Rule::kPops, ListPop, "list"},
     {"list.move", Rule::kPops | Rule::kAwaitsFirstKey, ListMove, "list"},
     {"list.insert", Rule::kWrites, ListInsert},
     {"list.set", Rule::kWrites, ListSet},

@@ -18,7 +18,6 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "engine/mutation/mutation.h"
-#include "engine/record/tuple.h"
 
 namespace vigil::engine {
 
@@ -46,10 +45,6 @@ struct Rule {
   void (*run)(Invocation&);
   // In which its callers wait for elements, as WakeOnChange names it.
   std::string_view queue = {};
-  // Of a pop that leaves its elements nowhere. It writes the call that puts them back, as
-  // strings: all that comes before its last argument, a list; and then each item of that.
-  void (*invert)(TupleReader arguments, TupleReader result,
-                 TupleWriter& out) = nullptr;
 };
 
 // Without arguments; see Collection::set_due.

@@ -63,11 +63,6 @@ void SetPop(Invocation& op, Collection& set) {
   }
 }
 
-void InvertSetPop(TupleReader, TupleReader result, TupleWriter& out) {
-  out.Add(EncodeTuple("set.add", /*other keys*/ false));
-  while (result.More()) out.Add(EncodeTuple(result.String()));
-}
-
 // member ─▶ bool
 void SetContains(Invocation& op, Collection& set) {
   op.out.Add(SetTree(set).Find(op.in.String()).has_value());
@@ -212,7 +207,7 @@ constexpr Rule kSetRules[] = {
     {"set.add", Rule::kWrites, OnSet<SetChangeEach<AddToSet>>},
     {"set.remove", Rule::kWrites, OnSet<SetChangeEach<RemoveFromSet>>},
     {"set.move", Rule::kWrites, OnSet<SetMove>},
-    {"set.pop", Rule::kPops, OnSet<SetPop>, {}, InvertSetPop},
+    {"set.pop", Rule::kPops, OnSet<SetPop>},
     {"set.contains", Rule::kReads, OnSet<SetContains>},
     {"set.contains_many", Rule::kReads, OnSet<SetContainsMany>},
     {"set.size", Rule::kReads, OnSet<SetSize>},

@@ -22,7 +22,6 @@
 
 #include "engine/base/random.h"
 #include "tests/engine/engine_fixture.h"
-#include "tests/engine/forwarded_pops.h"
 #include "tests/engine/workload.h"
 
 namespace vigil::engine {
@@ -112,31 +111,6 @@ TEST_P(EngineCrash, RecoversExactlyAPrefix) {
         << "seed " << seed() << ", at " << engine_->last_index();
     ASSERT_EQ(engine_->durable_index(), engine_->last_index());
   }
-}
-
-TEST_P(EngineCrash, LeavesEachUndeliveredElementInItsListOrInEscrow) {
-  Random random(seed());
-  options_.page_bytes_max = kTinyPageBytes;
-  ASSERT_NO_FATAL_FAILURE(Open());
-  engine_->OpenGate({});
-  const std::vector<std::string> jobs = PushJobs(*engine_, 60);
-  ASSERT_TRUE(engine_->Sync().ok());
-  for (int i = 0; i < 30; ++i) {
-    const std::string deposit = "deposit/" + std::to_string(i);
-    PopIntoEscrow(*engine_, deposit, EncodeTuple("list.pop", false, false, 2));
-    if (random.Uniform(2) == 0) {
-      ASSERT_TRUE(engine_->escrow().Settle(deposit, 0, 0).ok());
-    }
-    if (random.Uniform(8) == 0) {
-      ASSERT_TRUE((i % 2 == 0 ? engine_->Checkpoint() : engine_->Sync()).ok());
-    }
-  }
-  Crash(random);
-  ASSERT_NO_FATAL_FAILURE(Open());
-  engine_->OpenGate({});
-  clock_.Advance(options_.escrow_grace);
-  engine_->DeleteExpired();
-  EXPECT_TRUE(std::ranges::is_permutation(QueuedJobs(*engine_), jobs));
 }
 
 // Record i sets the key and the position i. Each tenth begins a new copy, with a flush.

@@ -48,7 +48,7 @@ constexpr MonoTime kPassed{};
 TEST_F(HousekeepingTest, TheExpirerStopsAtItsDeadlineAndGoesOnFromThere) {
   constexpr int kKeys = 10'000;
   for (int i = 0; i < kKeys; ++i) Set(i, {1});
-  Expirer expirer(data_, log_, clock_, nullptr, nullptr);
+  Expirer expirer(data_, log_, clock_, nullptr);
   uint64_t before = 0;
   int pieces = 0;
   while (!expirer.RunUntil(kPassed)) {
@@ -91,7 +91,7 @@ TEST(Housekeeper, TakesAQuarterOfACoreHoweverMuchHasExpired) {
 TEST_F(HousekeepingTest, TheExpirerWaitsForTheGate) {
   Set(1, {1});
   log_.CloseGate();
-  Expirer expirer(data_, log_, clock_, nullptr, nullptr);
+  Expirer expirer(data_, log_, clock_, nullptr);
   // Nothing more can be done now. A finished round must rest, not retry at
   // once.
   EXPECT_TRUE(expirer.RunUntil(MonoTime::InfiniteFuture()));

@@ -33,11 +33,6 @@ set(collection_model_complaint "VIGIL_SEED=")
 must_find(collection_model expired_head_leaks_its_pages flush_spares_pages replay_has_its_own_time
   patch_leaves_the_cell_clean log_ahead_of_the_floor rewind_does_not_fold)
 
-set(escrow_model models_seeded --gtest_filter=CollectionModel.NoForwardedPopVanishes)
-set(escrow_model_complaint "VIGIL_SEED=")
-must_find(escrow_model put_back_ignores_a_swap put_back_forgets_the_expiry mixed_pop_is_undone
-  changed_type_drops_the_element)
-
 set(mirror_model models_seeded --gtest_filter=MirrorModel.*)
 set(mirror_model_complaint "VIGIL_SEED=")
 must_find(mirror_model mirror_misses_expired_keys)

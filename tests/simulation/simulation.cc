@@ -79,7 +79,6 @@ Outcome Simulation::Run() {
       .changes = subscribers_.delivered(),
       .messages = subscribers_.messages(),
       .jobs = world_.checks.jobs.delivered(),
-      .dead_letters = world_.checks.jobs.dead_letters(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
       .promotions = world_.checks.promotions,

@@ -29,13 +29,12 @@
 namespace vigil::simulation {
 
 struct Outcome {
-  std::string violation;    // empty: none
-  uint64_t operations = 0;  // reads and writes that were checked
-  uint64_t reads = 0;       // among the operations
-  uint64_t changes = 0;     // that subscribers were told
-  uint64_t messages = 0;    // likewise
-  uint64_t jobs = 0;        // that consumers got
-  uint64_t dead_letters = 0;
+  std::string violation;      // empty: none
+  uint64_t operations = 0;    // reads and writes that were checked
+  uint64_t reads = 0;         // among the operations
+  uint64_t changes = 0;       // that subscribers were told
+  uint64_t messages = 0;      // likewise
+  uint64_t jobs = 0;          // that consumers got
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
   uint64_t acknowledged = 0;

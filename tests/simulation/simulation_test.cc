@@ -94,19 +94,14 @@ TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   constexpr uint64_t kRuns = kSlow ? 10 : 30;
   uint64_t jobs = 0;
-  uint64_t dead_letters = 0;
   uint64_t rewinds = 0;
   RunSeeds(kRuns,
            {"collections", "wrong_clocks", "partitions", "broken_streams"},
            [&](const Outcome& outcome) {
              jobs += outcome.jobs;
-             dead_letters += outcome.dead_letters;
              rewinds += outcome.rewinds;
            });
   EXPECT_GT(jobs, 5 * kRuns);
-  if (!kSlow) {
-    EXPECT_GT(dead_letters, 0u);
-  }
   EXPECT_GT(rewinds, 0u);
 }
 

@@ -78,10 +78,9 @@ struct Command {
     kTouch = 13,  // marks the keys of `batch` as used, for eviction
     kRevokePrefix =
         14,  // ends the leases of keys that begin with that of `operation`
-    kSettle =
-        15,  // ends the deposit with that key; `receipt`: the pop that was delivered
+    // 15 was used by 0.2.
   };
-  static constexpr Kind kLastKind = Kind::kSettle;
+  static constexpr Kind kLastKind = Kind::kRevokePrefix;
 
   Kind kind = Kind::kOperation;
   Ack ack = {};
@@ -99,7 +98,6 @@ struct Command {
   absl::Duration wait = {};
   // Of a kCall, as in CallOptions. `ttl` is its busy_after.
   bool all_keys = false;
-  bool pops = false;
 
   // Whether a Node or Client must put its `default_ack` in, with WithAck.
   bool lacks(Ack default_ack) const {
@@ -116,7 +114,7 @@ struct Command {
   }
   bool has_one_operation() const {
     return kind == Kind::kOperation || kind == Kind::kExpireIn ||
-           kind == Kind::kRead || kind == Kind::kSettle || concerns_lease();
+           kind == Kind::kRead || concerns_lease();
   }
 
   template <typename Options = WriteOptions>

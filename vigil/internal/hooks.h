@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,10 @@ inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
 // to fail with Reason::kOutOfMemory, so the body can spare itself the work.
 // REQUIRES: it is a node's transaction, not a client's.
 bool OverMemoryLimit(Transaction& transaction);
+
+// What a procedure returned that has popped elements, and has then missed its Ack; nullopt for
+// any other status. A replica's port forwards LPOP as a procedure, and must still reply.
+std::optional<std::string> UnconfirmedResultOf(const absl::Status& status);
 
 // A store can be the *mirror* of another system, such as a Redis that it follows. That
 // system alone then decides what exists: a mirror deletes no expired keys (though readers do

@@ -42,11 +42,11 @@ struct AckOptions {
   Duration timeout = absl::Seconds(5);
 };
 
-// A pop never loses what it has taken. It returns that even if it misses its Ack, is
-// cancelled, or its node closes or loses the role. Its receipt then has a weaker Ack in
-// `reached`, and a failover may bring the element back. If the answer to a forwarded pop is
-// still missing at `timeout`, the call fails and the master puts the element back. A moved
-// element stays in its destination, and an entry of a stream stays pending (docs/guarantees.md).
+// A pop returns what it has taken even if it misses its Ack, is cancelled, or its node loses
+// the role. Its receipt then has a weaker Ack in `reached`, and a failover may bring the
+// element back. If no answer to a forwarded pop has come at `timeout`, or when its node closes,
+// the outcome is unknown and the element may be gone. A moved element stays in its destination,
+// and an entry of a stream stays pending (docs/guarantees.md).
 struct PopOptions {
   // How long to wait for an element; may be infinite. It must be zero in a transaction.
   // Those who wait on one node are served in order, but a new call may get in first. The

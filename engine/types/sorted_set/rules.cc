@@ -190,16 +190,6 @@ void SortedSetPop(Invocation& op) {
   }
 }
 
-// A member that was added again meanwhile keeps its new score.
-void InvertSortedSetPop(TupleReader, TupleReader result, TupleWriter& out) {
-  out.Add(EncodeTuple("zset.add", /*other keys*/ false, ScoreUpdate::kIfAbsent,
-                      ScoreUpdate::kAny, /*increment*/ false));
-  while (result.More()) {
-    const std::string_view member = result.String();
-    out.Add(EncodeTuple(member, result.Real()));
-  }
-}
-
 // range of the second key ─▶ the size of the first
 void SortedSetStoreRange(Invocation& op) {
   const auto source = SortedSet::Open(op, 1);
@@ -226,7 +216,7 @@ constexpr Rule kSortedSetRules[] = {
     {"zset.increment", Rule::kWrites, OnSortedSet<SortedSetIncrement>},
     {"zset.remove", Rule::kWrites, OnSortedSet<SortedSetRemove>},
     {"zset.remove_range", Rule::kWrites, OnSortedSet<SortedSetRemoveRange>},
-    {"zset.pop", Rule::kPops, SortedSetPop, "zset", InvertSortedSetPop},
+    {"zset.pop", Rule::kPops, SortedSetPop, "zset"},
     {"zset.store_range", Rule::kWrites, SortedSetStoreRange},
 };
 

@@ -104,7 +104,6 @@ absl::Status Group::OnReport(int node, std::string_view line) {
             absl::StrCat("node ", name, " could not hand back ", r.records,
                          " records that it dropped"));
       },
-      [&](const JobsFound&) { peer(node).misses_jobs = false; },
       [&](const Flooded&) { peer(node).flooding = false; });
 }
 

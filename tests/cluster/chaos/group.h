@@ -26,7 +26,6 @@ namespace vigil::chaos {
 struct Peer {
   bool storage_failed = false;
   bool flooding = false;
-  bool misses_jobs = false;
   uint64_t quorum_writes = 0;  // acknowledged
 };
 

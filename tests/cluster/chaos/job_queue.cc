@@ -57,11 +57,8 @@ bool JobsAgree(Transaction& t, const JobKeys& keys) {
     return jobs;
   };
   const std::vector<std::string> kept = latest(kJobsKept);
-  // Jobs in escrow leave gaps, and come back in any order.
-  std::vector<std::string> queued = t.List(keys.list).Range().value();
-  std::ranges::sort(queued);
-  return std::ranges::adjacent_find(queued) == queued.end() &&
-         (queued.empty() || queued.back() <= JobOf(last)) &&
+  const std::vector<std::string> queued = t.List(keys.list).Range().value();
+  return queued == latest(queued.size()) &&
          std::ranges::is_permutation(kept,
                                      t.Hash(keys.hash).Fields().value()) &&
          std::ranges::is_permutation(
@@ -105,24 +102,17 @@ void JobQueue::Pop() {
   const bool confirmed = job.ok() && job->receipt.reached == Ack::kQuorum;
   pops_in_doubt_ += !confirmed && !absl::IsUnavailable(job.status());
   if (!job.ok()) return;
+  // An empty list has skipped all that were pushed.
   const uint64_t number = job->value ? std::stoull(*job->value) : pushed_;
-  while (popped_ < number) skipped_.insert(++popped_);
-  if (job->value) skipped_.erase(number);
-  if (skipped_.size() > pops_in_doubt_)
-    ReportJob(name_, *skipped_.begin(), "has vanished");
-  if (confirmed && job->value && !popped_with_quorum_.insert(number).second)
-    ReportJob(name_, number, "came back");
-}
-
-bool JobQueue::MissesAny() const {
-  const auto queued = node_.List(JobKeys(name_).list).Range();
-  if (!queued.ok()) return true;
-  for (uint64_t number = 1; number <= pushed_; ++number) {
-    const bool returned = number <= popped_ && !skipped_.contains(number);
-    if (!returned && std::ranges::count(*queued, JobOf(number)) == 0)
-      return true;
+  if (number > popped_) {
+    skipped_ += number - popped_ - job->value.has_value();
+    if (skipped_ > pops_in_doubt_)
+      ReportJob(name_, popped_ + 1, "has vanished");
+    popped_ = number;
   }
-  return false;
+  if (!confirmed || !job->value) return;
+  if (number <= popped_with_quorum_) ReportJob(name_, number, "came back");
+  popped_with_quorum_ = number;
 }
 
 void JobQueue::CheckAnyQueue() {

@@ -1,7 +1,7 @@
 // JobQueue: one process' use of collections. It numbers jobs, enters each into a collection
 // of every type by one Update, and pops them from the list. It reports as wrong
 //
-//   - more skipped jobs than pops in doubt, whose jobs may be in escrow for now;
+//   - more skipped jobs than pops in doubt: those that failed, or missed their quorum;
 //   - a job that is popped twice with a quorum;
 //   - an acknowledged job whose number is used again;
 //   - collections of any process, in this node's data, that disagree with each other.
@@ -11,7 +11,6 @@
 #define VIGIL_TESTS_CLUSTER_CHAOS_JOB_QUEUE_H_
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -28,9 +27,6 @@ class JobQueue {
       : node_(node), name_(std::move(name)) {}
 
   void Step();
-  // Whether an acknowledged job was neither returned by a pop, nor is in this node's copy of
-  // the list. In a healthy group that must end, at the latest when the job's deposit expires.
-  bool MissesAny() const;
 
  private:
   void Push();
@@ -42,9 +38,9 @@ class JobQueue {
   // The highest numbers.
   uint64_t pushed_ = 0;
   uint64_t popped_ = 0;
+  uint64_t popped_with_quorum_ = 0;
 
-  std::set<uint64_t> skipped_;
-  std::set<uint64_t> popped_with_quorum_;
+  uint64_t skipped_ = 0;
   uint64_t pops_in_doubt_ = 0;
 };
 

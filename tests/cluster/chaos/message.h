@@ -29,12 +29,6 @@ struct Flood {
   auto Fields() { return std::tie(writes); }
 };
 
-// Waits until each acknowledged job that no pop has returned is in its queue. The
-// answer is JobsFound. REQUIRES: the writers are stopped.
-struct FindJobs {
-  static constexpr std::string_view kVerb = "find_jobs";
-};
-
 // ---- Reports ----------------------------------------------------------------
 
 // The node has loaded its data, and its log ends here. Sent before anything can
@@ -107,10 +101,6 @@ struct UnreadableDrops {
   static constexpr std::string_view kVerb = "unreadable";
   uint64_t records = 0;
   auto Fields() { return std::tie(records); }
-};
-
-struct JobsFound {
-  static constexpr std::string_view kVerb = "jobs_found";
 };
 
 struct Flooded {

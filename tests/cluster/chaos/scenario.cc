@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "tests/cluster/chaos/message.h"
 #include "tests/support/process/data_set.h"
 
 namespace vigil::chaos {
@@ -19,8 +18,6 @@ namespace {
 // for up to ten.
 constexpr absl::Duration kRecovery = absl::Seconds(60);
 constexpr absl::Duration kConvergence = absl::Seconds(20);
-// A deposit stays for 30 s if its settlement was lost, and again after an election.
-constexpr absl::Duration kPutBack = absl::Seconds(90);
 // A fault that was asked for may miss its moment: a rewind can be over before
 // the kill. The run goes on for it, up to so many rounds of all faults.
 constexpr size_t kChances = 5;
@@ -140,8 +137,9 @@ absl::Status Scenario::AwaitInSync() {
 absl::Status Scenario::Check() {
   if (absl::Status s = AwaitInSync(); !s.ok()) return s;
   if (absl::Status s = group_.SetRunning(false); !s.ok()) return s;
-  if (absl::Status s = AwaitConvergence(); !s.ok()) return s;
-  if (absl::Status s = AwaitJobs(); !s.ok()) return s;
+  absl::Status converged = group_.Await("convergence", kConvergence,
+                                        [&] { return group_.Converged(); });
+  if (!converged.ok()) return converged;
   const auto dropped = AwaitDropped();
   if (!dropped.ok()) return dropped.status();
   const auto data = CompareData();
@@ -156,26 +154,6 @@ absl::Status Scenario::Check() {
       b.gone_with_process, " gone with a process, ", data->size(), " keys"));
   return b.holds() && results_.equal ? absl::OkStatus()
                                      : absl::DataLossError("the check failed");
-}
-
-absl::Status Scenario::AwaitConvergence() {
-  return group_.Await("convergence", kConvergence,
-                      [&] { return group_.Converged(); });
-}
-
-absl::Status Scenario::AwaitJobs() {
-  for (int node = 0; node < group_.size(); ++node) {
-    group_.peer(node).misses_jobs = true;
-    if (absl::Status s = group_.Send(node, FindJobs{}); !s.ok()) return s;
-    absl::Status found =
-        group_.Await("return of all undelivered jobs", kPutBack,
-                     [&] { return !group_.peer(node).misses_jobs; });
-    if (!found.ok()) return found;
-  }
-  // The last reports of the nodes may be older than a put-back.
-  if (absl::Status s = group_.RunFor(absl::Milliseconds(100)); !s.ok())
-    return s;
-  return AwaitConvergence();
 }
 
 absl::StatusOr<std::vector<Dropped>> Scenario::AwaitDropped() {

@@ -53,8 +53,6 @@ class Scenario {
   // a quorum has acknowledged a new write of each node.
   absl::Status AwaitInSync();
   absl::Status Check();
-  absl::Status AwaitConvergence();
-  absl::Status AwaitJobs();
   // Reads the dropped writes of all nodes, once their files are final and were
   // reported to the application.
   absl::StatusOr<std::vector<Dropped>> AwaitDropped();

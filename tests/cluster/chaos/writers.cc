@@ -178,21 +178,11 @@ void Writers::Start() {
 }
 
 absl::Status Writers::Execute(std::string_view command) {
-  return process::Dispatch(
-      command,
-      [this](const Flood& flood) {
-        threads_.emplace_back([this, flood](const std::stop_token& stop) {
-          WriteFlood(stop, flood.writes);
-        });
-      },
-      [this](const FindJobs&) {
-        threads_.emplace_back([this](const std::stop_token& stop) {
-          while (jobs_.MissesAny()) {
-            if (!Pause(stop, kErrorPause)) return;
-          }
-          process::SendReport(JobsFound{});
-        });
-      });
+  return process::Dispatch(command, [this](const Flood& flood) {
+    threads_.emplace_back([this, flood](const std::stop_token& stop) {
+      WriteFlood(stop, flood.writes);
+    });
+  });
 }
 
 void Writers::Stop() {

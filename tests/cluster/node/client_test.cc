@@ -97,12 +97,8 @@ TEST(Client, CallsProceduresAndGetsAPopThatMissesItsAck) {
             "1");
 
   group.Close((group.master_index() + 1) % 3);
-  auto popped = client->List("q").PopFront(
-      {.ack = Ack::Replicas(2), .timeout = absl::Milliseconds(20)});
-  // If the master's answer comes too late, the job is put back.
-  if (!popped.ok())
-    popped = client->List("q").PopFront(
-        {.wait = absl::Minutes(1), .timeout = kClientPatience});
+  const auto popped = client->List("q").PopFront(
+      {.ack = Ack::Replicas(2), .timeout = absl::Seconds(2)});
   ASSERT_TRUE(popped.ok()) << popped.status();
   EXPECT_EQ(popped->value, "job");
   EXPECT_NE(popped->receipt.reached, Ack::Replicas(2));

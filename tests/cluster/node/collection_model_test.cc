@@ -50,8 +50,7 @@ class NodeCollectionModel : public testing::Test {
   Answer Do(Node& node, const KeyName& key, const std::string& rule) {
     const uint64_t way = random_.Uniform(4);
     if (way == 0) {
-      const auto called =
-          node.Call("rule", {key}, rule, {.timeout = kLong, .pops = true});
+      const auto called = node.Call("rule", {key}, rule, {.timeout = kLong});
       return called.ok() ? Answer(called->value) : called.status();
     }
     if (way == 1) {

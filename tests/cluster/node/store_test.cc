@@ -97,24 +97,6 @@ TEST_P(AnyStore, TakesContainersAndPrefixes) {
   EXPECT_TRUE(absl::IsInvalidArgument(store_.DeletePrefix("").status()));
 }
 
-TEST(NodeUpdate, WhatItsBodyPopsAndReturnsSurvivesAMissedAck) {
-  Group group(2, InMemory([](Options& o) {
-                o.sentinel.down_after = absl::Seconds(10);
-              }));
-  Node& node = Master(group);
-  ASSERT_TRUE(node.List("q").PushBack("job").ok());
-  for (const int each : group.replicas()) group.Stop(each);
-  const auto as_struct = [](Transaction& t) { return t.List("q").PopFront(); };
-  EXPECT_TRUE(absl::IsInvalidArgument(node.Update({"q"}, as_struct).status()));
-  const auto as_string = [&](Transaction& t) -> absl::StatusOr<std::string> {
-    return as_struct(t).value().value.value();
-  };
-  const auto missed =
-      node.Update({"q"}, as_string,
-                  {.ack = Ack::Replicas(1), .timeout = absl::Milliseconds(20)});
-  EXPECT_EQ(PoppedResultOf(missed.status()), "job");
-}
-
 TEST_P(AnyStore, AnUpdateSeesItsWritesAndIsWholeOrAbsent) {
   CatchUp(
       store_.UnorderedSet("s").AddMany({"a", "b", "c", "d"}).value().receipt);

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <deque>
-#include <iterator>
 #include <utility>
 
 #include "tests/engine/engine_fixture.h"
-#include "tests/engine/forwarded_pops.h"
 
 namespace vigil::engine {
 namespace {
@@ -15,7 +13,6 @@ EngineOptions TinyPageOptions(Random& random) {
   EngineOptions options = QuietOptions();
   options.background = false;
   options.shards = 1 << random.Uniform(4);
-  options.escrow_grace = absl::Milliseconds(300);
   options.page_bytes_max = kTinyPageBytes;
   if (random.Uniform(2) == 0) options.patch_above_bytes = 0;
   if (random.Uniform(3) == 0) {
@@ -32,26 +29,15 @@ std::string AnswerText(const ReferenceStore::Answer& answer) {
       answer->substr(0, answer->find_last_not_of('\0') + 1));
 }
 
-bool IsPop(const MadeCall& call) { return call.rule().ends_with(".pop"); }
-
-ModelPop BeforePop(const MadeCall& call, Transaction& data) {
-  for (const KeyName& key : call.Decode().keys) {
-    if (const auto info = data.Inspect(key.name, key.database))
-      return {PlainKey(key.database, key.name), info->type, info->expires_at};
-  }
-  return {};
-}
-
 }  // namespace
 
-CollectionRun::CollectionRun(uint64_t seed, Tally& tally, bool forwards)
+CollectionRun::CollectionRun(uint64_t seed, Tally& tally)
     : random_(seed),
       disk_(std::make_shared<MemoryDisk>(random_.Next())),
       options_(TinyPageOptions(random_)),
       replica_(TinyPageOptions(random_), /*on_disk=*/true, clock_, random_,
                *this),
-      tally_(tally),
-      forwards_(forwards) {
+      tally_(tally) {
   if (random_.Uniform(4) != 0) maker_.FavourAType();
   Open();
 }
@@ -62,7 +48,6 @@ void CollectionRun::Open() {
                          clock_, nullptr)
                 .value();
   engine_->OpenGate({});
-  opened_at_ = clock_.Wall();
 }
 
 std::string CollectionRun::Run(int steps) {
@@ -76,7 +61,6 @@ std::string CollectionRun::Run(int steps) {
 }
 
 void CollectionRun::Step() {
-  if (forwards_ && random_.Uniform(60) < escrow().deposits.size()) Settle();
   const uint64_t kind = random_.Uniform(200);
   if (kind < 70) {
     CallOne();
@@ -98,8 +82,6 @@ void CollectionRun::Step() {
   } else {
     Crash();
   }
-  if (forest_.deposits != escrow().deposits.size())
-    Check("escrow", "the number of deposits is wrong");
 }
 
 void CollectionRun::Check(const std::string& what, const std::string& wrong) {
@@ -119,11 +101,8 @@ void CollectionRun::CallOne() {
 
 CollectionRun::Acts CollectionRun::MakeActs(bool whole_databases) {
   Acts acts;
-  const bool pops = forwards_ && random_.Uniform(2) == 0;
-  for (const size_t count = 1 + random_.Uniform(pops ? 2 : 6);
-       acts.size() < count;) {
+  for (const size_t count = 1 + random_.Uniform(6); acts.size() < count;) {
     MadeCall call = maker_.Next(clock_.Wall());
-    if (pops && acts.empty() && !IsPop(call)) continue;
     // Mostly keys of one type, so that a transaction meets its own writes.
     if (!acts.empty() && call.key[0] != acts[0].call.key[0] &&
         random_.Uniform(20) != 0)
@@ -139,8 +118,7 @@ CollectionRun::Acts CollectionRun::MakeActs(bool whole_databases) {
 
 absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
                                                 TransactionScope scope,
-                                                TransactionBody then,
-                                                DedupEntry* dedup) {
+                                                TransactionBody then) {
   std::vector<KeyName> keys;
   for (const Act& act : acts) {
     const RuleCall call = act.call.Decode();
@@ -150,8 +128,6 @@ absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
   scope.keys = keys;
   const auto body = [&](Transaction* t) {
     for (Act& act : acts) {
-      if (act.kind == Act::kCall && IsPop(act.call))
-        act.pop = BeforePop(act.call, *t);
       if (act.kind == Act::kCall) act.result = t->Mutate(act.call.mutation());
       if (act.kind == Act::kFlush)
         t->Flush({int{act.call.database}}).IgnoreError();
@@ -159,7 +135,7 @@ absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
     }
     return then(t);
   };
-  return engine.Transact(scope, body, kAtOnce, dedup);
+  return engine.Transact(scope, body, kAtOnce);
 }
 
 void CollectionRun::Transact() {
@@ -168,11 +144,9 @@ void CollectionRun::Transact() {
                                    ? absl::AbortedError("given up")
                                    : absl::OkStatus();
   Acts acts = MakeActs(all_keys);
-  const auto index = Perform(
-      acts, *engine_, {.all_keys = all_keys},
-      [&](Transaction*) { return verdict; }, NextDedupEntry());
+  const auto index = Perform(acts, *engine_, {.all_keys = all_keys},
+                             [&](Transaction*) { return verdict; });
   Judge(acts, clock_.Wall(), index);
-  FollowDeposits(acts, index.value_or(0));
 }
 
 // The master must do, whatever its clock says, exactly what the replica has answered.
@@ -196,13 +170,11 @@ void CollectionRun::Propose() {
   const WallTime ran_at = clock_.Wall();
   clock_.Advance(
       random_.Between(absl::Milliseconds(-50), absl::Milliseconds(50)));
-  const auto results = engine_->MutateMany(proposal, kAtOnce, NextDedupEntry(),
-                                           replica->last_index());
+  const auto results =
+      engine_->MutateMany(proposal, kAtOnce, nullptr, replica->last_index());
   if (!results.ok()) return Judge({}, {}, results.status());
   ++tally_["proposals"];
-  const uint64_t index = results->empty() ? 0 : results->back().index;
-  Judge(acts, ran_at, index);
-  FollowDeposits(acts, index);
+  Judge(acts, ran_at, results->empty() ? 0 : results->back().index);
 }
 
 void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
@@ -222,7 +194,7 @@ void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
 
   ReferenceStore reference(forest_.values, clock_.Wall());
   std::string story;
-  for (const auto& [kind, call, result, pop] : acts) {
+  for (const auto& [kind, call, result] : acts) {
     if (kind == Act::kFlush) reference.Flush(call.database);
     if (kind == Act::kSwap) reference.SwapFirstTwoDatabases();
     absl::StrAppend(&story, "\n  ",
@@ -265,69 +237,6 @@ void CollectionRun::KeepHouse() {
   if (forest_.orphans != 0) Check("housekeeping", "dead pages remain");
 }
 
-// --- The escrow
-
-// Housekeeping would put deposits back in the order of their hashes. So Settle() expires them.
-DedupEntry* CollectionRun::NextDedupEntry() {
-  if (!forwards_) return nullptr;
-  dedup_ = Depositing(absl::StrCat("deposit/", log_.size()));
-  dedup_.deposit_expires_at = {};
-  return &dedup_;
-}
-
-void CollectionRun::FollowDeposits(const Acts& acts, uint64_t index) {
-  if (!forwards_ || index == 0) return;
-  const auto writes = [](const Act& act) {
-    return act.kind != Act::kCall || (act.result.ok() && act.result->applied);
-  };
-  ModelEscrow next = escrow();
-  for (const Act& act : acts) {
-    if (act.kind == Act::kFlush) next.Flush(act.call.database, index);
-    if (act.kind == Act::kSwap) next.SwapFirstTwoDatabases();
-    if (act.kind != Act::kCall || !IsPop(act.call) || !writes(act)) continue;
-    ModelEscrow::Deposit& deposit = next.deposits[dedup_.deposit];
-    deposit.index = index;
-    deposit.lone = std::ranges::count_if(acts, writes) == 1;
-    deposit.pops.emplace_back(act.pop).ReadElements(act.call,
-                                                    act.result->tuple);
-  }
-  escrows_[index] = std::move(next);
-}
-
-void CollectionRun::Settle() {
-  ModelEscrow next = escrow();
-  const auto [name, deposit] =
-      *std::next(next.deposits.begin(),
-                 static_cast<int>(random_.Uniform(next.deposits.size())));
-  const WallTime now = clock_.Wall();
-  bool ends = true;
-  uint64_t delivered = 0;
-  if (random_.Uniform(3) == 0) {
-    const WallTime at{now.ms - static_cast<int64_t>(random_.Uniform(1000))};
-    engine_->escrow().OnExpired(name, at);
-    ends = absl::Milliseconds(now.ms - std::max(at, opened_at_).ms) >=
-           options_.escrow_grace;
-  } else {
-    if (random_.Uniform(2) == 0) delivered = deposit.index + random_.Uniform(2);
-    // A late denial changes nothing.
-    for (const uint64_t record : {delivered, uint64_t{0}}) {
-      const absl::Status s = engine_->escrow().Settle(name, record, 0);
-      if (!s.ok()) Check(name, s.ToString());
-    }
-  }
-  PlainValues expected = ReferenceStore(forest_.values, now).values();
-  if (ends) next.deposits.erase(name);
-  if (delivered == deposit.index) {
-    ++tally_["confirmations"];
-  } else if (ends) {
-    for (const ModelPop& pop : deposit.pops)
-      ++tally_[pop.PutBack(deposit.lone, expected)];
-  }
-  FollowLog(engine_->last_index(), name);
-  Check(name, ReferenceStore(expected).Compare(forest_.values, now));
-  escrows_[log_.size()] = std::move(next);
-}
-
 // --- The log, the disk and the replica
 
 void CollectionRun::FollowLog(uint64_t last, const std::string& what) {
@@ -366,7 +275,6 @@ void CollectionRun::Crash() {
   mirror_ = MirrorAt(last);
   forest_ = mirror_.Read();
   log_.resize(last);
-  escrows_.erase(escrows_.upper_bound(last), escrows_.end());
   replica_.MasterReturns(last);
   Check("crash", mirror_.Compare(*engine_));
 }

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "engine/transaction/transaction.h"
-#include "tests/engine/model/model_escrow.h"
 #include "tests/engine/model/model_replica.h"
 #include "tests/support/collections/call_maker.h"
 #include "tests/support/collections/log_mirror.h"
@@ -24,9 +23,7 @@ class CollectionRun final : private ModelReplica::Model {
   // How often something has happened. A rule counts when it changes anything.
   using Tally = std::map<std::string, uint64_t>;
 
-  // `forwards`: transactions are forwarded, and many pop. Their deposits are confirmed or
-  // denied, or expire, and are compared with a ModelEscrow.
-  CollectionRun(uint64_t seed, Tally& tally, bool forwards = false);
+  CollectionRun(uint64_t seed, Tally& tally);
   // Returns the first difference; empty: there was none.
   std::string Run(int steps);
 
@@ -36,7 +33,6 @@ class CollectionRun final : private ModelReplica::Model {
     enum Kind { kCall, kFlush, kSwap } kind;
     MadeCall call;
     absl::StatusOr<MutationResult> result = MutationResult{};
-    ModelPop pop = {};
   };
   using Acts = std::vector<Act>;
 
@@ -50,19 +46,13 @@ class CollectionRun final : private ModelReplica::Model {
   // As one transaction, which `then` ends. It adds their keys to the scope.
   static absl::StatusOr<uint64_t> Perform(Acts& acts, Engine& engine,
                                           TransactionScope scope,
-                                          TransactionBody then,
-                                          DedupEntry* dedup = nullptr);
+                                          TransactionBody then);
   void CallOne();
   void Transact();
   void Propose();
   // Follows a write whose record, if it has one, is `index`.
   void Judge(const Acts& acts, WallTime ran_at,
              const absl::StatusOr<uint64_t>& index);
-  // For the next write; null unless it is forwarded.
-  DedupEntry* NextDedupEntry();
-  void FollowDeposits(const Acts& acts, uint64_t index);
-  void Settle();
-  const ModelEscrow& escrow() const { return escrows_.rbegin()->second; }
   void FollowLog(uint64_t last, const std::string& what = "the log");
   LogMirror MirrorAt(uint64_t index) const;
   void KeepHouse();
@@ -80,11 +70,6 @@ class CollectionRun final : private ModelReplica::Model {
   Forest forest_{RawCells()};  // of mirror_
   std::string violation_;
   Tally& tally_;
-
-  const bool forwards_;
-  DedupEntry dedup_;
-  std::map<uint64_t, ModelEscrow> escrows_{{0, {}}};  // after these records
-  WallTime opened_at_;
 };
 
 }  // namespace vigil::engine

@@ -60,21 +60,6 @@ TEST(CollectionModel, AgreesWithTheEngine) {
     EXPECT_GT(sum[what], kRuns / 2) << what;
 }
 
-TEST(CollectionModel, NoForwardedPopVanishes) {
-  constexpr uint64_t kRuns = 20;
-  const auto [first, last] = ChosenSeeds(kRuns);
-  CollectionRun::Tally sum;
-  for (uint64_t seed = first; seed <= last; ++seed)
-    ASSERT_EQ(CollectionRun(seed, sum, /*forwards=*/true).Run(/*steps=*/600),
-              "")
-        << Repeat(seed);
-  if (last - first + 1 < kRuns) return;
-  for (const char* what :
-       {"confirmations", "put_backs", "dead_letters", "crashes"})
-    EXPECT_GT(sum[what], kRuns / 2) << what;
-  EXPECT_GT(sum["changed_types"], 0u);
-}
-
 TEST(MirrorModel, DataAndOffsetAlwaysAgree) {
   constexpr uint64_t kRuns = 10;
   const auto [first, last] = ChosenSeeds(kRuns);

@@ -4,8 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "vigil/internal/forward/settlement.h"
-
 namespace vigil::simulation {
 
 // Few slots: each is soon used again, while copies of its last write may still
@@ -37,7 +35,7 @@ void ForwardPath::OnRoleChanged() {
 void ForwardPath::Write(const Command& command, Done done) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true,
-                                  BytesOf(command), now, PopRoleOf(command));
+                                  BytesOf(command), now, IsPop(command));
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();
@@ -96,11 +94,7 @@ void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
 
 void ForwardPath::Execute(ForwardCore::Finish& finish) {
   auto pending = pending_.extract(finish.write);
-  WithholdIfLate(*pending.mapped().command, with_.clock.Mono(), finish);
-  const auto settlement =
-      SettlementOf(*pending.mapped().command, session_, finish);
   pending.mapped().done(std::move(finish.result));
-  if (settlement) Write(*settlement, [](const auto&) {});
 }
 
 }  // namespace vigil::simulation

@@ -15,7 +15,8 @@ Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
   if (command.kind == Command::Kind::kCall) {
-    op.kind = command.pops ? Kind::kCollection : Kind::kAppend;
+    const bool books = (*command.batch)[0].key == kBookProcedure;
+    op.kind = books ? Kind::kCollection : Kind::kAppend;
     op.value = (*command.batch)[0].value;
     op.key = (*command.batch)[1].key;
     return op;
@@ -50,10 +51,6 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
   ForwardedAttempt attempt;
   const std::optional<Written> written = attempt.Apply(
       request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
-  if (request.command->kind == Command::Kind::kSettle &&
-      with_.engine.last_index() > last)
-    with_.world.checks.jobs.OnSettled(
-        {request.epoch, with_.engine.last_index()});
   Operation op = Described(*request.command);
   if (!op.value.empty() && written && written->ack.applied &&
       !attempt.reply.duplicate) {

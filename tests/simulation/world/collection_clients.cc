@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
 
@@ -106,15 +107,15 @@ void CollectionClients::Book(Process& process) {
   const WriteOptions options = AnyOptions();
   const internal::ProcedureCall call(
       kBookProcedure, {{jobs, database}, {DeliveredJobs::kBooking, database}},
-      booking, {.ack = options.ack, .timeout = options.timeout, .pops = true});
-  Execute(
-      process, call.command, booking,
-      [this, &process, booking](const Answer& answer) {
-        if (!process.alive()) return;
-        DeliveredJobs::Answer got{PoppedResultOf(answer.status()).value_or("")};
-        if (answer.ok()) got = {answer->tuple, answer->receipt};
-        world_.checks.jobs.OnAnswered(booking, got);
-      });
+      booking, {.ack = options.ack, .timeout = options.timeout});
+  Execute(process, call.command, booking,
+          [this, &process, booking](const Answer& answer) {
+            if (!process.alive()) return;
+            DeliveredJobs::Answer got{
+                UnconfirmedResultOf(answer.status()).value_or("")};
+            if (answer.ok()) got = {answer->tuple, answer->receipt};
+            world_.checks.jobs.OnAnswered(booking, got);
+          });
 }
 
 engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
@@ -139,9 +140,11 @@ void CollectionClients::Execute(Process& process, const Command& command,
                                 const std::string& name, const Done& done) {
   if (ExecuteHere(process, command, name, done)) return;
   process.forwards().Write(
-      command, [this, done, kind = command.kind](const auto& reply) {
+      command, [this, name, done, kind = command.kind](const auto& reply) {
         if (absl::IsDataLoss(reply.status()))
           world_.checks.Fail("2: " + reply.status().ToString());
+        if (absl::IsDeadlineExceeded(reply.status()))
+          world_.checks.jobs.OnUnanswered(name);
         done(ForwardedOutcome(kind, reply));
       });
 }

@@ -37,18 +37,6 @@ void Healing::Run() {
   if (!Master()->member().branch().Holds(written_))
     world_.checks.Fail("3: the write of the healed group is gone");
   if (!world_.profile.collections) return;
-  MonoTime jump_at;
-  Await("jobs: a deposit remains", [&] {
-    if (!group.IsLevel()) return false;
-    if (engine::Forest(engine::CellsOf(Master()->engine())).deposits == 0)
-      return true;
-    // The clock of the master that made it may be minutes ahead. Each jump restarts the grace.
-    if (const MonoTime now = world_.scheduler.now(); now >= jump_at) {
-      Master()->JumpClock(absl::Minutes(20));
-      jump_at = now + absl::Seconds(5);
-    }
-    return false;
-  });
   Await("5: dead pages remain", [&] {
     return group.IsLevel() &&
            engine::Forest(engine::CellsOf(Master()->engine())).orphans == 0;

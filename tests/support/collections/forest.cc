@@ -255,7 +255,6 @@ PlainKey LogicalKey(const RawCells& cells, const PlainKey& key) {
 Forest::Forest(const RawCells& cells) {
   ForestWalk walk(cells);
   for (const auto& [key, cell] : cells) {
-    deposits += IsDeposit(static_cast<uint8_t>(key.first), key.second);
     if (!IsHidden(key.first)) {
       values[LogicalKey(cells, key)] = walk.ReadKey(key, cell);
     } else if (IsPageDatabase(key.first) && IdOfPageZero(key.second) != 0 &&

@@ -39,7 +39,6 @@ struct Forest {
   std::string defect;  // the first; empty: there is none
   PlainValues values;  // by the application's database numbers
   size_t orphans = 0;
-  size_t deposits = 0;
 };
 
 // The application's name for a key of a physical database.

@@ -22,7 +22,6 @@ class ManualClock final : public Clock {
     mono_ns_ += absl::ToInt64Nanoseconds(d);
     wall_ms_ += absl::ToInt64Milliseconds(d);
   }
-  void JumpWall(absl::Duration d) { wall_ms_ += absl::ToInt64Milliseconds(d); }
 
  private:
   std::atomic<int64_t> mono_ns_{1'000'000'000};

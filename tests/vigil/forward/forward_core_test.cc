@@ -11,7 +11,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "vigil/internal/forward/settlement.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -52,6 +51,9 @@ class ForwardCoreTest : public ::testing::Test {
     const auto number = core_.Begin(now_ + kTimeout, wait_if_full, bytes, now_);
     EXPECT_TRUE(number.ok()) << number.status();
     return number.value_or(0);
+  }
+  uint64_t BeginPop() {
+    return core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
   }
 
   // The requests that the core wants to send.
@@ -111,82 +113,38 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
   EXPECT_EQ(core_.counters().retried, 0u);
 }
 
-TEST_F(ForwardCoreTest,
-       APopWithoutAnAnswerWaitsForAsLongAsTheGroupRemembersIt) {
-  const MonoTime deadline = now_ + kTimeout;
-  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, PopRole::kMixedPop).ok());
-  for (Sends(); !ended_; Sends()) Wait();
-  EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
-  EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
-}
-
 TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
-  core_.Cancel(*core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kLonePop),
-               now_);
+  core_.Cancel(BeginPop(), now_);
   Answer(TheSend(), Refused({}, Kind::kNotMaster));
   EXPECT_EQ(Ended(), absl::CancelledError(
                          "the write was cancelled; nothing was applied"));
 }
 
-TEST_F(ForwardCoreTest, APopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
-  const MonoTime deadline = now_ + kTimeout;
-  ASSERT_TRUE(core_.Begin(deadline, true, 1, now_, PopRole::kMixedPop).ok());
+TEST_F(ForwardCoreTest,
+       ACancelledPopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
+  core_.Cancel(BeginPop(), now_);
   Answer(TheSend(), UnknownAt(0));
-  for (Sends(); !ended_; Sends()) Wait();
-  EXPECT_EQ(now_ - deadline, kRetryFor - kTimeout);
+  Wait();
+  EXPECT_TRUE(TheSend().in_doubt);
+  EXPECT_FALSE(ended_);
 }
 
-TEST_F(ForwardCoreTest, ALonePopInDoubtOutlastsCancelButNotItsDeadline) {
+TEST_F(ForwardCoreTest, APopInDoubtOutlastsCancelButNotItsDeadline) {
   const MonoTime deadline = now_ + kTimeout;
-  core_.Cancel(*core_.Begin(deadline, true, 1, now_, PopRole::kLonePop), now_);
+  core_.Cancel(BeginPop(), now_);
   for (Sends(); !ended_; Sends()) Wait();
   EXPECT_EQ(now_, deadline);
-}
-
-TEST_F(ForwardCoreTest, WhatMayHaveBeenPutBackIsNotDelivered) {
-  const struct {
-    PopRole role;
-    absl::Duration timeout, kept;
-  } cases[] = {{PopRole::kLonePop, kTimeout, kTimeout},
-               {PopRole::kLonePop, absl::Hours(1), kRetryFor},
-               {PopRole::kMixedPop, kTimeout, kRetryFor}};
-  const Command call{.kind = Command::Kind::kCall};
-  ForwardReply reply = DoneAt(5);
-  reply.popped = true;
-  for (const auto& [role, timeout, kept] : cases) {
-    const uint64_t pop = *core_.Begin(now_ + timeout, true, 1, now_, role);
-    const uint64_t copy = TheSend().copy;
-    core_.OnAnswer(pop, copy, reply, now_);
-    core_.OnCaughtUp(pop);
-    auto finish = std::get<ForwardCore::Finish>(core_.TakeActions().back());
-    WithholdIfLate(call, now_ + kept, finish);
-    EXPECT_EQ(SettlementOf(call, {}, finish)->receipt.index, 5u);
-    WithholdIfLate(call, now_ + kept + engine::EngineOptions().escrow_grace,
-                   finish);
-    EXPECT_TRUE(absl::IsDeadlineExceeded(finish.result.status()));
-    EXPECT_EQ(SettlementOf(call, {}, finish)->receipt.index, 0u);
-  }
-}
-
-TEST_F(ForwardCoreTest, SettlementsHoldUpNoWrite) {
-  for (size_t i = 0; i <= options_.writes_max; ++i) {
-    ASSERT_TRUE(
-        core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kSettlement).ok());
-    Answer(TheSend(), kBroken);
-  }
-  Begin();
-  EXPECT_EQ(Sends().size(), 1u);
+  EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
 }
 
 // The new master may lack the first pop, and take another element.
 TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
-  const auto pop =
-      core_.Begin(now_ + kTimeout, true, 1, now_, PopRole::kLonePop);
+  const uint64_t pop = BeginPop();
   ForwardReply reply = UnknownAt(5);
   reply.popped = true;
   Answer(TheSend(), reply);
   core_.OnRoute(kB, now_);
-  core_.Cancel(*pop, now_);
+  core_.Cancel(pop, now_);
   reply.outcome = "another";
   Answer(TheSend(), reply);
   ASSERT_EQ(Ended(), absl::OkStatus());

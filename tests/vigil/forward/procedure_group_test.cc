@@ -16,6 +16,7 @@
 #include "tests/replication/engine_group.h"
 #include "tests/vigil/node_writers.h"
 #include "vigil/internal/forward/forwarded_attempt.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/types/list.h"
 #include "vigil/types/set.h"
@@ -63,12 +64,6 @@ class Calls : public ::testing::Test {
         ->async.List("q")
         .PopFront({.ack = ack, .timeout = timeout})
         .Then(job_.done());
-  }
-  bool FirstPopIsInEscrow() {
-    const auto sent = net_.requests();
-    return !sent.empty() &&
-           writer().ReadDedupEntry(
-               DepositKey(sent[0].session, sent[0].slot, sent[0].sequence));
   }
   static void ExpectUnconfirmed(const absl::StatusOr<Job>& job) {
     ASSERT_TRUE(job.ok()) << job.status();
@@ -201,38 +196,27 @@ TEST_F(Calls, RulesAndProceduresRevokeTheLeasesOfAllKeysThatTheyWrite) {
 
 using Pops = Calls;
 
-TEST_F(Pops, ThatMissTheirAckDeliverButOnlyALonePopIsOk) {
+TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {
   constexpr absl::Duration kShort = absl::Milliseconds(20);
   for (int i = 0; i < 4; ++i) Push("job");
   group_.Separate();
   ExpectUnconfirmed(
       nodes_[0]->List("q").PopFront({.ack = Ack::kQuorum, .timeout = kShort}));
   for (const size_t i : {0, 1}) {
+    // The master's answer must reach node 1 in time.
+    const absl::Duration timeout = i == 0 ? kShort : absl::Seconds(2);
     const absl::Status missed =
         nodes_[i]
-            ->Call("take", {"q"}, "",
-                   {.ack = Ack::kQuorum, .timeout = kShort, .pops = true})
+            ->Call("take", {"q"}, "", {.ack = Ack::kQuorum, .timeout = timeout})
             .status();
     EXPECT_TRUE(absl::IsDeadlineExceeded(missed)) << missed;
-    EXPECT_EQ(PoppedResultOf(missed), "job");
+    EXPECT_EQ(UnconfirmedResultOf(missed), "job");
     EXPECT_TRUE(ReceiptOf(missed));
   }
   const auto updated = TransactionsOf(0).Update(
       {"q"}, [](Transaction& t) { return t.List("q").PopFront().status(); },
       {.ack = Ack::kQuorum, .timeout = kShort});
   EXPECT_TRUE(ReceiptOf(updated.status()));
-}
-
-TEST_F(Pops, OfACallThatWouldNotWaitForThemAreRefused) {
-  Push("job");
-  Register("mixed", [](Transaction& t, auto, std::string_view) -> Text {
-    EXPECT_TRUE(t.List("q").PushBack("next").ok());
-    return *t.List("q").PopFront()->value;
-  });
-  for (const size_t i : {0, 1})
-    EXPECT_TRUE(absl::IsInvalidArgument(
-        nodes_[i]->Call("mixed", {"q"}, "", {.timeout = kLong}).status()));
-  EXPECT_EQ(nodes_[0]->List("q").PopFront()->value, "job");
 }
 
 TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
@@ -250,12 +234,10 @@ TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
 }
 
 // Node 0 could still be elected, with its pop of another element.
-TEST_F(Pops, ThatMayWriteMoreAreNotRepeatedByAMasterThatHasCommittedNothing) {
+TEST_F(Pops, AreNotConfirmedByAMasterThatHasCommittedNothing) {
   Push("job");
   group_.Separate();
-  ASSERT_TRUE(nodes_[2]
-                  ->Call("take", {"q"}, "", {.timeout = kLong, .pops = true})
-                  .ok());
+  ASSERT_TRUE(nodes_[2]->List("q").PopFront({.timeout = kLong}).ok());
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
   Writer& next = nodes_[1]->commands.writer();
   ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));
@@ -263,8 +245,12 @@ TEST_F(Pops, ThatMayWriteMoreAreNotRepeatedByAMasterThatHasCommittedNothing) {
   again.in_doubt = true;
   again.epoch = kNext;
   ForwardedAttempt attempt;
-  EXPECT_FALSE(attempt.Apply(again, next, clock_.Wall(), [] { return true; }));
-  EXPECT_TRUE(absl::IsUnavailable(attempt.reply.status));
+  const auto written =
+      attempt.Apply(again, next, clock_.Wall(), [] { return true; });
+  ASSERT_TRUE(written);
+  attempt.Complete(written->ack.receipt);
+  EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown);
+  EXPECT_TRUE(attempt.reply.popped);
 }
 
 TEST_F(Pops, HaveATrueReceiptOrNoEffectIfTheRoleIsLostAndRegained) {
@@ -331,58 +317,28 @@ TEST_F(Pops, DeliverWhenTheNodeCloses) {
   ExpectUnconfirmed(job_.Get());
 }
 
-TEST_F(Pops, StayInEscrowIfTheirNodeClosesWithoutAnAnswer) {
+TEST_F(Pops, AreToldToTheirSenderLongBeforeTheirTimeOut) {
   Push("job");
   group_.Separate();
   ASSERT_TRUE(BeginPop(1, Ack::kQuorum, absl::Hours(1)).accepted());
-  ASSERT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
-  nodes_[1]->forwarder().Stop();
-  EXPECT_TRUE(absl::IsCancelled(job_.Get().status()));
-  EXPECT_TRUE(FirstPopIsInEscrow());
+  Forwarder& forwarder = nodes_[1]->forwarder();
+  ASSERT_TRUE(
+      group_.Eventually([&] { return forwarder.counters().retried > 0; }));
+  forwarder.Stop();
+  ExpectUnconfirmed(job_.Get());
 }
 
-TEST_F(Pops, AreConfirmedBeforeTheirSenderCloses) {
-  Push("job");
-  EXPECT_EQ(nodes_[1]->List("q").PopFront({.timeout = kLong})->value, "job");
-  nodes_[1]->forwarder().Drain(clock_.Mono() + kLong,
-                               /*only_confirmations=*/true);
-  EXPECT_FALSE(FirstPopIsInEscrow());
-  EXPECT_FALSE(group_[0].engine->Exists("q"));
-}
-
-TEST_F(Pops, ArePutBackIfTheirCallerGivesUp) {
-  Push("job");
-  group_.Separate();
-  Promised<CallResult> taken;
-  AsyncOperation call = nodes_[1]->async.Call(
-      "take", {"q"}, "", {.ack = Ack::kQuorum, .timeout = absl::Hours(1)},
-      taken.done());
-  EXPECT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
-  call.Cancel();
-  EXPECT_TRUE(absl::IsCancelled(taken.Get().status()));
-  EXPECT_EQ(nodes_[0]->List("q").PopFront({.wait = kLong})->value, "job");
-}
-
-TEST_F(Pops, ThatWriteMoreBecomeDeadLettersIfTheirCallerGivesUp) {
-  Register("mixed", [](Transaction& t, auto, std::string_view) -> Text {
-    EXPECT_TRUE(t.List("q").PushBack("next").ok());
-    return *t.List("q").PopFront()->value;
-  });
+TEST_F(Pops, WithoutAnAnswerHaveAnUnknownOutcome) {
   Push("job");
   net_.HoldAnswers(true);
-  Promised<CallResult> taken;
-  AsyncOperation call = nodes_[1]->async.Call(
-      "mixed", {"q"}, "", {.timeout = kLong, .pops = true}, taken.done());
-  EXPECT_TRUE(group_.Eventually([&] { return FirstPopIsInEscrow(); }));
-  call.Cancel();
-  EXPECT_TRUE(absl::IsCancelled(taken.Get().status()));
+  ASSERT_TRUE(BeginPop(1, Ack::kMemory).accepted());
+  ASSERT_TRUE(
+      group_.Eventually([&] { return !group_[0].engine->Exists("q"); }));
+  nodes_[1]->forwarder().Stop();
   net_.HoldAnswers(false);
-  EXPECT_EQ(nodes_[0]
-                ->List("__vigil__:undelivered:list:q")
-                .PopFront({.wait = kLong})
-                ->value,
-            "job");
-  EXPECT_EQ(nodes_[0]->List("q").PopFront()->value, "next");
+  EXPECT_EQ(job_.Get().status(),
+            absl::CancelledError("the wait for the write was cancelled: its "
+                                 "outcome is unknown"));
 }
 
 TEST_F(Pops, ThatAreForwardedOutlastCancel) {

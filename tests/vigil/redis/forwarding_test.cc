@@ -106,18 +106,6 @@ TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   EXPECT_EQ(client("incr k"), ":6\r\n");
 }
 
-// The master refuses to pop for a call that has not announced it.
-TEST_F(RedisForwarding, EveryCommandThatTakesElementsIsKnownAsSuch) {
-  SocketClient client = Connect(1);
-  for (const char* line :
-       {"rpush q a b c d", "rpop q", "lmpop 1 q left", "lmove q r left left",
-        "rpoplpush q r", "sadd s a", "spop s", "zadd z 1 a", "zpopmin z",
-        "set k v", "getdel k", "xadd x 1 f v", "xgroup create x g 0",
-        "xreadgroup group g a streams x >", "xclaim x g b 0 1",
-        "xautoclaim x g c 0 0"})
-    EXPECT_FALSE(client(line).starts_with('-')) << line;
-}
-
 TEST_F(RedisForwarding, ABlockingPopWaitsOnTheReplica) {
   SocketClient worker = Connect(1), observer = Connect(1);
   worker.Send("blpop q 0\r\n");
@@ -155,12 +143,14 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
     Connect(1)(line);
   ports_[2].reset();
   group_.Close(IndexOf(2));
-  const RedisServerOptions hasty{.ack = Ack::Replicas(2),
-                                 .write_timeout = absl::Milliseconds(20)};
-  const auto master = Start(0, hasty), replica = Start(1, hasty);
+  const auto start = [&](size_t i, absl::Duration timeout) {
+    return Start(i, {.ack = Ack::Replicas(2), .write_timeout = timeout});
+  };
+  // The master's answer must reach the replica in time.
+  const auto master = start(0, absl::Milliseconds(20)),
+             replica = start(1, absl::Seconds(2));
   SocketClient here(master->port()), there(replica->port());
   EXPECT_EQ(here("lpop q"), "$1\r\nj\r\n");
-  // Unlike LPOP, this waits for the master's answer however late that is.
   EXPECT_THAT(there("xreadgroup group g a streams x >"),
               testing::HasSubstr("entry"));
   for (SocketClient* client : {&here, &there}) {
@@ -168,29 +158,12 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
     client->Send("exec\r\nincr answered\r\n");
   }
   ASSERT_TRUE(test::Eventually([&] { return *node(0).List("q").Size() == 0; }));
-  EXPECT_THAT(SocketClient(master->port())("set later v"),
+  EXPECT_THAT(SocketClient(replica->port())("set later v"),
               testing::StartsWith("-TIMEOUT"));
   EXPECT_FALSE(*node(0).Exists("answered"));
   group_.Open(IndexOf(2));
   for (SocketClient* client : {&here, &there})
     EXPECT_EQ(client->Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
-}
-
-TEST_F(RedisForwarding, APopIsKeptIfItsPortClosesBeforeTheAnswer) {
-  ASSERT_EQ(Connect(1)("rpush q j j"), ":2\r\n");
-  ports_[2].reset();
-  group_.Close(IndexOf(2));
-  auto replica =
-      Start(1, {.ack = Ack::Replicas(2), .write_timeout = absl::Minutes(1)});
-  SocketClient client(replica->port());
-  client.Send("lpop q\r\n");
-  SocketClient mixed(replica->port());
-  mixed.Send("multi\r\nlpop q\r\nset k v\r\nexec\r\n");
-  ASSERT_TRUE(test::Eventually([&] { return !*node(0).Exists("q"); }));
-  replica.reset();
-  EXPECT_TRUE(test::Eventually(
-      [&] { return *node(0).Exists("__vigil__:undelivered:list:q"); }));
-  EXPECT_TRUE(test::Eventually([&] { return *node(0).Exists("q"); }));
 }
 
 TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {

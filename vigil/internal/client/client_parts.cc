@@ -92,9 +92,6 @@ ClientParts::~ClientParts() {
 
 void ClientParts::Close() {
   callbacks_.Mute();
-  // Otherwise the master would put back what this client has just popped.
-  constexpr absl::Duration kConfirmFor = absl::Seconds(5);
-  forwarder_.Drain(clock_.Mono() + kConfirmFor, /*only_confirmations=*/true);
   discovery_.Stop();
   forwarder_.Stop();
   network_.to_nodes->Close();

@@ -14,9 +14,6 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
-// Some 50 MB. Beyond that a deposit is left to expire.
-constexpr size_t kSettlementsMax = 50'000;
-
 // Whether the next try may succeed.
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
@@ -47,11 +44,9 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
                                             bool wait_if_full, size_t bytes,
-                                            MonoTime now, PopRole role) {
-  const bool settles = role == PopRole::kSettlement;
+                                            MonoTime now, bool pops) {
   const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
-  if (settles ? settlements_ >= kSettlementsMax
-              : much || writes_.size() - settlements_ >= options_.writes_max) {
+  if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
     return engine::BackPressureError(
         absl::StrCat(writes_.size(), " writes of ", bytes_,
@@ -61,20 +56,11 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
   Write& write = writes_[number];
   write.caller_deadline = deadline;
   write.wait_if_full = wait_if_full;
-  write.role = role;
+  write.pops = pops;
+  write.bytes = bytes;
+  bytes_ += bytes;
   SetDeadline(number, write, deadline);
-  if (settles) {
-    ++settlements_;
-    write.sequence = 1;     // any that is valid
-    write.in_doubt = true;  // so that a passing refusal does not end it
-    write.state = State::kIdle;
-    write.retry_at = now;
-    idle_.insert(number);
-  } else {
-    write.bytes = bytes;
-    bytes_ += bytes;
-    waiting_.insert(number);
-  }
+  waiting_.insert(number);
   Pump(now);
   return number;
 }
@@ -124,7 +110,7 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
                              absl::StatusOr<ForwardReply> answer,
                              MonoTime now) {
   if (!answer.ok()) {
-    write.lost = !write.settles();
+    write.lost = true;
     write.not_sent = IsNotSent(answer.status());
     if (write.not_sent) {
       write.last = absl::UnavailableError(
@@ -187,8 +173,6 @@ void ForwardCore::OnTime(MonoTime now) {
       // The write is done, but this node does not have it yet. With the receipt
       // the caller can wait for it.
       End(number, *std::move(write.done));
-    } else if (write.lacks_popped() && !write.in_overtime) {
-      BeginOvertime(number, write);
     } else {
       EndInTime(number, write);
     }
@@ -201,16 +185,9 @@ void ForwardCore::Cancel(uint64_t number, MonoTime now) {
   if (it == writes_.end()) return;
   Write& write = it->second;
   write.cancelled = true;
-  if (write.role == PopRole::kLonePop && write.lacks_popped() && !write.done)
-    return BeginOvertime(number, write);
+  if (write.lacks_popped()) return;
   EndCancelled(number, write);
   Pump(now);
-}
-
-void ForwardCore::BeginOvertime(uint64_t number, Write& write) {
-  write.in_overtime = true;
-  if (write.role == PopRole::kMixedPop)
-    SetDeadline(number, write, *write.first_sent + kRetryFor);
 }
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
@@ -256,7 +233,6 @@ MonoTime ForwardCore::next_time() const {
 ForwardingStatus ForwardCore::counters() const {
   ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
-    if (write.settles()) continue;
     counters.under_way += write.state == State::kUnderWay;
     counters.waiting +=
         write.state == State::kWaiting || write.state == State::kIdle;
@@ -312,7 +288,7 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
 
 void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
   // The copy that was not sent has been counted in its place.
-  if (!std::exchange(write.not_sent, false) && !write.settles())
+  if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
   write.state = State::kUnderWay;
@@ -335,13 +311,11 @@ void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
   write.retry_at = now + random_.Between(pause / 2, pause);
   write.state = State::kIdle;
   idle_.insert(number);
-  if (!write.in_overtime || write.lacks_popped()) return;
-  write.cancelled ? EndCancelled(number, write) : EndInTime(number, write);
+  if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
 }
 
 void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
                        MonoTime now) {
-  if (write.settles()) return End(number, std::move(reply));
   if (!reply.status.ok()) {
     return End(number,
                reply.receipt.index == 0
@@ -383,7 +357,7 @@ void ForwardCore::EndInTime(uint64_t number, const Write& write) {
 
 void ForwardCore::EndUnknown(uint64_t number, const Write& write,
                              absl::Status why) {
-  counters_.unknown += !write.settles();
+  ++counters_.unknown;
   absl::Status status = absl::DeadlineExceededError(
       absl::StrCat("the write was forwarded to the master, which did not "
                    "confirm it: the outcome is unknown",
@@ -404,17 +378,12 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   idle_.erase(number);
   deadlines_.erase({write.deadline, number});
   bytes_ -= write.bytes;
-  settlements_ -= write.settles();
   if (write.popped) {
     write.popped->status = status;
     result = *std::move(write.popped);
   }
-  MonoTime deposit_expiry = write.first_sent.value_or(MonoTime{}) + kRetryFor;
-  if (write.role != PopRole::kMixedPop)
-    deposit_expiry = std::min(deposit_expiry, write.caller_deadline);
-  actions_.push_back(Finish{number, std::move(result), write.slot,
-                            write.first_sent ? write.sequence : 0,
-                            write.large_entry, deposit_expiry});
+  actions_.push_back(
+      Finish{number, std::move(result), write.slot, write.large_entry});
   writes_.erase(it);
 }
 

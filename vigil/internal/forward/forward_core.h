@@ -19,12 +19,8 @@
 // every master recognises it as the same write (write_session.h). A copy that
 // found no connection was not sent, and leaves no doubt.
 //
-// While the answer to a pop is missing, it may go into *overtime*. A lone pop outlasts Cancel(),
-// until its deadline. A mixed one (PopRole), which cannot be put back, outlasts its deadline:
-// until Cancel(), or for as long as the group is sure to remember the answer (kRetryFor).
-//
-// A settlement (settlement.h) is idempotent and has no caller. So it takes no slot, holds up no
-// other write, and is not counted.
+// A pop whose answer is missing outlasts Cancel(), until its deadline: the answer
+// has the only copy of its element.
 //
 // Writes are sent in the order in which they began. When the connection breaks,
 // the later ones wait until those that were lost have been sent again. Only a
@@ -98,11 +94,8 @@ class ForwardCore {
     // If OK: kDone with an OK status; or a kUnknown that has popped.
     absl::StatusOr<ForwardReply> result;
     uint32_t slot = 0;
-    uint64_t sequence = 0;  // 0: it was never sent
-    bool large_entry =
-        false;  // that of the slot should be freed (kOutcomeBytesMax)
-    // About when its deposit expires, at the earliest.
-    MonoTime deposit_expiry = {};
+    // Whether the entry of the slot should be freed (kOutcomeBytesMax).
+    bool large_entry = false;
   };
   struct KeepOnly {
     std::string address;
@@ -113,10 +106,9 @@ class ForwardCore {
 
   // Returns the number of the write. kResourceExhausted: too many writes, or
   // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
-  // again until the deadline.
+  // again until the deadline. `pops`: see IsPop.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
-                                 size_t bytes, MonoTime now,
-                                 PopRole role = PopRole::kPlain);
+                                 size_t bytes, MonoTime now, bool pops = false);
   // Gives `slot` to the next write that begins. False: a write has it already.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
@@ -164,20 +156,17 @@ class ForwardCore {
     absl::Status last;  // why it is not done yet
     std::optional<Receipt> receipt;
     std::optional<ForwardReply> done;
-    PopRole role = PopRole::kPlain;
-    bool in_overtime = false;
+    bool pops = false;
     bool cancelled = false;
     bool decided = false;  // the present master has answered kUnknown
     std::optional<ForwardReply> popped;  // the last such answer, if it has
     bool large_entry = false;
 
-    bool settles() const { return role == PopRole::kSettlement; }
     bool may_be_applied() const {
       return in_doubt || state == State::kUnderWay;
     }
     bool lacks_popped() const {
-      return role != PopRole::kPlain && !settles() && may_be_applied() &&
-             !decided;
+      return pops && may_be_applied() && !decided && !done;
     }
   };
   using Writes = std::map<uint64_t, Write>;
@@ -193,7 +182,6 @@ class ForwardCore {
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
   void EndUnknown(uint64_t number, const Write& write, absl::Status why);
   void EndCancelled(uint64_t number, Write& write);
-  void BeginOvertime(uint64_t number, Write& write);
   void EndInTime(uint64_t number, const Write& write);
   void SetDeadline(uint64_t number, Write& write, MonoTime deadline);
   void FreeSlot(Write& write);
@@ -208,7 +196,6 @@ class ForwardCore {
   std::set<uint64_t> idle_;     // have a slot, but no copy under way
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   size_t bytes_ = 0;
-  size_t settlements_ = 0;  // of writes_
   uint64_t numbers_ = 0;
   std::vector<Action> actions_;
   ForwardingStatus counters_;

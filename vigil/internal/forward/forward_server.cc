@@ -1,11 +1,19 @@
 #include "vigil/internal/forward/forward_server.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 
 namespace vigil {
+namespace {
+
+// If its Ack takes longer, the sender of a pop is told the element, and asks again. An answer
+// at the deadline could come too late, and the element would be lost.
+constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
+
+}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
@@ -34,6 +42,9 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   if (!written)
     return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
   replicator_.ReplicateNow();  // the sender waits until its node has the write
+  if (attempt.reply.popped && !attempt.reply.duplicate)
+    written->deadline =
+        clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
   acks_.Await(written->ack, written->deadline,
               [attempt = std::move(attempt), answer = std::move(answer)](
                   const absl::StatusOr<Receipt>& receipt) mutable {

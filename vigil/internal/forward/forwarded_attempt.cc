@@ -1,6 +1,5 @@
 #include "vigil/internal/forward/forwarded_attempt.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -46,17 +45,13 @@ std::optional<Written> ForwardedAttempt::Apply(
   command.timeout = request.time_left;
   if (command.kind == Command::Kind::kWait)
     return ApplyWait(command, request.epoch, writer);
-  if (command.concerns_lease() || command.kind == Command::Kind::kTouch ||
-      command.kind == Command::Kind::kSettle)
+  if (command.concerns_lease() || command.kind == Command::Kind::kTouch)
     return ApplyIdempotent(command, writer);
   may_return_ = request.in_doubt && writer.progress().group.index == 0;
   if (!register_session()) {
     Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; "
         "nothing was applied"));
-  } else if (may_return_ && PopRoleOf(command) == PopRole::kMixedPop) {
-    // The sender would never get the element of the pop that returns.
-    Refuse(absl::UnavailableError("the new master has committed nothing yet"));
   } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
     return written;
   }
@@ -123,8 +118,8 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
   return std::nullopt;
 }
 
-// These need no dedup entry: a lease or a touch changes no data, the first copy
-// of a fill ends its lease, and that of a settlement its deposit.
+// These need no dedup entry: a lease or a touch changes no data, and the first
+// copy of a fill ends its lease.
 std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
                                                          Writer& writer) {
   absl::StatusOr<Written> written = writer.Apply(command, {});
@@ -160,7 +155,7 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
         return absl::AlreadyExistsError("it has been decided");
       },
       .value =
-          [this, &dedup, sequence, in_doubt = request.in_doubt](
+          [this, sequence, in_doubt = request.in_doubt](
               const absl::Status& verdict,
               absl::Span<const engine::MutationResult> results) {
             std::vector<uint64_t> done_again = done_again_;
@@ -171,24 +166,14 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
             reply.outcome = EncodeOutcome(outcome);
             reply.popped = outcome.popped;
             changed_ = verdict.ok() && ChangedAny(results);
-            return EncodeSessionEntry(
-                {.sequence = sequence,
-                 .verdict = verdict,
-                 .changed = changed_,
-                 .kept = dedup.results_fit,
-                 .outcome = reply.outcome,
-                 .done_again = std::move(done_again),
-                 .popped = reply.popped && dedup.results_fit});
+            return EncodeSessionEntry({.sequence = sequence,
+                                       .verdict = verdict,
+                                       .changed = changed_,
+                                       .outcome = reply.outcome,
+                                       .done_again = std::move(done_again),
+                                       .popped = reply.popped});
           },
       .index = 0};
-  if (!MayDeposit(*request.command)) return;
-  // For as long as the sender may still accept the answer.
-  const absl::Duration awaited =
-      PopRoleOf(*request.command) == PopRole::kMixedPop
-          ? kRetryFor
-          : std::clamp(request.time_left, absl::ZeroDuration(), kRetryFor);
-  dedup.deposit = DepositKey(request.session, request.slot, sequence);
-  dedup.deposit_expires_at = {now.ms + absl::ToInt64Milliseconds(awaited)};
 }
 
 // For a write that has failed with `error`. Returns the record that has the
@@ -236,8 +221,10 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 }
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
-  if (receipt.ok() && may_return_ && !changed_ && !IsQuorum(receipt->reached)) {
-    // After "nothing was applied" an Update would run again, and could be applied twice.
+  if (receipt.ok() && may_return_ && (!changed_ || reply.popped) &&
+      !IsQuorum(receipt->reached)) {
+    // After "nothing was applied" an Update would run again, and could be applied twice. And
+    // if an earlier pop returns, its sender must still ask for that one's element.
     reply.kind = Kind::kUnknown;
     reply.status =
         absl::UnavailableError("the new master has committed nothing yet");

@@ -1,12 +1,10 @@
 #include "vigil/internal/forward/forwarder.h"
 
-#include <algorithm>
 #include <future>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
-#include "vigil/internal/forward/settlement.h"
 
 namespace vigil {
 namespace {
@@ -60,7 +58,7 @@ absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
 uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
-  const PopRole role = PopRoleOf(command);
+  const bool pops = IsPop(command);
   if (bytes > options_.command_bytes_max) {
     done(engine::TooLargeError(absl::StrCat(
         "the write has ", bytes,
@@ -71,9 +69,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
       absl::CancelledError("the node is being destroyed; nothing was applied");
   std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    if (stopped_ || (draining_ && role != PopRole::kSettlement) ||
-        (slot && !core_.Prefer(*slot)))
-      return;
+    if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
       number = std::move(held);
       return;
@@ -81,7 +77,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     used_ = true;
     ApplyRoute(now);
     number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
-                         now, role);
+                         now, pops);
     if (!number.ok()) return worker_.Release();
     pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
   });
@@ -95,18 +91,10 @@ void Forwarder::Cancel(uint64_t write) {
            ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write, now); });
 }
 
-void Forwarder::Drain(MonoTime deadline, bool only_confirmations) {
-  // Nobody waits for a denial: without it, the element only comes back later.
-  const auto is_awaited = [&](const auto& each) {
-    const Command& command = *each.second.command;
-    return command.kind == Command::Kind::kSettle ? command.receipt.index != 0
-                                                  : !only_confirmations;
-  };
+void Forwarder::Drain(MonoTime deadline) {
   MutexLock lock(mu_);
   draining_ = true;
-  while (std::ranges::any_of(pending_, is_awaited) &&
-         changed_.WaitUntil(mu_, deadline))
-    continue;
+  while (!pending_.empty() && changed_.WaitUntil(mu_, deadline)) continue;
 }
 
 void Forwarder::Stop() {
@@ -228,8 +216,6 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
         Command::Of(Command::Kind::kBatch, {}), OnFull::kWait,
         [](const auto&) {}, finish.slot);
   }
-  // It begins before the pop has ended, so Drain() sees one of them. It is sent after `done`.
-  if (!finish.result.ok() || finish.result->popped) Settle(finish);
   Pending ended;
   {
     MutexLock lock(mu_);
@@ -240,17 +226,6 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     if (draining_) changed_.NotifyAll();
   }
   ended.done(OutcomeOf(ended.command->kind, finish.result));
-}
-
-void Forwarder::Settle(ForwardCore::Finish& finish) {
-  std::shared_ptr<const Command> command;
-  {
-    MutexLock lock(mu_);
-    command = pending_.at(finish.write).command;
-  }
-  WithholdIfLate(*command, clock_.Mono(), finish);
-  if (const auto settlement = SettlementOf(*command, options_.session, finish))
-    Begin(*settlement, OnFull::kWait, [](const auto&) {});
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {

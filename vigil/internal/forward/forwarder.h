@@ -93,9 +93,8 @@ class Forwarder final : public Cancellable {
                  std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
   // Answers kCancelled to all writes that begin from now on, and waits until the
-  // others have ended, but not beyond `deadline`. With `only_confirmations` it waits only
-  // until the master knows which popped elements were delivered.
-  void Drain(MonoTime deadline, bool only_confirmations = false);
+  // others have ended, but not beyond `deadline`.
+  void Drain(MonoTime deadline);
   bool draining() const { return draining_; }
   // Answers kCancelled to the writes that wait, and to all that begin later.
   // Idempotent.
@@ -122,7 +121,6 @@ class Forwarder final : public Cancellable {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
-  void Settle(ForwardCore::Finish& finish);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();

@@ -109,7 +109,6 @@ void ToProto(const Command& from, v1::WriteCommand* to) {
   ToProto(from.receipt, to->mutable_receipt());
   to->set_lease(from.lease);
   to->set_all_keys(from.all_keys);
-  to->set_pops(from.pops);
 }
 
 // Null: not a valid command.
@@ -130,7 +129,6 @@ std::shared_ptr<const Command> CommandFromProto(v1::WriteCommand&& from) {
   to.other_database = FromDatabase(from.other_database());
   to.lease = from.lease();
   to.all_keys = from.all_keys();
-  to.pops = from.pops();
   OperationList operations;
   for (v1::WriteOperation& each : *from.mutable_operations()) {
     Operation operation = defaults;

@@ -2,7 +2,6 @@
 
 #include "engine/base/coding.h"
 #include "engine/base/reason.h"
-#include "engine/record/databases.h"
 
 namespace vigil {
 namespace {
@@ -39,14 +38,6 @@ std::string SessionKey(const SessionId& session, uint32_t slot) {
   AppendFixed(session.high, 8, key);
   AppendFixed(session.low, 8, key);
   AppendFixed(slot, 2, key);
-  return key;
-}
-
-std::string DepositKey(const SessionId& session, uint32_t slot,
-                       uint64_t sequence) {
-  std::string key =
-      std::string(engine::kDepositPrefix) + SessionKey(session, slot);
-  engine::AppendVarint(sequence, key);
   return key;
 }
 

@@ -52,9 +52,6 @@ struct SessionId {
 };
 
 std::string SessionKey(const SessionId& session, uint32_t slot);
-// Under which the elements that this write pops are kept (engine/escrow.h).
-std::string DepositKey(const SessionId& session, uint32_t slot,
-                       uint64_t sequence);
 
 struct SessionEntry {
   // `done_again` keeps this many sequences, the latest ones: enough for as many

@@ -138,7 +138,6 @@ absl::Status PreparedCommand::Prepare(Now now) {
     case Command::Kind::kCall:
     case Command::Kind::kTouch:
     case Command::Kind::kRevokePrefix:
-    case Command::Kind::kSettle:
       break;
   }
   return UnknownCommand();
@@ -195,7 +194,6 @@ absl::StatusOr<uint64_t> PreparedCommand::ApplyTo(engine::Engine& engine,
     case Command::Kind::kCall:
     case Command::Kind::kTouch:
     case Command::Kind::kRevokePrefix:
-    case Command::Kind::kSettle:
       break;
   }
   return UnknownCommand();
@@ -234,7 +232,6 @@ absl::StatusOr<Outcome> PreparedCommand::ApplyTo(
     case Command::Kind::kCall:
     case Command::Kind::kTouch:
     case Command::Kind::kRevokePrefix:
-    case Command::Kind::kSettle:
       return UnknownCommand();
   }
   if (!applied.ok()) return applied;
@@ -308,29 +305,9 @@ void ForEachKey(const Command& command,
   });
 }
 
-PopRole PopRoleOf(const Command& command) {
-  using Kind = Operation::Kind;
-  if (command.kind == Command::Kind::kSettle) return PopRole::kSettlement;
-  if (command.pops) return PopRole::kMixedPop;
-  bool pops = false;
-  size_t writes = 0;
-  ForEachOperation(command, [&](const Operation& each) {
-    const engine::Rule* const rule = RuleCallOf(each).rule;
-    pops |= rule != nullptr && rule->has(engine::Rule::kPops);
-    writes += each.kind != Kind::kCheck && each.kind != Kind::kReplay &&
-              each.kind != Kind::kPublish;
-  });
-  if (!pops) return PopRole::kPlain;
-  return writes == 1 ? PopRole::kLonePop : PopRole::kMixedPop;
-}
-
-bool MayDeposit(const Command& command) {
-  bool deposits = command.kind == Command::Kind::kCall;
-  ForEachOperation(command, [&](const Operation& each) {
-    const engine::Rule* const rule = RuleCallOf(each).rule;
-    deposits |= rule != nullptr && rule->invert != nullptr;
-  });
-  return deposits;
+bool IsPop(const Command& command) {
+  const engine::Rule* const rule = RuleCallOf(command.operation).rule;
+  return rule != nullptr && rule->has(engine::Rule::kPops);
 }
 
 size_t BytesOf(const Command& command) {

@@ -98,17 +98,8 @@ void ForEachOperation(const Command& command, Visit visit) {
 void ForEachKey(const Command& command,
                 absl::FunctionRef<void(const engine::KeyName&)> visit);
 
-// What a command has to do with popped elements, as far as its sender knows.
-enum class PopRole : uint8_t {
-  kPlain,
-  // Without its answer nothing is lost: the element is in escrow, another list, or its stream.
-  kLonePop,
-  kMixedPop,  // it may write more, and then the element cannot be put back
-  kSettlement,
-};
-PopRole PopRoleOf(const Command& command);
-// Whether it may put elements in escrow, if it is forwarded (engine/escrow.h).
-bool MayDeposit(const Command& command);
+// Whether it is one operation whose result is what it takes away (engine::Rule::kPops).
+bool IsPop(const Command& command);
 
 // About the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
 #include "engine/base/coding.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/write/expiry.h"
 #include "vigil/internal/write/procedures.h"
 
@@ -126,15 +127,7 @@ absl::StatusOr<Outcome> Conclude(internal::Command::Kind kind,
   return std::move(outcome);
 }
 
-absl::Status internal::WithPoppedResult(
-    absl::Status error, const std::optional<std::string>& result) {
-  if (result && (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error) ||
-                 ReceiptOf(error)))
-    error.SetPayload(kPoppedPayload, absl::Cord(*result));
-  return error;
-}
-
-std::optional<std::string> PoppedResultOf(const absl::Status& status) {
+std::optional<std::string> UnconfirmedResultOf(const absl::Status& status) {
   const auto result = status.GetPayload(kPoppedPayload);
   if (!result) return std::nullopt;
   return std::string(*result);

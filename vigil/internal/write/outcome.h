@@ -33,8 +33,8 @@ inline OperationResult ToOperationResult(const engine::MutationResult& result) {
 Outcome ToOutcome(absl::Span<const engine::MutationResult> results);
 
 // What the caller of a command gets, when the wait for the Ack has ended with `receipt`.
-// What was popped reaches the caller in any case, since the pop may yet be committed. But
-// only a lone pop is OK then: a transaction may have written more.
+// A pop returns its elements in any case, since it may yet be committed. A transaction that
+// has popped fails like any other, because it may have written more.
 absl::StatusOr<Outcome> Conclude(internal::Command::Kind kind,
                                  Outcome&& outcome,
                                  const absl::StatusOr<Receipt>& receipt);

@@ -22,8 +22,7 @@ internal::ProcedureCall::ProcedureCall(std::string_view name,
               .batch = &batch,
               .ttl = options.busy_after,
               .receipt = {options.read_at.epoch, options.read_at.index},
-              .all_keys = options.all_keys,
-              .pops = options.pops} {
+              .all_keys = options.all_keys} {
   batch.Add(Operation::Publish(name, argument));
   for (const KeyName& key : keys)
     batch.Add({.kind = Operation::Kind::kCheck,

@@ -6,7 +6,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/escrow.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -31,7 +30,6 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   if (command.kind == Command::Kind::kLease ||
       command.kind == Command::Kind::kRevokePrefix)
     return Lease(command);
-  if (command.kind == Command::Kind::kSettle) return Settle(command);
   if (command.kind == Command::Kind::kFill) return Fill(command, mode);
   if (command.kind == Command::Kind::kCall) return Call(command, mode);
   if (command.kind == Command::Kind::kTouch) return Touch(command);
@@ -180,20 +178,6 @@ absl::StatusOr<Written> Writer::Wait(const Command& command) {
   return written;
 }
 
-// It needs no admission: a confirmation that is refused would end in a second delivery.
-absl::StatusOr<Written> Writer::Settle(const Command& command) {
-  const uint64_t gate = engine_.gate();
-  if (!master_epoch()) return port_.NotMaster();
-  const uint64_t delivered = Has(command.receipt) ? command.receipt.index : 0;
-  if (absl::Status s =
-          engine_.escrow().Settle(command.operation.key, delivered, gate);
-      !s.ok())
-    return s;
-  auto written = Rejoin(engine_.last_index(), command.ack, command.timeout);
-  if (engine_.gate() != gate) return port_.NotMaster();
-  return written;
-}
-
 Written Writer::Touch(const Command& command) {
   ForEachKey(command, [&](const engine::KeyName& key) {
     if (CheckDatabase(key.database, databases_).ok()) engine_.MarkUsed(key);
@@ -313,13 +297,6 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
       .result = procedures_.Run(message.key, handle, keys, message.value)};
   answer.ack = handle.ack();
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
-  // Its caller would not wait for the answer beyond its time-out.
-  if (answer.result.ok() && transaction.popped() &&
-      !transaction.is_lone_write() && !call.pops) {
-    answer.result = absl::InvalidArgumentError(
-        "the procedure takes elements and writes more, so call it with "
-        "CallOptions::pops; nothing was applied");
-  }
   if (answer.ack != call.ack) {
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
       return admitted.status();

@@ -112,7 +112,6 @@ class Writer {
   bool Has(const Receipt& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
   absl::StatusOr<Written> Lease(const Command& command);
-  absl::StatusOr<Written> Settle(const Command& command);
   Written Touch(const Command& command);
   absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode);
   absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode);

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/tuple.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
@@ -97,50 +98,35 @@ bool AddCommand(Context& context, const Command& command, Arguments arguments,
   return command.make_portable(call, words);
 }
 
-// The master refuses any other command that takes an element (CallOptions::pops).
-bool MayTakeElements(const Command& command) {
-  return command.category == "scripting" || command.has(kBlocking) ||
-         command.name == "getdel" || command.name == "lmove" ||
-         command.name.ends_with("claim") ||
-         command.name.find("pop") != std::string::npos;
-}
-
 }  // namespace
 
-std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
-                                      Async::Done<CallResult> done) {
+bool Forward(Job& job, Ack ack, absl::Duration timeout,
+             Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
   if (job.context.user) request.rights = job.context.user->Rights();
   request.renamed = job.context.service.commands().renamed();
-  bool pops = false;
-  bool on_streams = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
-    if (!entry.runs_within()) continue;
-    if (!AddCommand(job.context, *entry.command, entry.arguments, request))
-      return std::nullopt;
-    pops |= MayTakeElements(*entry.command);
-    on_streams |= entry.command->category == "stream";
+    if (entry.runs_within() &&
+        !AddCommand(job.context, *entry.command, entry.arguments, request))
+      return false;
   }
   const std::optional<ReadPoint> read_at = AddWatched(job, request);
-  if (!read_at) return std::nullopt;
+  if (!read_at) return false;
   std::string bytes;
   internal::Pack(bytes, request);
   const Service& service = job.context.service;
   const Plan plan = job.MakePlan();
   const TransactOptions scope = OptionsFor(plan, service);
-  // XREADGROUP writes once for each stream, and may create its consumer.
-  const bool is_lone_pop = pops && plan.has_one_write() && !on_streams;
   const CallOptions options{.all_keys = scope.all_keys,
                             .ack = ack,
                             .timeout = timeout,
                             .busy_after = scope.busy_after,
-                            .pops = pops && !is_lone_pop,
                             .read_at = *read_at};
-  const AsyncOperation call = service.node()->async().Call(
-      kForwardingProcedure, plan.keys, bytes, options, std::move(done));
-  if (!call.accepted()) return std::nullopt;
-  return pops ? call : AsyncOperation();
+  return service.node()
+      ->async()
+      .Call(kForwardingProcedure, plan.keys, bytes, options, std::move(done))
+      .accepted();
 }
 
 std::optional<RunResult> TakeAnswer(Job& job,
@@ -155,7 +141,7 @@ std::optional<RunResult> TakeAnswer(Job& job,
   job.context.effects = {};
   job.queue.results() = {.watched_key_changed = absl::IsAborted(status)};
   if (job.queue.watched_key_changed()) return RunResult{};
-  const std::optional<std::string> popped = PoppedResultOf(status);
+  const std::optional<std::string> popped = UnconfirmedResultOf(status);
   if (!called.ok() && !popped) return RunResult::Failed(status);
   std::string_view answer = popped ? *popped : called->value;
   auto members = AnswerMembers(job);

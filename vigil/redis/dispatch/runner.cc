@@ -83,7 +83,7 @@ RunResult RunResult::PoppedBefore(const absl::Status& status,
   const std::optional<Receipt> receipt = ReceiptOf(status);
   const bool alone = plan.has_one_write();
   // Without a word from the master, the pop may be only a replica's proposal.
-  const bool delivers = receipt || (alone && PoppedResultOf(status));
+  const bool delivers = receipt || (alone && UnconfirmedResultOf(status));
   if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers)
     return failed;
   return {.applied = {.receipt = receipt.value_or(Receipt{}),

@@ -24,7 +24,7 @@ class OutputBuffer {
   // What becomes of a reply whose write misses its Ack.
   enum class IfMissed {
     kFail,  // an error takes its place
-    kSend,  // a lone pop: the element is gone, and at worst a failover brings it back
+    kSend,  // it has only popped: the element is gone, and at worst a failover brings it back
     // It has popped, and written more. An error would lose the element, and the reply would
     // be untrue. So it waits until the write is decided. If it fails, the error quotes it.
     kWaitOn,

@@ -52,7 +52,6 @@ Session::Session(Service& service, Peer peer, std::function<void()> wake,
 
 Session::~Session() {
   mailbox_->SetWake(nullptr);
-  if (forwarded_) forwarded_->Cancel();
   Reset();
   service_.clients().Remove(*mailbox_);
 }
@@ -274,9 +273,8 @@ void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
       result ? FinishJob(*job, *result, later) : RunOnWorker(job, later);
     });
   };
-  forwarded_ =
-      Forward(*job, ack(), options_->write_timeout, std::move(answered));
-  if (!forwarded_) RunOnWorker(job, reply);
+  if (!Forward(*job, ack(), options_->write_timeout, std::move(answered)))
+    RunOnWorker(job, reply);
 }
 
 void Session::RunOnWorker(std::shared_ptr<Job> job, Reply& reply) {
