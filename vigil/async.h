@@ -1,4 +1,4 @@
-// Async: the calls of a Node that wait, without a thread that waits for them.
+// Async: the writes and reads of a Node that wait, without a thread that waits for them.
 //
 //   const vigil::AsyncOperation set =
 //       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum},
@@ -55,10 +55,8 @@
 #include "vigil/internal/command.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
-#include "vigil/security.h"
 #include "vigil/transaction.h"
 #include "vigil/types/collections.h"
-#include "vigil/work.h"
 
 namespace vigil {
 class AsyncImpl;
@@ -89,7 +87,7 @@ class [[nodiscard]] AsyncOperation {
   bool accepted() const { return status_.ok(); }
 
   // Stops waiting: `done` soon gets kCancelled, or the result if the master has
-  // already sent it. A write is not undone; a backup is given up. Does nothing
+  // already sent it. A write is not undone. Does nothing
   // if the call already has its answer. A pop still delivers what it has taken.
   void Cancel() const;
 
@@ -111,7 +109,6 @@ class Async : public Collections<Async> {
  public:
   template <typename Result>
   using Done = absl::AnyInvocable<void(absl::StatusOr<Result>)>;
-  using StatusDone = absl::AnyInvocable<void(absl::Status)>;
   using Body = absl::AnyInvocable<absl::Status(Transaction&)>;
   // Begins to fetch a value, and returns. Call `loaded` once, on any thread.
   using Loader = absl::AnyInvocable<void(Done<std::string> loaded)>;
@@ -259,30 +256,6 @@ class Async : public Collections<Async> {
   virtual AsyncOperation Read(const Freshness& freshness,
                               std::function<void()> read, Duration timeout,
                               Done<ReadPoint> done) = 0;
-
-  // Does not wait for the disk. kCancelled: the backup was given up, and what
-  // was copied is removed, at once or as soon as the disk answers.
-  virtual AsyncOperation Backup(const std::string& dir,
-                                const WorkOptions& options,
-                                StatusDone done) = 0;
-
-  // Cancel() gives the update up; nothing is changed then.
-  virtual AsyncOperation UpdateSecurity(const SecurityOptions& security,
-                                        Duration timeout, StatusDone done) = 0;
-
-  // Cancel() ends the waiting, not the change.
-  virtual AsyncOperation AddMember(const std::string& name, Duration timeout,
-                                   StatusDone done) = 0;
-  virtual AsyncOperation AddReadReplica(const std::string& name,
-                                        Duration timeout, StatusDone done) = 0;
-  virtual AsyncOperation RemoveMember(const std::string& name, Duration timeout,
-                                      StatusDone done) = 0;
-  virtual AsyncOperation ReplaceMember(const std::string& name,
-                                       const std::string& newcomer,
-                                       Duration timeout, StatusDone done) = 0;
-  virtual AsyncOperation MoveMember(const std::string& name,
-                                    const std::string& address,
-                                    Duration timeout, StatusDone done) = 0;
 
  protected:
   Async() = default;

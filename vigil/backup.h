@@ -39,8 +39,6 @@ struct BackupInfo {
 // caller's, until the call returns.
 using OnWork = std::function<void(const WorkStatus&)>;
 
-// The asynchronous forms of these two are in background.h.
-
 // Reads every byte of the backup in `dir`, and changes nothing. OK means that
 // all of them are as they were written.
 //   kFailedPrecondition  `dir` is not a backup, or is unfinished, or has

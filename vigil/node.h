@@ -78,8 +78,7 @@ class Node : public Store {
   // Loads the data and joins the group. Returns as soon as the node serves
   // reads and the other nodes can reach it. A master may not be known yet, and
   // the reads of a node without data are kUnavailable until it has caught up
-  // with one. Blocks while the data are loaded; OpenAsync
-  // (background.h) does not.
+  // with one. Blocks while the data are loaded.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together
   //   kUnavailable         the address cannot be listened on
@@ -130,7 +129,7 @@ class Node : public Store {
   // master, and has the write.
   virtual int CountReplicas(const Receipt& receipt) const = 0;
 
-  // The calls that wait, without waiting: see async.h. Lifetime: the node's.
+  // Writes and reads that do not wait: see async.h. Lifetime: the node's.
   virtual Async& async() = 0;
 
   // --- Reads, with the guarantees and errors of those of Store.

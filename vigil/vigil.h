@@ -5,7 +5,6 @@
 
 #include "vigil/admin.h"              // IWYU pragma: export
 #include "vigil/async.h"              // IWYU pragma: export
-#include "vigil/background.h"         // IWYU pragma: export
 #include "vigil/backup.h"             // IWYU pragma: export
 #include "vigil/batch.h"              // IWYU pragma: export
 #include "vigil/change.h"             // IWYU pragma: export

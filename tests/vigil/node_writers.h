@@ -12,8 +12,6 @@
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "tests/vigil/promised.h"
-#include "vigil/internal/control/backups.h"
-#include "vigil/internal/control/live_security.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/tasks/executor.h"
@@ -39,18 +37,13 @@ class NodeWriters final : public WriteCommands {
              .forwarder = {.enabled = forwarding != nullptr,
                            .session = {1, static_cast<uint64_t>(node.name[0])}},
              .async_operations_max = 1000}),
-        backups([&node](const std::string& dir, const Limit& limit) {
-          return node.engine->Backup(dir, {}, limit);
-        }),
-        security(*LiveSecurity::Make({}, clock_, {})),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_,
                       options.databases, absl::OkStatus}),
         loads(std::make_shared<AsyncLoads>(AsyncLoads::Ports{
             *node.engine, commands, read_through_, executor_, clock_})),
-        async(commands, reader, backups, *security, /*changes=*/nullptr,
-              &transactions, loads) {
+        async(commands, reader, transactions, loads) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
     if (forwarding == nullptr) return;
@@ -59,8 +52,6 @@ class NodeWriters final : public WriteCommands {
   }
   ~NodeWriters() override {
     node_.on_role = nullptr;
-    backups.Stop();
-    security->Stop();
     forwarder().Stop();
     loads->Stop();
     reader->Stop();
@@ -100,8 +91,6 @@ class NodeWriters final : public WriteCommands {
 
  public:
   CommandExecutor commands;
-  Backups backups;
-  const std::unique_ptr<LiveSecurity> security;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;
   const std::shared_ptr<AsyncLoads> loads;

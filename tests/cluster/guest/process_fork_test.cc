@@ -70,9 +70,6 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            node.status().health,
            async.Set("k", "child", {}, nullptr).status(),
            async.Read(Freshness::Linearizable(), nullptr, t, nullptr).status(),
-           async.Backup(folder + "/backup", {}, nullptr).status(),
-           async.UpdateSecurity({}, t, nullptr).status(),
-           async.AddMember("b", t, nullptr).status(),
            node.Exists("k").status(),
            node.Touch("k").status(),
            node.GetMany({"k"}).status(),
@@ -119,8 +116,10 @@ TEST_F(ProcessFork, TheChildMayDropItsHandlesWhileACallbackRuns) {
     ASSERT_TRUE(node->Set("k", std::string(1 << 20, 'v')).ok());
     PinnedValue pinned = node->GetPinned("k").value();
     ASSERT_TRUE(node->Delete("k").ok());
-    const AsyncOperation waiting =
-        node->async().AddMember("b", absl::Minutes(1), nullptr);
+    const AsyncOperation waiting = node->async()
+                                       .List("jobs")
+                                       .PopFront({.wait = absl::Minutes(1)})
+                                       .Then([](const auto&) {});
     std::promise<void> entered, forked;
     Subscription roles = node->OnRole([&, first = true](const auto&) mutable {
       if (!std::exchange(first, false)) return;

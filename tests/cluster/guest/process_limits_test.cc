@@ -116,9 +116,7 @@ TEST_F(ProcessWithoutThreads, CallsFailAndTheNodeStillCloses) {
     const NoThreads refused;
     EXPECT_TRUE(
         absl::IsResourceExhausted(node->admin().Backup(folder_ + "/backup")));
-    absl::Status opened;
-    OpenAsync(Alone(), {}, [&](auto other) { opened = other.status(); });
-    EXPECT_TRUE(absl::IsResourceExhausted(opened));
+    EXPECT_TRUE(absl::IsResourceExhausted(Node::Open(Alone()).status()));
     node.reset();
     EXPECT_FALSE(std::filesystem::exists(folder_ + "/socket"));
   });

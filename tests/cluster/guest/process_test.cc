@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <future>
 #include <memory>
 #include <string>
 
@@ -49,27 +48,17 @@ TEST_F(ProcessDirectory, WorkInProgressOutlivesChdir) {
   InFreshProcess([&] {
     const auto node = MustOpen(Alone());
     ASSERT_TRUE(node->Set("k", "v").ok());
-    // Begins the work in the folder, and leaves that at once.
-    const auto away = [&](const auto& begin) {
-      const auto done = std::make_shared<std::promise<absl::Status>>();
-      std::filesystem::current_path(folder_);
-      begin([done](const auto& result) {
-        if constexpr (requires { result.status(); }) {
-          done->set_value(result.status());
-        } else {
-          done->set_value(result);
-        }
-      });
-      std::filesystem::current_path("/proc");
-      EXPECT_EQ(done->get_future().get(), absl::OkStatus());
-    };
     Options copy = test::OptionsOfGroup(1, "")[0];
     copy.data_dir = "copy";
-    away([&](auto done) { (void)node->async().Backup("backup", {}, done); });
-    away([&](auto done) { VerifyBackupAsync("backup", nullptr, {}, done); });
-    away([&](auto done) {
-      RestoreBackupAsync("backup", copy, nullptr, {}, done);
-    });
+    // The work begins in the folder. Its first report leaves that.
+    const OnWork leave = [](const WorkStatus&) {
+      std::filesystem::current_path("/proc");
+    };
+    std::filesystem::current_path(folder_);
+    ASSERT_TRUE(node->admin().Backup("backup").ok());
+    EXPECT_EQ(VerifyBackup("backup", leave).status(), absl::OkStatus());
+    std::filesystem::current_path(folder_);
+    EXPECT_EQ(RestoreBackup("backup", copy, leave).status(), absl::OkStatus());
     EXPECT_TRUE(std::filesystem::exists(folder_ + "/copy/CURRENT"));
   });
 }

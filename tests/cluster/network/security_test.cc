@@ -435,25 +435,6 @@ TEST(NodeSecurity, AnUpdateThatDoesNotFitChangesNothing) {
   EXPECT_TRUE(AskIn(address, authority).ok());
 }
 
-TEST(NodeSecurity, AnUpdateHasAnAsynchronousTwin) {
-  LiveGroup group(
-      1, [](Options& o) { o.security.secrets = {std::string(16, 'a')}; });
-  Node& node = group.master();
-  const auto update = [&](const SecurityOptions& security) {
-    std::promise<absl::Status> told;
-    const AsyncOperation operation = node.async().UpdateSecurity(
-        security, absl::Seconds(10),
-        [&](const absl::Status& status) { told.set_value(status); });
-    EXPECT_TRUE(operation.accepted());
-    return told.get_future().get().code();
-  };
-  EXPECT_EQ(update({.secrets = {std::string(16, 'b')}}), absl::StatusCode::kOk);
-  EXPECT_EQ(update({.secrets = {"x"}}), absl::StatusCode::kInvalidArgument);
-  const TestAuthority authority;
-  EXPECT_EQ(update({.tls = Pem(authority, "a")}),
-            absl::StatusCode::kFailedPrecondition);
-}
-
 // --- Unix sockets
 
 TEST(NodeUnixSocket, AGroupOnUnixSocketsReplicatesAndFailsOver) {

@@ -4,8 +4,8 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -240,53 +240,17 @@ TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   EXPECT_GT(loads, 0);
 }
 
-// Calls begin(done), and returns what `done` gets.
-template <typename Result, typename Begin>
-Result ResultInBackground(Begin begin) {
-  const auto result = std::make_shared<std::promise<Result>>();
-  std::future<Result> future = result->get_future();
-  begin([result, caller = std::this_thread::get_id()](Result got) {
-    EXPECT_NE(std::this_thread::get_id(), caller);
-    result->set_value(std::move(got));
-  });
-  return future.get();
-}
-
-TEST_F(NodeBackup, IsCheckedRestoredAndOpenedInTheBackground) {
-  using Info = absl::StatusOr<BackupInfo>;
-  Group group(1, OnDisk());
-  ASSERT_TRUE(Master(group).Set("k", "v").ok());
-  ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
-  const Options restored = NewGroup(1)[0];
-  const Info checked = ResultInBackground<Info>(
-      [&](auto done) { VerifyBackupAsync(Dir("backup"), nullptr, {}, done); });
-  ASSERT_TRUE(checked.ok()) << checked.status();
-  const Info from = ResultInBackground<Info>([&](auto done) {
-    RestoreBackupAsync(Dir("backup"), restored, nullptr, {}, done);
-  });
-  ASSERT_TRUE(from.ok()) << from.status();
-  const auto node = ResultInBackground<absl::StatusOr<std::unique_ptr<Node>>>(
-      [&](auto done) { OpenAsync(restored, {}, done); });
-  ASSERT_TRUE(node.ok()) << node.status();
-  EXPECT_TRUE((*node)->Exists("k").value());
-}
-
-TEST_F(NodeBackup, ErrorsAndCancellingInTheBackgroundGoToTheCallback) {
+TEST_F(NodeBackup, CancellingAndErrorsReachTheCallerWithoutANode) {
   Group group(1, OnDisk());
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   std::stop_source stop;
   stop.request_stop();
   const auto checked =
-      ResultInBackground<absl::StatusOr<BackupInfo>>([&](auto done) {
-        VerifyBackupAsync(Dir("backup"), nullptr, {.cancel = stop.get_token()},
-                          done);
-      });
+      VerifyBackup(Dir("backup"), nullptr, {.cancel = stop.get_token()});
   EXPECT_EQ(checked.status().code(), absl::StatusCode::kCancelled);
-  const auto read = ResultInBackground<absl::Status>([&](auto done) {
-    ReadDroppedWritesAsync(
-        Dir("missing"), [](const DroppedWrite&) {}, {}, done);
-  });
-  EXPECT_EQ(read.code(), absl::StatusCode::kNotFound);
+  EXPECT_EQ(
+      ReadDroppedWrites(Dir("missing"), [](const DroppedWrite&) {}).code(),
+      absl::StatusCode::kNotFound);
 }
 
 }  // namespace

@@ -86,12 +86,6 @@ TEST(Callbacks, ThoseOfCallsWithoutANodeMayThrow) {
   const auto node = Node::Open({.data_dir = folder.path() + "/data"}).value();
   ASSERT_TRUE(node->admin().Backup(folder.path() + "/backup").ok());
   EXPECT_TRUE(VerifyBackup(folder.path() + "/backup", kThrows).ok());
-
-  // The thread destroys the callback after the call.
-  auto held = std::make_shared<int>();
-  const std::weak_ptr<int> callback = held;
-  OpenAsync({}, {}, [held = std::move(held)](auto) { kThrows(); });
-  EXPECT_TRUE(Eventually([&] { return callback.expired(); }));
 }
 
 }  // namespace

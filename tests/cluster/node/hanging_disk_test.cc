@@ -107,11 +107,7 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
   disk_->Hang(true);
   std::atomic<int> told{0};
   const auto tell = [&](const auto& answer) {
-    if constexpr (requires { answer.status(); }) {
-      EXPECT_TRUE(absl::IsCancelled(answer.status())) << answer.status();
-    } else {
-      EXPECT_TRUE(absl::IsCancelled(answer)) << answer;
-    }
+    EXPECT_TRUE(absl::IsCancelled(answer.status())) << answer.status();
     ++told;
   };
   EXPECT_TRUE((*node)
@@ -120,11 +116,10 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
                        {.ack = Ack::kDisk, .timeout = absl::InfiniteDuration()},
                        tell)
                   .accepted());
-  EXPECT_TRUE((*node)->async().Backup("/unused", {}, tell).accepted());
   const absl::Time before = absl::Now();
   node->reset();
   EXPECT_LT(absl::Now() - before, absl::Seconds(10));
-  EXPECT_EQ(told, 2);
+  EXPECT_EQ(told, 1);
   const int calls = calls_;
   disk_->Hang(false);
   ASSERT_TRUE(Eventually([&] { return disk_.use_count() == 1; }));
@@ -156,6 +151,9 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
         return last;
       },
       [&](Node& node) { return node.admin().Backup("/unused", {}); },
+      [&](Node& node) {
+        return node.admin().AddMember("b", absl::InfiniteDuration());
+      },
   };
   for (const auto& call : calls) {
     auto node = Open();

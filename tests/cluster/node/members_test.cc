@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <atomic>
 #include <filesystem>
-#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -291,14 +290,8 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
       group[0].admin().AddMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(nobody)) << nobody;
   group.Restart(1);
-  // The same asynchronously: the callback thread gets the result.
-  std::promise<absl::Status> added;
-  ASSERT_TRUE(group[0]
-                  .async()
-                  .AddMember("b", absl::Seconds(60),
-                             [&](absl::Status s) { added.set_value(s); })
-                  .accepted());
-  EXPECT_EQ(added.get_future().get(), absl::OkStatus());
+  EXPECT_EQ(group[0].admin().AddMember("b", absl::Seconds(60)),
+            absl::OkStatus());
   const absl::Status elsewhere = group[1].admin().RemoveMember("a");
   EXPECT_TRUE(absl::IsFailedPrecondition(elsewhere)) << elsewhere;
   EXPECT_EQ(MasterOf(elsewhere).value_or(MasterHint{}).name, "a");

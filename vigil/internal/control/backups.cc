@@ -1,6 +1,7 @@
 #include "vigil/internal/control/backups.h"
 
 #include <filesystem>
+#include <functional>
 #include <system_error>
 
 #include "engine/base/clock.h"
@@ -8,6 +9,12 @@
 #include "vigil/internal/config/absolute_paths.h"
 
 namespace vigil {
+namespace {
+
+void RemoveBackup(const std::string& dir) {
+  std::error_code ignored;
+  std::filesystem::remove_all(dir, ignored);
+}
 
 absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
                           const Limit& limit) {
@@ -20,31 +27,18 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
   if (!after.ok()) return after.status();
   if (*after == *labels) return absl::OkStatus();
   // The labels may not describe the log that was copied.
-  std::error_code ignored;
-  std::filesystem::remove_all(dir, ignored);
+  RemoveBackup(dir);
   return absl::AbortedError(
       "this node's epoch or role changed while the backup was made; try again");
 }
 
-absl::Status Backups::Checkpoint(engine::Engine& engine, const Limit& limit) {
-  if (engine.memory_only()) {
-    return absl::FailedPreconditionError(
-        "a node without data_dir has no disk to write a checkpoint to");
-  }
-  return checkpoint_.Do(limit, {.work = [&engine](const Limit&) {
-                          const absl::Status written = engine.Checkpoint();
-                          return written.ok() ? engine.Sync() : written;
-                        }});
-}
+}  // namespace
 
-ExclusiveTask::Task Backups::TaskOf(const std::string& given) const {
-  const std::string dir = AbsolutePath(given);
-  return {.work = [this, dir](const Limit& until) { return make_(dir, until); },
-          .undo =
-              [dir] {
-                std::error_code ignored;
-                std::filesystem::remove_all(dir, ignored);
-              }};
+absl::Status MakeBackup(ExclusiveTask& task, engine::Engine& engine,
+                        const std::string& dir, const Limit& limit) {
+  const std::string path = AbsolutePath(dir);
+  return task.Do(limit, std::bind_front(BackUpEngine, std::ref(engine), path),
+                 std::bind_front(RemoveBackup, path));
 }
 
 }  // namespace vigil

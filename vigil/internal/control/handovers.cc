@@ -1,19 +1,19 @@
 #include "vigil/internal/control/handovers.h"
 
 #include <algorithm>
-#include <atomic>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/signal.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 
 absl::Status Handovers::Failover(const std::string& target,
-                                 absl::Duration timeout) {
+                                 absl::Duration timeout,
+                                 std::stop_token closing) {
   return Await(target,
                std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24)),
-               /*leaving=*/false, stop_.get_token());
+               /*leaving=*/false, std::move(closing));
 }
 
 void Handovers::SetHealth(const absl::Status& health) {
@@ -35,38 +35,25 @@ void Handovers::Leave(absl::Duration timeout) {
 
 absl::Status Handovers::Await(const std::string& target, absl::Duration timeout,
                               bool leaving, std::stop_token stop) {
-  struct Result {
-    absl::Status status;  // written once, before `done`
-    std::atomic<bool> done{false};
-    Signal changed;
-  };
-  const auto result = std::make_shared<Result>();
-  const std::stop_callback wake(stop, [&] { result->changed.Notify(); });
+  const auto answer = std::make_shared<OneShot<absl::Status>>();
   const MonoTime deadline = clock_.Mono() + timeout;
   // The sentinel's answer says why, so it gets a moment more.
   const MonoTime give_up =
       deadline + std::min(timeout / 4, absl::Milliseconds(250));
   if (!stop.stop_requested()) {
-    monitor_.AskFailover(target, deadline, leaving,
-                         [result](absl::Status status) {
-                           result->status = std::move(status);
-                           result->done = true;
-                           result->changed.Notify();
-                         });
+    monitor_.AskFailover(
+        target, deadline, leaving,
+        [answer](absl::Status status) { answer->Set(status); });
   }
-  for (;;) {
-    const uint64_t seen = result->changed.Seen();
-    if (stop.stop_requested()) {
-      return absl::CancelledError(
-          "the node is being destroyed; the master may change all the same");
-    }
-    if (result->done) return result->status;
-    if (!result->changed.WaitPast(seen, give_up)) {
-      return absl::DeadlineExceededError(
-          "this node's sentinel did not answer in time; the master may change "
-          "all the same");
-    }
+  const bool answered = answer->Await({give_up, stop});
+  if (stop.stop_requested()) {
+    return absl::CancelledError(
+        "the node is being destroyed; the master may change all the same");
   }
+  if (answered) return answer->Get();
+  return absl::DeadlineExceededError(
+      "this node's sentinel did not answer in time; the master may change "
+      "all the same");
 }
 
 }  // namespace vigil

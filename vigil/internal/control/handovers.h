@@ -3,8 +3,8 @@
 // it, no longer than their time-out, even if it hangs in the disk.
 //
 // Thread-safety: thread-safe.
-// Lifetime: the arguments of the constructor must outlive it. A call that Stop()
-// has ended touches it no more.
+// Lifetime: the arguments of the constructor must outlive it. A call that its
+// token has ended touches it no more.
 #ifndef VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 #define VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 
@@ -31,12 +31,11 @@ class Handovers {
         clock_(clock),
         logger_(std::move(logger)) {}
 
-  // As in Node.
-  absl::Status Failover(const std::string& target, absl::Duration timeout);
+  // As in Node. Once `closing` is requested, the result is kCancelled.
+  absl::Status Failover(const std::string& target, absl::Duration timeout,
+                        std::stop_token closing);
   void SetHealth(const absl::Status& health);
 
-  // Ends the calls of Failover(), now and later, with kCancelled. Idempotent.
-  void Stop() { stop_.request_stop(); }
   // For a node that closes: if it is master, hands over if it can.
   void Leave(absl::Duration timeout);
 
@@ -48,7 +47,6 @@ class Handovers {
   sentinel::Monitor& monitor_;
   const Clock& clock_;
   const Logger logger_;
-  std::stop_source stop_;
 };
 
 }  // namespace vigil

@@ -61,35 +61,17 @@ LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security,
       credentials_(std::move(security)),
       options_(options) {}
 
-ExclusiveTask::Task LiveSecurity::Reading(const SecurityOptions& options,
-                                          std::shared_ptr<Security> read) {
-  return {.work = [options, read = std::move(read)](const Limit&) {
-    auto security = Read(options);
-    if (security.ok()) *read = *std::move(security);
-    return security.status();
-  }};
-}
-
 absl::Status LiveSecurity::Update(const SecurityOptions& given,
                                   const Limit& limit) {
   const SecurityOptions options = WithAbsolutePaths(given);
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   const auto read = std::make_shared<Security>();
-  const absl::Status done = updates_.Do(limit, Reading(options, read));
+  const absl::Status done = updates_.Do(limit, [options, read](const Limit&) {
+    auto security = Read(options);
+    if (security.ok()) *read = *std::move(security);
+    return security.status();
+  });
   return done.ok() ? Take(options, std::move(*read)) : done;
-}
-
-absl::StatusOr<std::shared_ptr<Cancellable>> LiveSecurity::BeginUpdate(
-    const SecurityOptions& given, const Limit& limit,
-    ExclusiveTask::Done done) {
-  const SecurityOptions options = WithAbsolutePaths(given);
-  if (absl::Status s = options.Validate(); !s.ok()) return s;
-  const auto read = std::make_shared<Security>();
-  return updates_.Begin(
-      limit, Reading(options, read),
-      [this, options, read, done = std::move(done)](const absl::Status& s) {
-        done(s.ok() ? Take(options, std::move(*read)) : s);
-      });
 }
 
 absl::Status LiveSecurity::Take(const SecurityOptions& options,

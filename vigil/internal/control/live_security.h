@@ -16,7 +16,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
 #include "replication/auth/credentials.h"
-#include "vigil/internal/tasks/exclusive_task.h"
+#include "vigil/internal/control/exclusive_task.h"
 #include "vigil/security.h"
 
 namespace vigil {
@@ -33,14 +33,11 @@ class LiveSecurity {
   void Tick();
 
   // Replaces the credentials for new connections. On an error nothing is
-  // changed. Errors: those of Make(); those of ExclusiveTask::Do and Begin,
+  // changed. Errors: those of Make(); those of ExclusiveTask::Do,
   // because the disk with the files may hang; and
   //   kFailedPrecondition  TLS, or client certificates, would be switched on or
   //                        off
   absl::Status Update(const SecurityOptions& options, const Limit& limit);
-  absl::StatusOr<std::shared_ptr<Cancellable>> BeginUpdate(
-      const SecurityOptions& options, const Limit& limit,
-      ExclusiveTask::Done done);
   // Lets no update begin any more, and ends the wait for one. Idempotent.
   void Stop() { updates_.Stop(); }
   // Reads the files no more. May wait for the disk. Idempotent.
@@ -53,9 +50,6 @@ class LiveSecurity {
                const Clock& clock, Logger logger);
   static absl::StatusOr<replication::Security> Read(
       const SecurityOptions& options);
-  static ExclusiveTask::Task Reading(
-      const SecurityOptions& options,
-      std::shared_ptr<replication::Security> read);
   absl::Status Take(const SecurityOptions& options,
                     replication::Security security);
   // The files to read again; nullopt if it is not time for that.

@@ -1,21 +1,66 @@
 #include "vigil/internal/node/node_admin.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
+#include <stop_token>
 #include <utility>
+
+#include "vigil/internal/config/validation.h"
+#include "vigil/internal/control/backups.h"
+#include "vigil/internal/tasks/deadline_timer.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 
 absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request,
                                    Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
-  return parts_.member_changes->Make(request, timeout);
+  const std::stop_token closing = parts_.closing.get_token();
+  if (closing.stop_requested())
+    return absl::CancelledError(
+        "the node is being destroyed; nothing was changed");
+  if (parts_.options.is_private()) {
+    return absl::FailedPreconditionError(
+        "a private store has no address and no other members; nothing was "
+        "changed. Open its data_dir with a group, a node_id and itself in "
+        "members, and the new node with join");
+  }
+  if (request.kind == Kind::kMove) {
+    if (absl::Status s = ValidateAddress("address", request.address); !s.ok())
+      return s;
+  }
+  const MonoTime deadline = DeadlineIn(timeout);
+  const auto answer = std::make_shared<OneShot<absl::Status>>();
+  parts_.replicator->ChangeMembers(
+      request, deadline, [answer, &parts = parts_](const absl::Status& made) {
+        answer->Set(absl::IsFailedPrecondition(made) ? parts.NotMaster()
+                                                     : made);
+      });
+  // The node may be gone after this wait.
+  if (answer->Await({deadline + DeadlineTimer::kGrace, closing}))
+    return answer->Get();
+  if (closing.stop_requested()) {
+    return absl::CancelledError(
+        "the node is being destroyed; it is unknown whether the change was "
+        "made");
+  }
+  return absl::DeadlineExceededError(
+      "no answer came in time, perhaps because the disk hangs; it is unknown "
+      "whether the change was made");
+}
+
+MonoTime NodeAdminImpl::DeadlineIn(absl::Duration timeout) const {
+  return parts_.clock.Mono() +
+         std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24));
 }
 
 absl::Status NodeAdminImpl::Failover(const std::string& target,
                                      Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
-  if (parts_.handovers) return parts_.handovers->Failover(target, timeout);
+  if (parts_.handovers)
+    return parts_.handovers->Failover(target, timeout,
+                                      parts_.closing.get_token());
   return absl::FailedPreconditionError(
       "a private store has no other member to hand over to; nothing was "
       "changed");
@@ -28,10 +73,7 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
     return absl::FailedPreconditionError(
         "a private store has no group to recover; nothing was changed");
   }
-  const MonoTime deadline =
-      parts_.clock.Mono() + std::clamp<absl::Duration>(options.timeout,
-                                                       absl::ZeroDuration(),
-                                                       absl::Hours(24));
+  const MonoTime deadline = DeadlineIn(options.timeout);
   const auto plan = parts_.monitor->PlanRecovery(deadline);
   if (!plan.ok()) return plan.status();
   RecoveryReport report{.lost = plan->lost,
@@ -65,10 +107,7 @@ absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
         "a takeover needs the options autopilot and unclean_election_after; "
         "use Failover or Recover");
   }
-  return parts_.monitor->TakeOver(
-      parts_.clock.Mono() + std::clamp<absl::Duration>(timeout,
-                                                       absl::ZeroDuration(),
-                                                       absl::Hours(24)));
+  return parts_.monitor->TakeOver(DeadlineIn(timeout));
 }
 
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
@@ -88,14 +127,22 @@ absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,
 absl::Status NodeAdminImpl::Backup(const std::string& dir,
                                    const WorkOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
-  return parts_.backups->MakeNow(dir,
-                                 Limit::In(options.timeout, options.cancel));
+  return MakeBackup(parts_.backups, *parts_.engine, dir,
+                    Limit::In(options.timeout, options.cancel));
 }
 
 absl::Status NodeAdminImpl::Checkpoint(const WorkOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
-  return parts_.backups->Checkpoint(*parts_.engine,
-                                    Limit::In(options.timeout, options.cancel));
+  engine::Engine& engine = *parts_.engine;
+  if (engine.memory_only()) {
+    return absl::FailedPreconditionError(
+        "a node without data_dir has no disk to write a checkpoint to");
+  }
+  return parts_.checkpoints.Do(
+      Limit::In(options.timeout, options.cancel), [&engine](const Limit&) {
+        const absl::Status written = engine.Checkpoint();
+        return written.ok() ? engine.Sync() : written;
+      });
 }
 
 Options NodeAdminImpl::GetOptions() const {

@@ -53,6 +53,7 @@ class NodeAdminImpl final : public NodeAdmin {
 
   absl::Status Change(const replication::ChangeRequest& request,
                       Duration timeout);
+  MonoTime DeadlineIn(absl::Duration timeout) const;
 
   NodeParts& parts_;
   const CallGuard guard_;

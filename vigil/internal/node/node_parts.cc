@@ -14,7 +14,6 @@
 #include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/ports.h"
-#include "vigil/internal/config/validation.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/node/node_status.h"
 #include "vigil/internal/watch/dropped_feed.h"
@@ -65,13 +64,6 @@ bool ReachesMaster(const replication::Replicator& replicator) {
   if (replicator.write_terms().epoch) return true;
   const replication::MemberView view = replicator.view();
   return view.linked && view.formed && view.exact;
-}
-
-absl::Status NoMembersInAPrivateStore() {
-  return absl::FailedPreconditionError(
-      "a private store has no address and no other members; nothing was "
-      "changed. Open its data_dir with a group, a node_id and itself in "
-      "members, and the new node with join");
 }
 
 // For a master that could not hand over. A failover would lose the writes that it
@@ -184,10 +176,10 @@ void NodeParts::EndCallbacks() {
   if (commands) commands->Close();
   if (loads) loads->Stop();
   if (async_loads) async_loads->Stop();
-  if (backups) backups->Stop();
+  backups.Stop();
+  checkpoints.Stop();
   if (security) security->Stop();
-  if (member_changes) member_changes->Stop();
-  if (handovers) handovers->Stop();
+  closing.request_stop();
   if (monitor) monitor->CancelRecovery();
   if (memory_limit) memory_limit->EndWaits();
   if (reader) reader->Stop();
@@ -201,8 +193,9 @@ void NodeParts::EndCallbacks() {
 NodeParts::~NodeParts() {
   EndCallbacks();
   Stop().IgnoreError();  // it is logged
-  // 8. The members, in reverse. `backups` waits for a backup that hangs on the
-  //    disk.
+  // 8. The members, in reverse, once no task that hangs in the disk uses them.
+  backups.StopAndAwait();
+  checkpoints.StopAndAwait();
 }
 
 void NodeParts::Abandon() {
@@ -213,12 +206,13 @@ void NodeParts::Abandon() {
 void NodeParts::Halt() {
   DrainWrites();
   commands->Close();
-  if (handovers) handovers->Stop();
+  closing.request_stop();
   security->Stop();
   Stop().IgnoreError();
   if (network) network->Halt();
   security->StopReloading();
-  backups->StopAndAwait();
+  backups.StopAndAwait();
+  checkpoints.StopAndAwait();
   engine->Halt();
 }
 
@@ -378,26 +372,7 @@ void NodeParts::OpenOperations() {
                                            options.databases, check_data});
   async_loads = std::make_shared<AsyncLoads>(
       AsyncLoads::Ports{*engine, *commands, *loads, executor, clock});
-  backups.emplace([this](const std::string& dir, const Limit& limit) {
-    return BackUpEngine(*engine, dir, limit);
-  });
-  member_changes = std::make_shared<MemberChanges>(
-      executor, clock,
-      [this](const auto& request, MonoTime deadline, auto answer) {
-        if (options.is_private()) return answer(NoMembersInAPrivateStore());
-        if (request.kind == replication::ChangeRequest::Kind::kMove) {
-          const absl::Status valid =
-              ValidateAddress("address", request.address);
-          if (!valid.ok()) return answer(valid);
-        }
-        replicator->ChangeMembers(
-            request, deadline,
-            [this, answer = std::move(answer)](const absl::Status& made) {
-              answer(absl::IsFailedPrecondition(made) ? NotMaster() : made);
-            });
-      });
-  async.emplace(*commands, reader, *backups, *security, member_changes,
-                &*transactions, async_loads);
+  async.emplace(*commands, reader, *transactions, async_loads);
 }
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {

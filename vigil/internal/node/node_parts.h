@@ -18,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <string>
 
 #include "absl/status/status.h"
@@ -29,12 +30,11 @@
 #include "replication/replicator.h"
 #include "replication/self_promotion.h"
 #include "sentinel/monitor.h"
-#include "vigil/internal/control/backups.h"
+#include "vigil/internal/control/exclusive_task.h"
 #include "vigil/internal/control/handovers.h"
 #include "vigil/internal/control/live_limit.h"
 #include "vigil/internal/control/live_options.h"
 #include "vigil/internal/control/live_security.h"
-#include "vigil/internal/control/member_changes.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/node/no_network.h"
@@ -83,6 +83,8 @@ class NodeParts {
   absl::Status Stop();
   // As Node::WaitUntilReady.
   absl::Status AwaitReady(absl::Duration timeout);
+  // The error that names the master.
+  absl::Status NotMaster() const;
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
@@ -108,8 +110,10 @@ class NodeParts {
   std::shared_ptr<FreshReader> reader;
   std::optional<Transactions> transactions;
   std::shared_ptr<AsyncLoads> async_loads;
-  std::optional<Backups> backups;
-  std::shared_ptr<MemberChanges> member_changes;
+  ExclusiveTask backups{"vigil-backup", "backup"};
+  ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
+  std::stop_source
+      closing;  // ends the waits for handovers and changes of members
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
   std::optional<LiveLimit> memory_limit;
@@ -130,7 +134,6 @@ class NodeParts {
   void Tick();
   void ReportReads();
   void PublishRole();
-  absl::Status NotMaster() const;
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
   bool started_ = false;                  // and not abandoned

@@ -30,23 +30,8 @@ BlockingTask::BlockingTask(std::string what, const Limit& limit)
       linked_(limit.stop, [this] { stop_.request_stop(); }) {}
 
 absl::Status BlockingTask::Await() {
-  const std::stop_callback wake(limit_.stop, [this] {
-    const MutexLock lock(mu_);
-    changed_.NotifyAll();
-  });
-  MutexLock lock(mu_);
-  while (!result_.has_value()) {
-    if (limit_.stop.stop_requested() ||
-        !changed_.WaitUntil(mu_, limit_.deadline)) {
-      if (result_.has_value()) break;
-      given_up_ = true;
-      return GivenUp();
-    }
-  }
-  return *result_;
-}
-
-absl::Status BlockingTask::GivenUp() const {
+  if (result_.Await(limit_) || !result_.Set(std::nullopt))
+    return *result_.Get();
   const bool cancelled = limit_.stop.stop_requested();
   return absl::Status(
       cancelled ? absl::StatusCode::kCancelled
@@ -56,33 +41,17 @@ absl::Status BlockingTask::GivenUp() const {
                    "; it ends, and is undone, as soon as the disk answers"));
 }
 
-bool BlockingTask::running() const {
-  const MutexLock lock(mu_);
-  return !result_.has_value() && !ended_;
-}
-
-void BlockingTask::AwaitEnd(MonoTime deadline) {
-  MutexLock lock(mu_);
-  while (!ended_ && changed_.WaitUntil(mu_, deadline)) continue;
+bool BlockingTask::running() {
+  const bool delivered = result_.ready() && result_.Get().has_value();
+  return !delivered && !ended_.ready();
 }
 
 void BlockingTask::Run(Work work, std::function<void()> undo) {
   const absl::Status result = work(limit_);
-  if (!Finish(result) && result.ok() && undo) undo();
+  if (!result_.Set(result) && result.ok() && undo) undo();
   work = nullptr;
   undo = nullptr;
-  const MutexLock lock(mu_);
-  ended_ = true;
-  changed_.NotifyAll();
-}
-
-// Stores the result. Returns false if the caller has given up.
-bool BlockingTask::Finish(const absl::Status& result) {
-  const MutexLock lock(mu_);
-  if (given_up_) return false;
-  result_ = result;
-  changed_.NotifyAll();
-  return true;
+  ended_.Set({});
 }
 
 }  // namespace vigil

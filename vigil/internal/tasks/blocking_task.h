@@ -22,15 +22,15 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <variant>
 
 #include "absl/status/status.h"
 #include "engine/base/limit.h"
-#include "engine/base/mutex.h"
-#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 
-class BlockingTask final : public Cancellable {
+class BlockingTask {
  public:
   using Work = std::function<absl::Status(const Limit& limit)>;
 
@@ -44,27 +44,24 @@ class BlockingTask final : public Cancellable {
   // Returns the result, or kDeadlineExceeded or kCancelled if the limit comes
   // first. Call it only once.
   absl::Status Await();
-  void Cancel(uint64_t) override { Cancel(); }
   void Cancel() { stop_.request_stop(); }
 
   // Whether the work is not done yet, or not undone yet.
-  bool running() const;
+  bool running();
   // Waits until the thread has done everything.
-  void AwaitEnd(MonoTime deadline = MonoTime::InfiniteFuture());
+  void AwaitEnd(MonoTime deadline = MonoTime::InfiniteFuture()) {
+    ended_.Await({.deadline = deadline, .stop = {}});
+  }
 
  private:
   void Run(Work work, std::function<void()> undo);
-  bool Finish(const absl::Status& result);
-  absl::Status GivenUp() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const std::string what_;
   std::stop_source stop_;
   const Limit limit_;
-  mutable Mutex mu_;
-  CondVar changed_;
-  std::optional<absl::Status> result_ ABSL_GUARDED_BY(mu_);
-  bool given_up_ ABSL_GUARDED_BY(mu_) = false;
-  bool ended_ ABSL_GUARDED_BY(mu_) = false;
+  // The work and Await() race for it. Nullopt: Await() has given up.
+  OneShot<std::optional<absl::Status>> result_;
+  OneShot<std::monostate> ended_;
   // Cancels the task when the caller's token is cancelled. Last: it uses
   // stop_.
   const std::stop_callback<std::function<void()>> linked_;

@@ -1,11 +1,11 @@
 #include "vigil/internal/write/turn_waiter.h"
 
-#include <future>
 #include <string>
 #include <vector>
 
 #include "engine/base/out_of_memory.h"
 #include "engine/types/rule.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 namespace {
@@ -45,11 +45,9 @@ uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
 
 absl::StatusOr<bool> TurnWaiter::Await(const Command& command,
                                        const WaitStep& step) {
-  // Shared: set_value() may still be running when get() has returned.
-  const auto promise = std::make_shared<std::promise<absl::StatusOr<bool>>>();
-  auto answer = promise->get_future();
-  Begin(command, step, [promise](auto again) { promise->set_value(again); });
-  return answer.get();
+  OneShot<absl::StatusOr<bool>> answer;
+  Begin(command, step, [&](auto again) { answer.Set(again); });
+  return answer.Get();
 }
 
 void TurnWaiter::Cancel(uint64_t number) {
