@@ -41,8 +41,10 @@ class NodeWriters final : public WriteCommands {
                                              executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_,
                       options.databases, absl::OkStatus}),
-        loads(std::make_shared<AsyncLoads>(AsyncLoads::Ports{
-            *node.engine, commands, read_through_, executor_, clock_})),
+        loads(std::make_shared<ReadThrough>(
+            Options{},
+            ReadThrough::Ports{*node.engine, commands.recent_reads(), executor_,
+                               [] { return false; }, nullptr, nullptr})),
         async(commands, reader, transactions, loads) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
@@ -87,13 +89,12 @@ class NodeWriters final : public WriteCommands {
   const std::unique_ptr<ForwardTransport> transport_;
   const SystemClock clock_;
   Executor executor_;
-  const ReadThrough read_through_{{}, [] { return true; }, nullptr};
 
  public:
   CommandExecutor commands;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;
-  const std::shared_ptr<AsyncLoads> loads;
+  const std::shared_ptr<ReadThrough> loads;
   AsyncImpl async;
 };
 

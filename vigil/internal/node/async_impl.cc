@@ -28,8 +28,8 @@ AsyncOperation AsyncImpl::GetOrLoad(std::string_view key, Loader loader,
                                     Done<std::string> done) {
   if (absl::Status permit = commands_.AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
-  return {loads_, loads_->Begin({std::string(key), options}, std::move(loader),
-                                std::move(done))};
+  return {loads_, loads_->Begin(key, std::move(loader), options,
+                                Answering(commands_.acks(), std::move(done)))};
 }
 
 AsyncOperation AsyncImpl::Read(const Freshness& freshness,

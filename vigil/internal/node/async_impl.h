@@ -11,17 +11,17 @@
 #include <utility>
 
 #include "vigil/async.h"
-#include "vigil/internal/node/async_loads.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/fresh_reader.h"
+#include "vigil/internal/read/read_through.h"
 
 namespace vigil {
 
 class AsyncImpl final : public Async {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
-            Transactions& transactions, std::shared_ptr<AsyncLoads> loads)
+            Transactions& transactions, std::shared_ptr<ReadThrough> loads)
       : commands_(commands),
         reader_(std::move(reader)),
         transactions_(transactions),
@@ -48,7 +48,7 @@ class AsyncImpl final : public Async {
   CommandExecutor& commands_;
   const std::shared_ptr<FreshReader> reader_;
   Transactions& transactions_;
-  const std::shared_ptr<AsyncLoads> loads_;
+  const std::shared_ptr<ReadThrough> loads_;
 };
 
 }  // namespace vigil

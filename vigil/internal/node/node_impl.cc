@@ -303,7 +303,7 @@ absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
                                                 const Loader& loader,
                                                 const LoadOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
-  return parts_->loads->GetOrLoad(*this, key, loader, options);
+  return parts_->loads->GetOrLoad(key, loader, options);
 }
 
 absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {

@@ -175,7 +175,6 @@ void NodeParts::EndCallbacks() {
   //    calls wait for the callback thread.
   if (commands) commands->Close();
   if (loads) loads->Stop();
-  if (async_loads) async_loads->Stop();
   backups.Stop();
   checkpoints.Stop();
   if (security) security->Stop();
@@ -355,10 +354,6 @@ void NodeParts::OpenOperations() {
   };
   changes.emplace(*engine, facts, executor, options.databases, ask_now);
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
-  loads = std::make_shared<ReadThrough>(
-      options,
-      [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
-      [this](const Command& command) { return commands->Execute(command); });
   const auto check_data = [this] {
     return presence->HasData() ? absl::OkStatus() : presence->NoData();
   };
@@ -370,9 +365,16 @@ void NodeParts::OpenOperations() {
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
                                            options.databases, check_data});
-  async_loads = std::make_shared<AsyncLoads>(
-      AsyncLoads::Ports{*engine, *commands, *loads, executor, clock});
-  async.emplace(*commands, reader, *transactions, async_loads);
+  loads = std::make_shared<ReadThrough>(
+      options,
+      ReadThrough::Ports{*engine, commands->recent_reads(), executor,
+                         [this] {
+                           return ReachesMaster(*replicator) &&
+                                  engine->shortage().ok();
+                         },
+                         std::bind_front(&CommandExecutor::Execute, &*commands),
+                         std::bind_front(&CommandExecutor::Send, &*commands)});
+  async.emplace(*commands, reader, *transactions, loads);
 }
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {

@@ -105,11 +105,10 @@ class NodeParts {
   std::optional<GroupNow> now;
   std::optional<ChangeStream> changes;
   std::optional<MessageRouter> messages;
-  std::shared_ptr<ReadThrough> loads;
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
   std::optional<Transactions> transactions;
-  std::shared_ptr<AsyncLoads> async_loads;
+  std::shared_ptr<ReadThrough> loads;
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
   std::stop_source

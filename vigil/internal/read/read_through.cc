@@ -1,16 +1,17 @@
 #include "vigil/internal/read/read_through.h"
 
+#include <thread>
+#include <vector>
+
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
+#include "absl/time/clock.h"
 #include "engine/mutation/mutation.h"
+#include "vigil/internal/read/load_request.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 namespace {
-
-// kUnavailable: the node does not have the data of its group yet.
-bool IsMiss(const absl::Status& status) {
-  return absl::IsNotFound(status) || absl::IsUnavailable(status);
-}
 
 absl::Status NodeIsGone() {
   return absl::CancelledError("the node is being destroyed");
@@ -18,165 +19,325 @@ absl::Status NodeIsGone() {
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadThrough::GetOrLoad(Node& node,
-                                                   std::string_view key,
-                                                   const Loader& loader,
-                                                   const LoadOptions& options) {
+// Each call that misses brings one, and drops it if it joins another.
+struct ReadThrough::Load {
+  bool blocks() const { return thread != std::thread::id(); }
+  std::pair<int, std::string> name() const {
+    return {request.options.database, request.key};
+  }
+
+  const LoadRequest request;
+  Async::Loader loader;
+  const uint64_t ended_before;  // ended_, before the miss
+  // Has the next step run, after a pause. Without a pause it does not block.
+  const std::function<void(absl::Duration, std::function<void()>)> post;
+  const std::thread::id thread;  // of a caller that blocks
+  MonoTime claims_until;
+
+  // Changed under mu_. Only its own steps change the lease and the result.
+  uint64_t lease = 0;  // 0: none, so the value is not stored
+  MonoTime overdue_at;
+  std::vector<uint64_t> calls;
+  std::optional<Result> result;
+};
+
+ReadThrough::ReadThrough(const Options& options, Ports ports)
+    : databases_(options.databases),
+      key_bytes_max_(options.key_bytes_max),
+      ports_(std::move(ports)),
+      late_(ports_.executor, clock_, [this](MonoTime) {
+        return GiveUpDue(clock_.Mono(), LoadRequest::TimedOut());
+      }) {}
+
+ReadThrough::Result ReadThrough::GetOrLoad(std::string_view key,
+                                           const Loader& loader,
+                                           const LoadOptions& options) {
   const uint64_t ended_before = ended_;
-  absl::StatusOr<Value> hit = node.Get(key, {options.database});
-  if (hit.ok()) return std::move(hit->data);
-  if (!IsMiss(hit.status())) return std::move(hit).status();
+  if (auto result = WithoutLoad(key, loader != nullptr, options))
+    return *std::move(result);
 
+  const auto self = shared_from_this();  // the node may end meanwhile
+  std::function<void()> next;
+  const auto load = std::make_shared<Load>(
+      Load{.request = {std::string(key), options},
+           .loader = [&](Done loaded) { loaded(loader()); },
+           .ended_before = ended_before,
+           .post =
+               [&](absl::Duration pause, std::function<void()> step) {
+                 absl::SleepFor(pause);
+                 next = std::move(step);
+               },
+           .thread = std::this_thread::get_id()});
+  const auto answer = std::make_shared<OneShot<Result>>();
+  const uint64_t call =
+      Start(load, MonoTime::InfiniteFuture(),
+            [answer](Result result) { answer->Set(std::move(result)); });
+  {
+    // The steps stop early if the loader throws, or the node ends.
+    const absl::Cleanup end = [&] { End(load, Outcome{}); };
+    while (next) std::exchange(next, nullptr)();
+  }
+  // What its own loader has returned is good even if the call was cancelled.
+  if (load->result) return *std::move(load->result);
+  if (!answer->Await(Limit::In(options.timeout)))
+    GiveUp(call, LoadRequest::TimedOut());
+  return std::move(answer->Get());
+}
+
+uint64_t ReadThrough::Begin(std::string_view key, Async::Loader loader,
+                            const LoadOptions& options, Done done) {
+  const uint64_t ended_before = ended_;
+  if (auto result = WithoutLoad(key, loader != nullptr, options)) {
+    done(*std::move(result));
+    return 0;
+  }
+  Executor& executor = ports_.executor;
+  auto guarded = [&executor, loader = std::move(loader)](Done loaded) mutable {
+    executor.exceptions().Run("GetOrLoad", [&] { loader(std::move(loaded)); });
+  };
+  const uint64_t call =
+      Start(std::make_shared<Load>(
+                Load{.request = {std::string(key), options},
+                     .loader = std::move(guarded),
+                     .ended_before = ended_before,
+                     .post = std::bind_front(&Executor::PostAfter, &executor)}),
+            clock_.Mono() + options.timeout, std::move(done));
+  late_.Began();
+  return call;
+}
+
+std::optional<ReadThrough::Result> ReadThrough::WithoutLoad(
+    std::string_view key, bool has_loader, const LoadOptions& options) const {
+  if (auto found = Find(key, options.database)) return found;
+  // Otherwise each call would run the loader, and nobody would learn why.
   const LoadRequest request{std::string(key), options};
-  if (absl::Status valid = Validate(request); !valid.ok()) return valid;
-  if (!loader) return absl::InvalidArgumentError("the loader is empty");
+  const Command store =
+      request.Make(Command::Kind::kOperation, {.ttl = options.ttl});
+  absl::Status valid = PreparedCommand(store, databases_, clock_).status();
+  valid.Update(
+      engine::Validate({.key = key}, {.key_bytes_max = key_bytes_max_}));
+  if (!valid.ok()) return valid;
+  if (!has_loader) return absl::InvalidArgumentError("the loader is empty");
+  return std::nullopt;
+}
 
-  const auto self = shared_from_this();
-  uint64_t lease = 0;
-  if (!WhileOpen([&] { lease = Ask(request.Acquire()).lease; }))
-    return NodeIsGone();
-  const Joined joined =
-      JoinOrBegin({options.database, request.key}, lease, options.timeout);
-  if (joined.other != nullptr) return Await(*joined.other, options.timeout);
-  const auto end = absl::MakeCleanup([&] { End(joined.own); });
-  Load& load = *joined.own->second;
-  if (options.once_per_group) {
-    hit = AwaitClaim(node, request, load);
-    if (!hit.ok() && !IsMiss(hit.status())) return *Publish(load, hit.status());
-  } else if (!joined.alone || ended_ != ended_before) {
-    // Another load may have stored the key since the miss. Looking again in any case
-    // would count each miss twice.
-    WhileOpen([&] { hit = node.Get(key, {options.database}); });
+// Nullopt: a miss. So it is on a node that does not have the data of its group yet.
+std::optional<ReadThrough::Result> ReadThrough::Find(std::string_view key,
+                                                     int database) const {
+  if (!engine::IsDatabase(database, databases_) ||
+      ports_.engine.mirror_phase() == engine::MirrorPhase::kLoading)
+    return std::nullopt;
+  std::optional<engine::Entry> entry = ports_.engine.Get(key, database);
+  if (!entry) return std::nullopt;
+  if (entry->type != engine::ValueType::kString)
+    return engine::WrongTypeError();
+  ports_.recent_reads.Note({key, database});
+  return std::move(entry->value);
+}
+
+std::optional<ReadThrough::Result> ReadThrough::FindAgain(const Load& load) {
+  std::optional<Result> found = NodeIsGone();
+  gate_.Pass(
+      [&] { found = Find(load.request.key, load.request.options.database); });
+  return found;
+}
+
+uint64_t ReadThrough::Start(const LoadPtr& load, MonoTime deadline, Done done) {
+  const MutexLock lock(mu_);
+  if (stopped_) {
+    done(NodeIsGone());
+    return 0;
   }
-  const std::shared_ptr<const Result> loaded =
-      Publish(load, hit.ok() ? Result(std::move(hit->data)) : loader());
-  const bool stores = !hit.ok() && loaded->ok();
-  std::optional<Value> newer;
-  WhileOpen([&] {
-    newer = EndLease(load.lease, request, stores ? &**loaded : nullptr);
+  calls_.emplace(++numbers_, Call{deadline, std::move(done), load});
+  load->calls = {numbers_};
+  load->post({}, [this, load] {
+    Ask(load, load->request.Acquire(), &ReadThrough::Join);
   });
-  return newer ? *Publish(load, std::move(newer->data)) : *loaded;
+  return numbers_;
 }
 
-bool ReadThrough::WhileOpen(const std::function<void()>& use_node) {
-  CallbackGate::Guard(gate_, use_node)();
-  const MutexLock lock(mu_);
-  return !stopped_;
+void ReadThrough::Ask(const LoadPtr& load, const Command& command, Step then) {
+  const auto answered = [this, load, then](Answer answer) {
+    load->post({}, std::bind_front(then, this, load, std::move(answer)));
+  };
+  gate_.Pass([&] {
+    if (!ports_.reaches_master())
+      return answered(absl::UnavailableError("no master"));
+    // Only a caller that blocks can wait for room in the log.
+    if (load->blocks()) return answered(ports_.execute(command));
+    ports_.send(command, answered);
+  });
 }
 
-// Otherwise each call would run the loader, and nobody would learn why.
-absl::Status ReadThrough::Validate(const LoadRequest& request) const {
-  const Command command =
-      request.Make(Command::Kind::kOperation, {.ttl = request.options.ttl});
-  const PreparedCommand prepared(command, databases_, clock_);
-  if (!prepared.status().ok()) return prepared.status();
-  return engine::Validate({.key = request.key},
-                          {.key_bytes_max = key_bytes_max_});
-}
-
-LoadRequest::Grant ReadThrough::Ask(const Command& command) {
-  if (!reaches_master_()) return {};
-  return LoadRequest::Grant::Of(execute_(command));
-}
-
-absl::StatusOr<Value> ReadThrough::AwaitClaim(Node& node,
-                                              const LoadRequest& request,
-                                              Load& load) {
-  for (const MonoTime deadline = clock_.Mono() + request.options.timeout;;) {
-    LoadRequest::Grant grant;
-    absl::StatusOr<Value> hit = absl::NotFoundError("");
-    const bool open = WhileOpen([&] {
-      grant = Ask(request.Claim());
-      // While a lease lasts, nothing was stored.
-      if (grant.may_load || grant.lease != load.lease)
-        hit = node.Get(request.key, {request.options.database});
-    });
-    if (!open) return NodeIsGone();
-    const MutexLock lock(mu_);
-    load.lease = grant.lease;
-    if (grant.may_load || !IsMiss(hit.status())) return hit;
-    if (clock_.Mono() >= deadline) return LoadRequest::TimedOut();
-    load.changed.WaitUntil(mu_, clock_.Mono() + LoadRequest::kClaimInterval);
-  }
-}
-
-// A caller without a lease cannot tell which load is stale, and takes the newest.
-ReadThrough::Joined ReadThrough::JoinOrBegin(Name name, uint64_t lease,
-                                             absl::Duration timeout) {
-  const MonoTime now = clock_.Mono();
-  const MutexLock lock(mu_);
-  const auto [first, after] = loads_.equal_range(name);
-  Joined joined{.alone = first == after};
-  for (auto it = first; it != after; ++it) {
-    const std::shared_ptr<Load>& load = it->second;
-    if (load->thread == std::this_thread::get_id()) return {.other = load};
-    if (now < load->overdue_at && (lease == 0 || lease == load->lease))
-      joined.other = load;
-  }
-  if (joined.other != nullptr) return joined;
-  joined.own = loads_.emplace(std::move(name), std::make_shared<Load>());
-  joined.own->second->lease = lease;
-  joined.own->second->overdue_at = now + timeout;
-  return joined;
-}
-
-ReadThrough::Result ReadThrough::Await(Load& load, absl::Duration timeout) {
-  if (load.thread == std::this_thread::get_id()) {
-    return absl::FailedPreconditionError(
-        "the loader of a key called GetOrLoad for the same key");
-  }
-  const MonoTime deadline = clock_.Mono() + timeout;
-  std::shared_ptr<const Result> result;
+void ReadThrough::Join(const LoadPtr& load, const Answer& answer) {
+  const LoadOptions& options = load->request.options;
+  bool alone = false;
   {
     const MutexLock lock(mu_);
-    while (!load.ended && !stopped_ && load.changed.WaitUntil(mu_, deadline)) {
+    if (stopped_) {
+      load->result = NodeIsGone();
+      return;
     }
-    // If only its write is late, the value is good.
-    result = load.result;
-    if (result == nullptr && load.ended) {
-      return absl::AbortedError(
-          "the loader of another thread threw an exception; try again");
+    load->lease = LoadRequest::Grant::Of(answer).lease;
+    load->overdue_at = load->claims_until = clock_.Mono() + options.timeout;
+    const LoadPtr other = LoadToJoin(*load);
+    if (other != nullptr && other->blocks() && other->thread == load->thread) {
+      load->result = absl::FailedPreconditionError(
+          "the loader of a key called GetOrLoad for the same key");
+      return;
     }
-    if (result == nullptr && stopped_) return NodeIsGone();
-    if (result == nullptr) load.overdue_at = MonoTime{};
+    if (other != nullptr) {
+      const auto call = calls_.find(std::exchange(load->calls, {}).front());
+      if (call == calls_.end()) return;
+      call->second.load = other;
+      return other->calls.push_back(call->first);
+    }
+    alone = !loads_.contains(load->name()) && ended_ == load->ended_before;
+    loads_.emplace(load->name(), load);
   }
-  if (result != nullptr) return *result;
-  return LoadRequest::TimedOut();
+  if (options.once_per_group) return Claim(load);
+  // Another load may have stored the key since the miss. Looking again in any case
+  // would count each miss twice.
+  Fetch(load, alone ? std::nullopt : FindAgain(*load));
 }
 
-std::optional<Value> ReadThrough::EndLease(uint64_t lease,
-                                           const LoadRequest& request,
-                                           const std::string* value) {
-  if (lease == 0 || !reaches_master_()) return std::nullopt;
-  absl::StatusOr<Outcome> stored = execute_(request.Fill(lease, value));
-  if (!stored.ok()) return std::nullopt;
-  return std::move(stored->previous);
+// One that this thread is running; or else the newest that is fit to be shared; or null.
+ReadThrough::LoadPtr ReadThrough::LoadToJoin(const Load& load) const {
+  LoadPtr newest;
+  for (auto [it, end] = loads_.equal_range(load.name()); it != end; ++it) {
+    const LoadPtr& other = it->second;
+    if (other->blocks() != load.blocks()) continue;
+    if (load.blocks() && other->thread == load.thread) return other;
+    if (other->lease == load.lease && clock_.Mono() < other->overdue_at)
+      newest = other;
+  }
+  return newest;
 }
 
-std::shared_ptr<const ReadThrough::Result> ReadThrough::Publish(Load& load,
-                                                                Result result) {
-  auto shared = std::make_shared<const Result>(std::move(result));
+void ReadThrough::Claim(const LoadPtr& load) {
+  Ask(load, load->request.Claim(), &ReadThrough::OnClaim);
+}
+
+void ReadThrough::OnClaim(const LoadPtr& load, const Answer& answer) {
+  const auto grant = LoadRequest::Grant::Of(answer);
+  // While a lease lasts, nothing was stored.
+  std::optional<Result> found;
+  if (grant.may_load || grant.lease != load->lease) found = FindAgain(*load);
+  {
+    const MutexLock lock(mu_);
+    load->lease = grant.lease;
+  }
+  if (found || grant.may_load) return Fetch(load, std::move(found));
+  if (clock_.Mono() < load->claims_until) {
+    return load->post(LoadRequest::kClaimInterval,
+                      [this, load] { Claim(load); });
+  }
+  Publish(*load, LoadRequest::TimedOut());
+  End(load, Outcome{});
+}
+
+void ReadThrough::Fetch(const LoadPtr& load, std::optional<Result> found) {
+  if (found) {
+    Publish(*load, *std::move(found));
+    return Fill(load, /*stores=*/false);
+  }
+  // Runs when the loader's callback is called, or destroyed.
+  auto resume = absl::MakeCleanup([this, self = shared_from_this(), load] {
+    const MutexLock lock(mu_);
+    const bool stores = load->result && load->result->ok();
+    if (!stopped_) load->post({}, [this, load, stores] { Fill(load, stores); });
+  });
+  std::exchange(load->loader,
+                nullptr)([this, load, once = std::optional(std::move(resume))](
+                             Result result) mutable {
+    if (once) Publish(*load, std::move(result));
+    once.reset();
+  });
+}
+
+void ReadThrough::Fill(const LoadPtr& load, bool stores) {
+  if (load->lease == 0) return End(load, Outcome{});
+  const std::string* const value = stores ? &load->result->value() : nullptr;
+  Ask(load, load->request.Fill(load->lease, value), &ReadThrough::End);
+}
+
+// Idempotent.
+void ReadThrough::End(const LoadPtr& load, const Answer& filled) {
+  if (filled.ok() && filled->previous) Publish(*load, filled->previous->data);
+  std::vector<uint64_t> calls;
+  {
+    const MutexLock lock(mu_);
+    calls.swap(load->calls);
+    for (auto [it, end] = loads_.equal_range(load->name()); it != end; ++it) {
+      if (it->second != load) continue;
+      loads_.erase(it);
+      ++ended_;
+      break;
+    }
+  }
+  const char* const failure =
+      load->blocks()
+          ? "the loader of another thread threw an exception; try again"
+          : "the loader threw an exception, or dropped its callback; try again";
+  for (const uint64_t call : calls)
+    Finish(call, load->result ? *load->result : absl::AbortedError(failure));
+}
+
+void ReadThrough::Publish(Load& load, Result result) {
   const MutexLock lock(mu_);
-  load.result = shared;
-  return shared;
+  load.result = std::move(result);
 }
 
-void ReadThrough::End(Loads::iterator place) {
-  const std::shared_ptr<Load> load = place->second;  // freed after the lock
-  const MutexLock lock(mu_);
-  load->ended = true;
-  load->changed.NotifyAll();
-  loads_.erase(place);
-  ++ended_;
+void ReadThrough::Finish(uint64_t call, Result result) {
+  decltype(calls_)::node_type ended;  // destroyed under no lock
+  {
+    const MutexLock lock(mu_);
+    ended = calls_.extract(call);
+  }
+  if (ended) ended.mapped().done(std::move(result));
+}
+
+void ReadThrough::GiveUp(uint64_t call, const absl::Status& why) {
+  Result result = why;
+  {
+    const MutexLock lock(mu_);
+    if (!calls_.contains(call)) return;
+    Load& load = *calls_.at(call).load;
+    // If only its write is late, the value is good.
+    if (load.result) {
+      result = *load.result;
+    } else {
+      load.overdue_at = MonoTime{};
+    }
+  }
+  Finish(call, std::move(result));
+}
+
+bool ReadThrough::GiveUpDue(MonoTime due, const absl::Status& why) {
+  std::vector<uint64_t> late;
+  bool any = false;
+  {
+    const MutexLock lock(mu_);
+    any = !calls_.empty();
+    for (const auto& [number, call] : calls_) {
+      if (call.deadline <= due) late.push_back(number);
+    }
+  }
+  for (const uint64_t call : late) GiveUp(call, why);
+  return any;
+}
+
+void ReadThrough::Cancel(uint64_t call) {
+  Finish(call, absl::CancelledError("the call was cancelled"));
 }
 
 void ReadThrough::Stop() {
   {
     const MutexLock lock(mu_);
     stopped_ = true;
-    for (const auto& [name, load] : loads_) load->changed.NotifyAll();
   }
-  gate_->Close();
+  GiveUpDue(MonoTime::InfiniteFuture(), NodeIsGone());
+  gate_.Close();
 }
 
 }  // namespace vigil

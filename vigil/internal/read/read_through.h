@@ -1,22 +1,25 @@
-// ReadThrough: implements Node::GetOrLoad. The threads that miss a key share
-// one load ("single flight").
+// ReadThrough: implements GetOrLoad, blocking and asynchronous. The calls that miss a key
+// share one load ("single flight").
 //
-//   miss ─▶ lease ─▶ is it being loaded ─ no ─▶ loader ─▶ Set, if the lease holds
-//                    under this lease?                                     │
-//                     └ yes: wait ◀────────────────────────────────────────┘
+//   a call:  miss ─▶ lease ─▶ Join ───────────────────────────────▶ its answer
+//                              │ the first with this lease            ▲ all that joined
+//   a load:                    └▶ (Claim) ─▶ Fetch: loader ─▶ Fill ─▶ End
 //
 // Any write of the key ends its lease (write/leases.h). The value that is being
 // loaded is then not stored, and later callers get another lease, and so do not wait
 // for it. Nor do they wait for a load that has outlasted a time-out: it may hang.
+// A time-out or Cancel() ends a call, not its load, for which others may be waiting.
+//
+// The callback thread runs the steps of an asynchronous call, and a caller that blocks
+// runs its own. The two kinds share no load: a callback that blocks would wait for itself.
 //
 // Thread-safety: thread-safe. No lock is held while a loader runs.
-// Lifetime: owned by a shared_ptr, which each load shares. After Stop() a load
-// no longer uses the node.
+// Lifetime: owned by a shared_ptr, which each loader shares. After Stop() a load no longer
+// uses the ports. The executor outlives Stop(), and is stopped before this is destroyed.
 #ifndef VIGIL_INTERNAL_READ_READ_THROUGH_H_
 #define VIGIL_INTERNAL_READ_READ_THROUGH_H_
 
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -24,91 +27,101 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "vigil/internal/read/load_request.h"
+#include "engine/engine.h"
+#include "vigil/internal/read/recent_reads.h"
 #include "vigil/internal/tasks/callback_gate.h"
+#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/tasks/deadline_timer.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/node.h"
 
 namespace vigil {
 
-class ReadThrough : public std::enable_shared_from_this<ReadThrough> {
+class ReadThrough final : public Cancellable,
+                          public std::enable_shared_from_this<ReadThrough> {
  public:
-  using Execute = std::function<absl::StatusOr<Outcome>(const Command&)>;
+  using Result = absl::StatusOr<std::string>;
+  using Done = Async::Done<std::string>;
+  struct Ports {
+    engine::Engine& engine;
+    RecentReads& recent_reads;
+    Executor& executor;
+    // Whether a write could be applied without waiting for a failover or a sync.
+    std::function<bool()> reaches_master;
+    // As those of CommandExecutor.
+    std::function<absl::StatusOr<Outcome>(const Command&)> execute;
+    std::function<void(const Command&, Async::Done<Outcome>)> send;
+  };
+  ReadThrough(const Options& options, Ports ports);
 
-  // `reaches_master`: whether a write could be applied without waiting for a
-  // failover or a sync.
-  ReadThrough(const Options& options, std::function<bool()> reaches_master,
-              Execute execute)
-      : databases_(options.databases),
-        key_bytes_max_(options.key_bytes_max),
-        reaches_master_(std::move(reaches_master)),
-        execute_(std::move(execute)) {}
-
-  absl::StatusOr<std::string> GetOrLoad(Node& node, std::string_view key,
-                                        const Loader& loader,
-                                        const LoadOptions& options);
-
-  absl::Status Validate(const LoadRequest& request) const;
-  bool reaches_master() const { return reaches_master_(); }
-
-  // Ends the waits with kCancelled, and waits for the writes of loads, but not
+  Result GetOrLoad(std::string_view key, const Loader& loader,
+                   const LoadOptions& options);
+  // Calls `done` exactly once, on any thread, perhaps before it returns. `done` must not
+  // block. Returns the number for Cancel(). REQUIRES: the caller bounds the number of calls.
+  uint64_t Begin(std::string_view key, Async::Loader loader,
+                 const LoadOptions& options, Done done);
+  void Cancel(uint64_t call) override;
+  // Ends the calls with kCancelled, and waits for the writes of loads, but not
   // for loaders. Idempotent.
   void Stop();
 
  private:
-  using Result = absl::StatusOr<std::string>;
-  using Name = std::pair<int, std::string>;  // database, key
-  // Guarded by mu_.
-  struct Load {
-    const std::thread::id thread = std::this_thread::get_id();
-    uint64_t lease = 0;  // 0: none, so the value is not stored
-    MonoTime overdue_at;
-    std::shared_ptr<const Result> result;  // null while the loader runs
-    bool ended = false;
-    CondVar changed;
-  };
-  using Loads = std::multimap<Name, std::shared_ptr<Load>>;  // the oldest first
-  struct Joined {
-    std::shared_ptr<Load> other;  // the load to wait for; or null, and
-    Loads::iterator own;          // the place of a new one,
-    bool alone = false;           // which is the only one of its key
+  struct Load;
+  using LoadPtr = std::shared_ptr<Load>;
+  using Answer = absl::StatusOr<Outcome>;  // of the master
+  using Step = void (ReadThrough::*)(const LoadPtr&, const Answer&);
+  struct Call {
+    MonoTime deadline;
+    Done done;
+    LoadPtr load;  // its own, or the one that it has joined
   };
 
-  // Calls `use_node` unless the node is gone. False: it is being destroyed.
-  bool WhileOpen(const std::function<void()>& use_node);
-  LoadRequest::Grant Ask(const Command& command);
-  // For once_per_group: waits until this node may load. Returns the value that another has
-  // stored meanwhile, an error, or a miss: then it may. Renews load.lease.
-  absl::StatusOr<Value> AwaitClaim(Node& node, const LoadRequest& request,
-                                   Load& load);
-  Joined JoinOrBegin(Name name, uint64_t lease, absl::Duration timeout);
-  Result Await(Load& load, absl::Duration timeout);
-  // Stores `value`, unless it is null. Returns the value that a write has stored
-  // first, if any.
-  std::optional<Value> EndLease(uint64_t lease, const LoadRequest& request,
-                                const std::string* value);
-  std::shared_ptr<const Result> Publish(Load& load, Result result);
-  void End(Loads::iterator place);
+  // The result of a call that needs no load: a value, or an error.
+  std::optional<Result> WithoutLoad(std::string_view key, bool has_loader,
+                                    const LoadOptions& options) const;
+  std::optional<Result> Find(std::string_view key, int database) const;
+  std::optional<Result> FindAgain(const Load& load);
+
+  // The steps, in the order of the picture.
+  uint64_t Start(const LoadPtr& load, MonoTime deadline, Done done);
+  void Ask(const LoadPtr& load, const Command& command, Step then);
+  void Join(const LoadPtr& load, const Answer& answer);
+  LoadPtr LoadToJoin(const Load& load) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Claim(const LoadPtr& load);
+  void OnClaim(const LoadPtr& load, const Answer& answer);
+  void Fetch(const LoadPtr& load, std::optional<Result> found);
+  void Fill(const LoadPtr& load, bool stores);
+  void End(const LoadPtr& load, const Answer& filled);
+
+  void Publish(Load& load, Result result);
+  // Answers the call, unless it has its answer.
+  void Finish(uint64_t call, Result result);
+  // For a call that can wait no longer. It gets `why`, or what is loaded already.
+  void GiveUp(uint64_t call, const absl::Status& why);
+  // Returns whether any call was waiting.
+  bool GiveUpDue(MonoTime due, const absl::Status& why);
 
   const int databases_;
   const size_t key_bytes_max_;
-  const std::function<bool()> reaches_master_;
-  const Execute execute_;
+  const Ports ports_;
+  CallbackGate gate_;  // between the steps and the ports
   const SystemClock clock_;
-  // Between a loader's return and the node.
-  const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
 
   Mutex mu_;
-  Loads loads_ ABSL_GUARDED_BY(mu_);
+  // By database and key, the oldest first.
+  std::multimap<std::pair<int, std::string>, LoadPtr> loads_
+      ABSL_GUARDED_BY(mu_);
+  std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);
+  uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  // Changed under mu_, but hits read it without.
+  // How many loads have ended. Changed under mu_, but hits read it without.
   std::atomic<uint64_t> ended_{0};
+  DeadlineTimer late_;  // last: it uses the rest
 };
 
 }  // namespace vigil
