@@ -123,5 +123,13 @@ TEST(CallbackGate, ClosesBehindTheCallThatRuns) {
   EXPECT_FALSE(CallbackGate::Guard(gate, std::function<void()>()));
 }
 
+TEST(CallbackGate, MayBeClosedFromBehindAnInnerGate) {
+  CallbackGate outer;
+  CallbackGate inner;
+  outer.Pass([&] { inner.Pass([&] { outer.Close(); }); });
+  outer.Pass([] { ADD_FAILURE(); });
+  EXPECT_FALSE(outer.IsInside());
+}
+
 }  // namespace
 }  // namespace vigil

@@ -11,14 +11,14 @@ namespace vigil {
 namespace {
 
 TEST(CloseFeed, AListenerIsCalledOnceWhetherItComesBeforeOrAfter) {
-  CloseFeed feed;
+  CloseFeed feed(ExceptionsWithoutNode());
   std::atomic<int> calls = 0;
   feed.Subscribe([] { ADD_FAILURE(); }).Cancel();
-  std::thread closer([&] { feed.Publish(ExceptionsWithoutNode()); });
+  std::thread closer([&] { feed.Publish(); });
   const Subscription racing = feed.Subscribe([&] { ++calls; });
   closer.join();
   const Subscription late = feed.Subscribe([&] { ++calls; });
-  feed.Publish(ExceptionsWithoutNode());
+  feed.Publish();
   EXPECT_EQ(calls, 2);
 }
 

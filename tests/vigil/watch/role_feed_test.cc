@@ -36,18 +36,21 @@ class Seen {
   std::vector<uint64_t> epochs_ ABSL_GUARDED_BY(mu_);
 };
 
-TEST(RoleFeed, DeliversThePresentViewAtOnce) {
+struct RoleFeedTest : testing::Test {
+  void TearDown() override { executor.Stop(); }
+
   Executor executor;
-  RoleFeed feed(executor);
+  RoleFeed feed{executor};
+};
+
+TEST_F(RoleFeedTest, DeliversThePresentViewAtOnce) {
   feed.Publish(Epoch(7));
   Seen seen;
   Subscription s = feed.Subscribe([&](const RoleView& v) { seen(v); });
   EXPECT_EQ(seen.UntilEpoch(7), std::vector<uint64_t>{7});
 }
 
-TEST(RoleFeed, SlowListenerMissesViewsInBetweenButNeverTheLast) {
-  Executor executor;
-  RoleFeed feed(executor);
+TEST_F(RoleFeedTest, SlowListenerMissesViewsInBetweenButNeverTheLast) {
   Seen seen;
   std::promise<void> entered;
   std::promise<void> release;
@@ -68,9 +71,7 @@ TEST(RoleFeed, SlowListenerMissesViewsInBetweenButNeverTheLast) {
 
 // Views that wait for a busy callback thread take a single place in its queue,
 // and the last one is always delivered, however many other callbacks wait.
-TEST(RoleFeed, ViewsThatWaitPostOneTaskAndTheLastIsNeverLost) {
-  Executor executor;
-  RoleFeed feed(executor);
+TEST_F(RoleFeedTest, ViewsThatWaitPostOneTaskAndTheLastIsNeverLost) {
   Seen seen;
   std::promise<void> entered;
   std::promise<void> release;
@@ -87,9 +88,7 @@ TEST(RoleFeed, ViewsThatWaitPostOneTaskAndTheLastIsNeverLost) {
   EXPECT_EQ(seen.UntilEpoch(100), (std::vector<uint64_t>{100}));
 }
 
-TEST(RoleFeed, SameViewIsDeliveredOnce) {
-  Executor executor;
-  RoleFeed feed(executor);
+TEST_F(RoleFeedTest, SameViewIsDeliveredOnce) {
   Seen seen;
   Subscription s = feed.Subscribe([&](const RoleView& v) { seen(v); });
   feed.Publish(Epoch(1));
@@ -100,9 +99,7 @@ TEST(RoleFeed, SameViewIsDeliveredOnce) {
   EXPECT_EQ(epochs[epochs.size() - 2], 1u);
 }
 
-TEST(RoleFeed, CancelWaitsForTheCallThatRuns) {
-  Executor executor;
-  RoleFeed feed(executor);
+TEST_F(RoleFeedTest, CancelWaitsForTheCallThatRuns) {
   auto alive = std::make_unique<int>(0);
   std::promise<void> entered;
   Subscription s = feed.Subscribe([&](const RoleView&) {
@@ -114,9 +111,7 @@ TEST(RoleFeed, CancelWaitsForTheCallThatRuns) {
   alive.reset();  // a call that is still running would use freed memory
 }
 
-TEST(RoleFeed, ListenerMayCancelItself) {
-  Executor executor;
-  RoleFeed feed(executor);
+TEST_F(RoleFeedTest, ListenerMayCancelItself) {
   Subscription s;
   std::promise<void> subscribed;
   std::promise<void> done;
@@ -134,14 +129,13 @@ TEST(RoleFeed, ListenerMayCancelItself) {
   EXPECT_EQ(calls, 1);
 }
 
-TEST(RoleFeed, SubscriptionMayOutliveTheFeed) {
-  Executor executor;
+TEST_F(RoleFeedTest, SubscriptionMayOutliveTheFeed) {
   Subscription s;
   {
-    RoleFeed feed(executor);
-    s = feed.Subscribe([](const RoleView&) {});
+    RoleFeed brief(executor);
+    s = brief.Subscribe([](const RoleView&) {});
+    executor.Stop();
   }
-  executor.Stop();
   s.Cancel();
 }
 

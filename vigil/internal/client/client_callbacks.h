@@ -49,7 +49,7 @@ class ClientCallbacks {
     return closing_.Subscribe(std::move(listener));
   }
   // Calls those listeners, on this thread.
-  void PublishClose() { closing_.Publish(executor_.exceptions()); }
+  void PublishClose() { closing_.Publish(); }
 
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }
@@ -79,7 +79,7 @@ class ClientCallbacks {
   const decltype(ClientOptions::on_event) on_event_;
   const Reporter reporter_;
   std::atomic<bool> muted_{false};
-  CloseFeed closing_;
+  CloseFeed closing_{reporter_.exceptions()};
   Mutex mu_;
   Topology topology_ ABSL_GUARDED_BY(mu_);
   bool posted_ ABSL_GUARDED_BY(mu_) =

@@ -34,7 +34,7 @@ struct NodeCallbacks {
   Executor executor{"vigil-callback", /*begun=*/false, reporter.exceptions()};
   RoleFeed roles{executor};
   EventFeed events;
-  CloseFeed closing;
+  CloseFeed closing{reporter.exceptions()};
 };
 
 }  // namespace vigil

@@ -139,9 +139,7 @@ class NodeImpl final : public HookedNode {
     return parts_->callbacks.closing.Subscribe(std::move(listener));
   }
   // Calls those listeners. Idempotent.
-  void AnnounceClose() {
-    parts_->callbacks.closing.Publish(parts_->callbacks.executor.exceptions());
-  }
+  void AnnounceClose() { parts_->callbacks.closing.Publish(); }
   NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
     if (!guard_.refuses() && parts_->handovers)

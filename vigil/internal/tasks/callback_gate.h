@@ -1,6 +1,6 @@
-// CallbackGate: lets callbacks through to the application until it is closed.
-// So a thread that is left behind, because its disk does not answer, can no
-// longer call the application.
+// CallbackGate: lets callbacks through to the application until it is closed. So a
+// subscription can end while it is being called, and a thread that is left behind,
+// because its disk does not answer, can no longer call the application.
 //
 // Thread-safety: thread-safe. No lock is held during a call.
 #ifndef VIGIL_INTERNAL_TASKS_CALLBACK_GATE_H_
@@ -33,9 +33,10 @@ class CallbackGate {
   template <typename Call>
   void Pass(Call call) {
     if (!Enter()) return;
-    const CallbackGate* const outer = std::exchange(inside_, this);
+    const Passage passage{this, innermost_};
+    innermost_ = &passage;
     const absl::Cleanup leave = [&] {
-      inside_ = outer;
+      innermost_ = passage.outer;
       Leave();
     };
     call();
@@ -50,10 +51,21 @@ class CallbackGate {
   }
 
   // Whether this thread is in a call that the gate has let through.
-  bool IsInside() const { return inside_ == this; }
+  bool IsInside() const {
+    for (const Passage* each = innermost_; each != nullptr;
+         each = each->outer) {
+      if (each->gate == this) return true;
+    }
+    return false;
+  }
 
  private:
-  static inline constinit thread_local const CallbackGate* inside_ = nullptr;
+  // A call may pass further gates, and close an outer one from there.
+  struct Passage {
+    const CallbackGate* gate;
+    const Passage* outer;
+  };
+  static inline constinit thread_local const Passage* innermost_ = nullptr;
 
   bool Enter() {
     MutexLock lock(mu_);

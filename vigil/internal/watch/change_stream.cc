@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <atomic>
 #include <optional>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/worker.h"
+#include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {
 
@@ -21,6 +21,7 @@ struct ChangeStream::Watcher {
         delivered(reader.position().index) {}
 
   const Callback callback;
+  CallbackGate gate;
   ChangeReader reader;  // only the stream's thread touches it
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
@@ -35,12 +36,8 @@ struct ChangeStream::State {
       : log(appended), worker("vigil-watch", std::move(step)) {}
 
   Mutex mu;
-  CondVar call_ended;
   std::vector<std::shared_ptr<Watcher>> watchers ABSL_GUARDED_BY(mu);
   std::vector<std::shared_ptr<ChangePoll>> polls ABSL_GUARDED_BY(mu);
-  // The watcher that is being called, and on which thread.
-  const Watcher* calling ABSL_GUARDED_BY(mu) = nullptr;
-  std::thread::id caller ABSL_GUARDED_BY(mu);
   bool stopped ABSL_GUARDED_BY(mu) = false;
   // The thread sleeps on `log`, the engine's signal, while a subscriber wants
   // uncommitted changes, and otherwise in `worker`, so that writers do not pay
@@ -84,13 +81,9 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
     state_->Wake();
   }
   return Subscription([state = state_, added] {
+    added->gate.Close();
     MutexLock lock(state->mu);
     std::erase(state->watchers, added);
-    // Wait for a running call, unless this is the callback cancelling itself.
-    while (state->calling == added.get() &&
-           state->caller != std::this_thread::get_id()) {
-      state->call_ended.Wait(state->mu);
-    }
   });
 }
 
@@ -215,29 +208,11 @@ void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
   }
   executor_.Post([state = state_, watcher,
                   group = std::make_shared<ChangeBatch>(std::move(batch))] {
-    Call(*state, *watcher, *group);
+    watcher->gate.Pass([&] { watcher->callback(*group); });
     MutexLock lock(state->mu);
     watcher->in_flight = false;
     state->Wake();
   });
-}
-
-// Runs on the executor's thread.
-void ChangeStream::Call(State& state, const Watcher& watcher,
-                        const ChangeBatch& batch) {
-  {
-    MutexLock lock(state.mu);
-    const bool subscribed =
-        std::any_of(state.watchers.begin(), state.watchers.end(),
-                    [&](const auto& other) { return other.get() == &watcher; });
-    if (!subscribed) return;
-    state.calling = &watcher;
-    state.caller = std::this_thread::get_id();
-  }
-  watcher.callback(batch);
-  MutexLock lock(state.mu);
-  state.calling = nullptr;
-  state.call_ended.NotifyAll();
 }
 
 }  // namespace vigil

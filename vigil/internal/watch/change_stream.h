@@ -76,8 +76,6 @@ class ChangeStream {
   bool Step(const std::shared_ptr<Watcher>& watcher);
   bool Step(const std::shared_ptr<ChangePoll>& poll);
   void Deliver(const std::shared_ptr<Watcher>& watcher, ChangeBatch batch);
-  static void Call(State& state, const Watcher& watcher,
-                   const ChangeBatch& batch);
 
   const ChangeReader::Source source_;
   Executor& executor_;

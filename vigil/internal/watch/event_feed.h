@@ -12,13 +12,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <utility>
 
 #include "engine/base/mutex.h"
 #include "vigil/internal/tasks/executor.h"
-#include "vigil/node.h"
+#include "vigil/internal/watch/listeners.h"
 #include "vigil/options.h"
+#include "vigil/subscription.h"
 
 namespace vigil {
 
@@ -31,23 +31,48 @@ class EventFeed {
   using Listener = std::function<void(const Event&)>;
 
   // `listener` may be empty.
-  EventFeed(Executor& executor, Listener listener);
+  EventFeed(Executor& executor, Listener listener)
+      : executor_(executor),
+        of_options_(Subscribe(std::move(listener), "on_event")) {}
 
-  // As Node::OnEvent. The subscription may outlive the feed.
-  Subscription Subscribe(Listener listener);
-  void Publish(Event event);
+  // As Node::OnEvent. The subscription may outlive the feed. `name` is for the log.
+  Subscription Subscribe(Listener listener, const char* name = "OnEvent") {
+    if (!listener) return {};
+    return listeners_.Add(
+        executor_.exceptions().Around(name, std::move(listener)));
+  }
+
+  void Publish(Event event) {
+    if (listeners_.empty()) return;
+    MutexLock lock(mu_);
+    if (events_.empty()) executor_.Post([this] { Deliver(); });
+    events_.push_back(std::move(event));
+    if (events_.size() <= kEventsMax) return;
+    events_.pop_front();
+    ++missed_;
+  }
 
  private:
-  struct Listeners;
-
-  void Deliver();
+  // Delivers one event; then the other tasks of the executor get their turn.
+  void Deliver() {
+    Event event;
+    {
+      MutexLock lock(mu_);
+      event = std::move(events_.front());
+      events_.pop_front();
+      event.missed = std::exchange(missed_, 0);
+      if (!events_.empty()) executor_.Post([this] { Deliver(); });
+    }
+    listeners_.Call(event);
+  }
 
   Executor& executor_;
-  const std::shared_ptr<Listeners> listeners_;
+  Listeners<const Event&> listeners_;
+  const Subscription of_options_;
   Mutex mu_;
+  // While there are any, one task is posted.
   std::deque<Event> events_ ABSL_GUARDED_BY(mu_);
   uint64_t missed_ ABSL_GUARDED_BY(mu_) = 0;  // before the first event
-  bool posted_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace vigil

@@ -14,18 +14,16 @@ namespace vigil {
 
 struct MessageRouter::Subscriber {
   Subscriber(std::string_view name, Now asked, Callback callback)
-      : channel(name),
-        now(std::move(asked)),
-        call(CallbackGate::Guard(gate, std::move(callback))) {}
+      : channel(name), now(std::move(asked)), call(std::move(callback)) {}
 
   void Offer(const Position& at, std::string_view message) {
     if (!start) start = now();
-    if (start && at > *start) call(message);
+    if (start && at > *start) gate.Pass([&] { call(message); });
   }
 
   const std::string channel;
   const Now now;
-  const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
+  CallbackGate gate;
   const Callback call;
   std::optional<Position> start;  // of the executor's thread
 };
@@ -51,7 +49,7 @@ struct MessageRouter::State {
   }
 
   void Remove(const std::shared_ptr<Subscriber>& subscriber) {
-    subscriber->gate->Close();
+    subscriber->gate.Close();
     // Ended after the lock, because that waits for Route().
     Subscription unused;
     MutexLock lock(mu);

@@ -8,36 +8,74 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <vector>
+#include <optional>
+#include <utility>
 
 #include "engine/base/mutex.h"
 #include "vigil/internal/tasks/executor.h"
-#include "vigil/node.h"
+#include "vigil/internal/watch/listeners.h"
 #include "vigil/status.h"
+#include "vigil/subscription.h"
 
 namespace vigil {
 
-// Thread-safe. Subscriptions may outlive the feed. After the executor has
-// stopped, nothing is delivered.
+// Thread-safe. `executor` must outlive the feed, and be stopped before the feed
+// is destroyed. Subscriptions may outlive both.
 class RoleFeed {
  public:
-  // `executor` outlives the feed.
-  explicit RoleFeed(Executor& executor);
+  explicit RoleFeed(Executor& executor) : executor_(executor) {}
 
-  void Publish(const RoleView& view);
-  Subscription Subscribe(std::function<void(const RoleView&)> listener);
-  RoleView latest() const;
+  void Publish(const RoleView& view) {
+    const MutexLock lock(mu_);
+    if (view == view_) return;
+    view_ = view;
+    ++version_;
+    Post();
+  }
+
+  Subscription Subscribe(std::function<void(const RoleView&)> listener) {
+    auto call = executor_.exceptions().Around("OnRole", std::move(listener));
+    Subscription added = listeners_.Add(
+        [this, call = std::move(call), seen = uint64_t{0}]() mutable {
+          if (const std::optional<RoleView> view = Unseen(seen)) call(*view);
+        });
+    const MutexLock lock(mu_);
+    Post();
+    return added;
+  }
+
+  RoleView latest() const {
+    const MutexLock lock(mu_);
+    return view_;
+  }
 
  private:
-  struct Listener;
-  struct State;
-
-  void Post();
-  static void Deliver(State& state);
+  // A delivery that has not begun yet will deliver the latest view, so one at a
+  // time is enough.
+  void Post() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (listeners_.empty() || std::exchange(posted_, true)) return;
+    executor_.Post([this] { Deliver(); });
+  }
+  void Deliver() {
+    {
+      const MutexLock lock(mu_);
+      posted_ = false;
+    }
+    listeners_.Call();
+  }
+  // The view, unless `seen` is its version, as it is afterwards.
+  std::optional<RoleView> Unseen(uint64_t& seen) const {
+    const MutexLock lock(mu_);
+    if (std::exchange(seen, version_) == version_) return std::nullopt;
+    return view_;
+  }
 
   Executor& executor_;
-  const std::shared_ptr<State> state_;
+  Listeners<> listeners_;
+  mutable Mutex mu_;
+  RoleView view_ ABSL_GUARDED_BY(mu_);
+  uint64_t version_ ABSL_GUARDED_BY(mu_) = 1;
+  bool posted_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 }  // namespace vigil
