@@ -9,12 +9,12 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/executor.h"
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "tests/vigil/promised.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/write_commands.h"
 
 namespace vigil {

@@ -93,7 +93,7 @@ MonoTime LeaseKeeper::OnTimer() {
 }
 
 void LeaseKeeper::StartRenewals(const void* store, const std::vector<Id>& ids) {
-  const absl::Status started = renewals_.Run([this, store, ids] {
+  const absl::Status started = renewals_.TryPost([this, store, ids] {
     for (const Id id : ids) Renew(id);
     MutexLock lock(mu_);
     busy_stores_.erase(store);

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "engine/base/executor.h"
 #include "engine/base/fork.h"
 #include "engine/base/mutex.h"
-#include "engine/base/task_pool.h"
 #include "engine/base/worker.h"
 #include "vigil/recipes/lease.h"
 
@@ -62,7 +62,8 @@ class LeaseKeeper {
   std::map<Id, Entry> entries_ ABSL_GUARDED_BY(mu_);
   std::set<const void*> busy_stores_ ABSL_GUARDED_BY(mu_);
   Worker timer_{"vigil-lease", [this] { return OnTimer(); }};
-  TaskPool renewals_{"vigil-renew", SIZE_MAX};
+  Executor renewals_{
+      {.thread = "vigil-renew", .threads_max = SIZE_MAX, .queues = false}};
 };
 
 }  // namespace vigil::recipes

@@ -20,9 +20,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "vigil/internal/node/node_network.h"
-#include "vigil/internal/tasks/executor.h"
 
 namespace vigil {
 
@@ -62,7 +62,7 @@ class Switchboard {
     bool closed_ = false;
     int unended_ = 0;
     int untold_faults_ = 0;
-    Executor thread_{"vigil-net"};
+    Executor thread_{{.thread = "vigil-net"}};
   };
 
   // Requests wait until Admit().
@@ -76,7 +76,7 @@ class Switchboard {
  private:
   struct Listener {
     NodeNetwork::Handlers handlers;
-    Executor thread{"vigil-net", /*begun=*/false};
+    Executor thread{{.thread = "vigil-net", .begun = false}};
   };
   struct OpenCall {
     Caller& caller;

@@ -1,7 +1,5 @@
 #include "engine/rocksdb/files/jobs.h"
 
-#include <utility>
-
 #include "absl/time/clock.h"
 
 namespace vigil::engine {
@@ -10,62 +8,33 @@ namespace {
 // Between two attempts to start a thread.
 constexpr absl::Duration kStartPause = absl::Milliseconds(20);
 
+// RocksDB cannot be told that a job was refused, and would wait for it for
+// ever. So until there is a thread, the storage is like a disk that hangs.
+void AwaitThreadOf(Executor& jobs) {
+  while (!jobs.Retry()) absl::SleepFor(kStartPause);
+}
+
 }  // namespace
 
-RocksDbJobs::Queue::Queue(const char* thread, bool open)
-    : open_(open), worker_(thread, [this] { return Run(); }) {}
-
-void RocksDbJobs::Queue::Add(std::function<void()> job) {
-  {
-    MutexLock lock(mu_);
-    jobs_.push_back(std::move(job));
-  }
-  WakeIfReady();
-}
-
-void RocksDbJobs::Queue::Open() {
-  if (!open_ && !open_.exchange(true)) WakeIfReady();
-}
-
-void RocksDbJobs::Queue::WakeIfReady() {
-  {
-    MutexLock lock(mu_);
-    if (!open_ || jobs_.empty()) return;
-  }
-  // RocksDB cannot be told that a job was refused, and would wait for it for
-  // ever. So until there is a thread, the storage is like a disk that hangs.
-  while (!worker_.Wake()) absl::SleepFor(kStartPause);
-}
-
-MonoTime RocksDbJobs::Queue::Run() {
-  for (;;) {
-    std::function<void()> job;
-    {
-      MutexLock lock(mu_);
-      if (jobs_.empty()) return Worker::kIdle;
-      job = std::move(jobs_.front());
-      jobs_.pop_front();
-    }
-    job();
-  }
-}
-
 RocksDbJobs::RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
-    : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)),
-      flushes_("vigil-table", /*open=*/true),
-      compactions_("vigil-compact", /*open=*/false) {
+    : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)) {
   // The wrapper's own file system and clock would reach the target through the
   // old interface.
   file_system_ = target()->GetFileSystem();
   system_clock_ = target()->GetSystemClock();
 }
 
-void RocksDbJobs::Begin() { compactions_.Open(); }
+void RocksDbJobs::Begin() {
+  if (begun_ || begun_.exchange(true)) return;
+  compactions_.Begin();
+  AwaitThreadOf(compactions_);
+}
 
 void RocksDbJobs::Schedule(void (*function)(void*), void* argument,
                            Priority priority, void*, void (*)(void*)) {
-  Queue& queue = priority == Priority::HIGH ? flushes_ : compactions_;
-  queue.Add([function, argument] { function(argument); });
+  Executor& jobs = priority == Priority::HIGH ? flushes_ : compactions_;
+  jobs.Post([function, argument] { function(argument); });
+  AwaitThreadOf(jobs);
 }
 
 // RocksDB calls this when it closes, and then waits for the jobs that were not

@@ -15,12 +15,9 @@
 #define VIGIL_ENGINE_ROCKSDB_FILES_JOBS_H_
 
 #include <atomic>
-#include <deque>
-#include <functional>
 #include <memory>
 
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/base/executor.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
 
@@ -41,25 +38,9 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
   void IncBackgroundThreadsIfNeeded(int, Priority) override {}
 
  private:
-  // Runs jobs one after the other, once it is open.
-  class Queue {
-   public:
-    Queue(const char* thread, bool open);
-    void Add(std::function<void()> job);
-    void Open();
-
-   private:
-    void WakeIfReady();
-    MonoTime Run();
-
-    std::atomic<bool> open_;
-    Mutex mu_;
-    std::deque<std::function<void()>> jobs_ ABSL_GUARDED_BY(mu_);
-    Worker worker_;  // last: it uses the rest
-  };
-
-  Queue flushes_;
-  Queue compactions_;
+  std::atomic<bool> begun_{false};
+  Executor flushes_{{.thread = "vigil-table"}};
+  Executor compactions_{{.thread = "vigil-compact", .begun = false}};
 };
 
 }  // namespace vigil::engine

@@ -13,10 +13,10 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
 #include "vigil/internal/rpc/admin_message.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/watch/close_feed.h"
 #include "vigil/internal/watch/reporter.h"
 
@@ -87,7 +87,7 @@ class ClientCallbacks {
   // By name: a node may answer at two addresses.
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
   // Last: it uses the rest.
-  Executor executor_{"vigil-callback", /*begun=*/true, reporter_.exceptions()};
+  Executor executor_{{.exceptions = reporter_.exceptions()}};
 };
 
 }  // namespace vigil

@@ -18,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/executor.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/async.h"
@@ -25,7 +26,6 @@
 #include "vigil/internal/forward/forwarder.h"
 #include "vigil/internal/node/replicator_port.h"
 #include "vigil/internal/read/recent_reads.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/write/ack_waiter.h"
 #include "vigil/internal/write/writer.h"
 

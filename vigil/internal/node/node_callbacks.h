@@ -6,9 +6,9 @@
 
 #include <memory>
 
+#include "engine/base/executor.h"
 #include "engine/base/logger.h"
 #include "vigil/internal/tasks/callback_gate.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/watch/close_feed.h"
 #include "vigil/internal/watch/dropped_feed.h"
 #include "vigil/internal/watch/event_feed.h"
@@ -31,7 +31,7 @@ struct NodeCallbacks {
   const decltype(Options::on_progress) on_progress = reporter.on_progress();
   const DroppedListener on_dropped_writes;
   // Begins to run callbacks when the node is open.
-  Executor executor{"vigil-callback", /*begun=*/false, reporter.exceptions()};
+  Executor executor{{.begun = false, .exceptions = reporter.exceptions()}};
   RoleFeed roles{executor};
   EventFeed events;
   CloseFeed closing{reporter.exceptions()};

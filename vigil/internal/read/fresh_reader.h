@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
@@ -22,7 +23,6 @@
 #include "vigil/internal/read/fresh_read.h"
 #include "vigil/internal/tasks/cancellable.h"
 #include "vigil/internal/tasks/deadline_timer.h"
-#include "vigil/internal/tasks/executor.h"
 
 namespace vigil {
 

@@ -87,7 +87,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
                   absl::UnavailableError(
                       "the node is starting or closing; nothing was changed"));
   }
-  TaskPool& pool = PoolFor(request);
+  Executor& pool = PoolFor(request);
   const auto begin = [&]<typename R>(R& each) {
     if constexpr (std::is_same_v<R, HealthRequest>) {
       Finish(call, CheckHealth(each));
@@ -105,10 +105,10 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
       return true;
     } else {
       return pool
-          .Run([this, call,
-                calls = NodeCalls{*node, *parts_.engine, parts_.databases, run_,
-                                  timeout},
-                own = std::move(each)] { Finish(call, calls(own)); })
+          .TryPost([this, call,
+                    calls = NodeCalls{*node, *parts_.engine, parts_.databases,
+                                      run_, timeout},
+                    own = std::move(each)] { Finish(call, calls(own)); })
           .ok();
     }
   };
@@ -118,7 +118,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
                                 "client; nothing was changed; try again"));
 }
 
-TaskPool& AdminServer::PoolFor(const Request& request) {
+Executor& AdminServer::PoolFor(const Request& request) {
   if (MethodOf(request).access == Access::kAdmin) return changes_;
   return std::holds_alternative<StatusRequest>(request) ||
                  std::holds_alternative<GetOptionsRequest>(request)

@@ -5,7 +5,7 @@
 //          ├─ poll ───▶ LongPolls
 //          ├─ await ──▶ TurnWaiter
 //          ├─ changes ▶ ChangeStream
-//          └─ others ─▶ TaskPool ─▶ NodeCalls ─▶ Node
+//          └─ others ─▶ Executor ─▶ NodeCalls ─▶ Node
 //
 // Thread-safety: thread-safe.
 // Lifetime: the node is used from Open() to Stop(); `report` until Close() and
@@ -22,8 +22,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
-#include "engine/base/task_pool.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/long_polls.h"
@@ -65,7 +65,7 @@ class AdminServer {
   void Stop();
 
  private:
-  TaskPool& PoolFor(const Request& request);
+  Executor& PoolFor(const Request& request);
   absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
   template <Access kAccess>
   bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
@@ -83,10 +83,14 @@ class AdminServer {
   CallbackGate from_changes_;  // they end after this server
   std::atomic<size_t> awaiting_bytes_{0};
   LongPolls polls_;
-  // Three pools, so that readers cannot keep an operator out.
-  TaskPool reports_{"vigil-admin", 8};  // calls that never wait
-  TaskPool reads_{"vigil-admin", 32};
-  TaskPool changes_{"vigil-admin", 8};
+  // Three pools, so that readers cannot keep an operator out. The first is for calls
+  // that never wait.
+  Executor reports_{
+      {.thread = "vigil-admin", .threads_max = 8, .queues = false}};
+  Executor reads_{
+      {.thread = "vigil-admin", .threads_max = 32, .queues = false}};
+  Executor changes_{
+      {.thread = "vigil-admin", .threads_max = 8, .queues = false}};
 };
 
 }  // namespace vigil::admin

@@ -15,8 +15,8 @@
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "engine/base/executor.h"
 #include "vigil/internal/tasks/callback_gate.h"
-#include "vigil/internal/tasks/executor.h"
 
 namespace vigil {
 

@@ -7,8 +7,8 @@
 #include <functional>
 #include <utility>
 
+#include "engine/base/exception_barrier.h"
 #include "engine/base/mutex.h"
-#include "vigil/internal/tasks/exception_barrier.h"
 #include "vigil/internal/watch/listeners.h"
 #include "vigil/subscription.h"
 

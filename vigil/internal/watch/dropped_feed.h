@@ -5,9 +5,9 @@
 
 #include <functional>
 
+#include "engine/base/executor.h"
 #include "replication/dropped/dropped_files.h"
 #include "vigil/dropped_writes.h"
-#include "vigil/internal/tasks/executor.h"
 
 namespace vigil {
 

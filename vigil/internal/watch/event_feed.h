@@ -14,8 +14,8 @@
 #include <functional>
 #include <utility>
 
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/watch/listeners.h"
 #include "vigil/options.h"
 #include "vigil/subscription.h"

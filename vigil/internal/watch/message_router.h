@@ -17,7 +17,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "vigil/internal/tasks/exception_barrier.h"
+#include "engine/base/exception_barrier.h"
 #include "vigil/internal/watch/change_stream.h"
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/node.h"

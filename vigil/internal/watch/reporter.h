@@ -15,8 +15,8 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "engine/base/exception_barrier.h"
 #include "engine/base/logger.h"
-#include "vigil/internal/tasks/exception_barrier.h"
 #include "vigil/internal/tasks/report_queue.h"
 #include "vigil/options.h"
 

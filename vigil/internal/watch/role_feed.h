@@ -11,8 +11,8 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/watch/listeners.h"
 #include "vigil/status.h"
 #include "vigil/subscription.h"

@@ -27,11 +27,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/worker.h"
 #include "vigil/internal/tasks/cancellable.h"
-#include "vigil/internal/tasks/executor.h"
 #include "vigil/internal/write/ack_queue.h"
 
 namespace vigil {

@@ -176,8 +176,8 @@ void BackgroundSave(State& state, Call& call) {
   } else {
     return call.reply.Error("ERR a background save cannot be scheduled now");
   }
-  const absl::Status started =
-      call.service().workers().Run([&state, &service = call.service(), answer] {
+  const absl::Status started = call.service().workers().TryPost(
+      [&state, &service = call.service(), answer] {
         const absl::Status saved = SaveDump(state, service, [&] {
           answer(
               [](Reply& reply) { reply.Status("Background saving started"); });
@@ -201,7 +201,7 @@ void SaveIfDue(State& state, Service& service) {
   const auto save = [&state, &service] {
     SaveDump(state, service, [] {}).IgnoreError();  // it is logged
   };
-  if (!service.workers().Run(save).ok()) saves.failed = true;
+  if (!service.workers().TryPost(save).ok()) saves.failed = true;
 }
 
 void Shutdown(State& state, Call& call) {
@@ -234,7 +234,7 @@ void Shutdown(State& state, Call& call) {
     state.host.shutdown();
   };
   if (!saves) return end(absl::OkStatus());
-  const absl::Status started = service.workers().Run(
+  const absl::Status started = service.workers().TryPost(
       [&state, &service, end] { end(SaveBeforeShutdown(state, service)); });
   if (!started.ok()) end(started);
 }

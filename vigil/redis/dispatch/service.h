@@ -21,8 +21,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
-#include "engine/base/task_pool.h"
 #include "vigil/node.h"
 #include "vigil/reason.h"
 #include "vigil/redis.h"
@@ -62,7 +62,7 @@ class Service {
   Channels& channels() { return channels_; }
   Tracking& tracking() { return tracking_; }
   // For calls that wait, so that the threads that serve clients never do.
-  TaskPool& workers() { return workers_; }
+  Executor& workers() { return workers_; }
 
   // Once the port is open, `port` and `tls_port` are those that it got.
   std::shared_ptr<const RedisServerOptions> options() const;
@@ -140,7 +140,7 @@ class Service {
   Tracking tracking_;
   // The last, since its tasks use the others. So many clients at once can wait for
   // the master, or under back-pressure; each client has one task at most.
-  TaskPool workers_{"vigil-redis-job", 64, TaskPool::WhenBusy::kQueue};
+  Executor workers_{{.thread = "vigil-redis-job", .threads_max = 64}};
 };
 
 }  // namespace vigil::redis

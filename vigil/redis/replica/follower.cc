@@ -13,9 +13,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
-#include "engine/base/task_pool.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/redis/replica/link.h"
 
@@ -120,7 +120,7 @@ class Follower final : public RedisFollower {
   absl::Status Restart() {
     const std::stop_token run = CancelRun();
     if (!ToFollow()) return absl::OkStatus();
-    return thread_.Run([this, run] { Run(run); });
+    return thread_.TryPost([this, run] { Run(run); });
   }
 
   // nullopt: this node has nothing to do. An error: that is not known yet.
@@ -224,7 +224,7 @@ class Follower final : public RedisFollower {
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   Signal cancelled_;
   // These two use all the others.
-  TaskPool thread_{"vigil-follow", 1, TaskPool::WhenBusy::kQueue};
+  Executor thread_{{.thread = "vigil-follow"}};
   Subscription roles_;
 };
 

@@ -451,7 +451,7 @@ std::function<void(WriteReply)> Session::Defer(absl::Time deadline,
 
 void Session::Offload(Reply& reply, std::function<WriteReply()> work) {
   if (!may_wait()) return work()(reply);
-  const absl::Status started = service_.workers().Run(
+  const absl::Status started = service_.workers().TryPost(
       [run = std::move(work), answer = Suspend({Wait::Kind::kWorker}),
        mailbox = mailbox_] {
         try {

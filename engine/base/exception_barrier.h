@@ -3,8 +3,8 @@
 // counted.
 //
 // Thread-safety: thread-safe. Lifetime: a handle; copies share the count.
-#ifndef VIGIL_INTERNAL_TASKS_EXCEPTION_BARRIER_H_
-#define VIGIL_INTERNAL_TASKS_EXCEPTION_BARRIER_H_
+#ifndef VIGIL_ENGINE_BASE_EXCEPTION_BARRIER_H_
+#define VIGIL_ENGINE_BASE_EXCEPTION_BARRIER_H_
 
 #include <atomic>
 #include <cstdint>
@@ -67,4 +67,4 @@ class ExceptionBarrier {
 
 }  // namespace vigil
 
-#endif  // VIGIL_INTERNAL_TASKS_EXCEPTION_BARRIER_H_
+#endif  // VIGIL_ENGINE_BASE_EXCEPTION_BARRIER_H_

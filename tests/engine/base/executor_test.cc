@@ -1,10 +1,13 @@
-#include "vigil/internal/tasks/executor.h"
+#include "engine/base/executor.h"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <future>
+#include <latch>
 #include <vector>
+
+#include "tests/support/fakes/no_new_threads.h"
 
 namespace vigil {
 namespace {
@@ -38,7 +41,7 @@ TEST(Executor, DropsNothingHoweverSlowTheApplicationIs) {
 }
 
 TEST(Executor, RunsNothingBeforeItBegins) {
-  Executor executor("test", /*begun=*/false);
+  Executor executor({.begun = false});
   std::atomic<bool> begun = false;
   std::promise<bool> ran;
   executor.Post([&] { ran.set_value(begun); });
@@ -69,6 +72,51 @@ TEST(Executor, StopIsIdempotentAndRunsNothingAfterwards) {
   executor.Post([&ran] { ran = true; });
   executor.Stop();
   EXPECT_FALSE(ran);
+}
+
+TEST(Executor, TasksRunSideBySideAndOneTooManyIsRefused) {
+  std::latch all_here(3);
+  Executor pool({.threads_max = 2, .queues = false});
+  std::latch may_end(1);
+  const auto task = [&] {
+    all_here.count_down();
+    may_end.wait();
+  };
+  EXPECT_TRUE(pool.TryPost(task).ok());
+  EXPECT_TRUE(pool.TryPost(task).ok());
+  all_here.arrive_and_wait();
+  EXPECT_TRUE(absl::IsResourceExhausted(pool.TryPost(task)));
+  may_end.count_down();
+  pool.Stop();
+  EXPECT_TRUE(absl::IsCancelled(pool.TryPost(task)));
+}
+
+TEST(Executor, QueuedTasksRunWhenAThreadIsFree) {
+  constexpr int kTasks = 100;
+  std::latch may_end(1), ended(kTasks);
+  Executor pool({.threads_max = 2});
+  for (int i = 0; i < kTasks; ++i) {
+    EXPECT_TRUE(pool.TryPost([&] {
+                      may_end.wait();
+                      ended.count_down();
+                    })
+                    .ok());
+  }
+  may_end.count_down();
+  ended.wait();
+}
+
+TEST(Executor, WithoutAThreadATaskIsRefusedOrWaitsForARetry) {
+  std::promise<void> ran;
+  Executor executor;
+  {
+    const NoNewThreads limit;
+    EXPECT_TRUE(absl::IsResourceExhausted(executor.TryPost([] { FAIL(); })));
+    executor.Post([&] { ran.set_value(); });
+    EXPECT_FALSE(executor.Retry());
+  }
+  EXPECT_TRUE(executor.Retry());
+  ran.get_future().wait();
 }
 
 }  // namespace
