@@ -1,6 +1,6 @@
 // EventQueue: the events that wait for the monitor's thread.
 //
-// Its length is bounded: the core has few open questions, PendingReplies limits
+// Its length is bounded: the core has few open questions, the monitor limits
 // those of the peers, and several nudges count as one.
 //
 // Thread-safety: thread-safe.

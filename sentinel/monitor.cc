@@ -33,7 +33,7 @@ void Monitor::Start() {
 void Monitor::Stop() {
   queue_->Close();
   // Before the thread ends: it may hang in the disk, and the peers would wait.
-  pending_->FailAll();
+  pending_->Close(absl::UnavailableError("this node is closing"));
   CancelRecovery();
   thread_.Join();
 }
@@ -139,7 +139,8 @@ absl::Status Monitor::TakeOver(MonoTime deadline) {
 void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_.wake())) {
     StepAndExecute(*event);
-    pending_->Expire(ports_.clock.Mono());
+    pending_->Expire(ports_.clock.Mono(),
+                     absl::DeadlineExceededError("the member did not answer"));
   }
 }
 

@@ -21,10 +21,10 @@
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/base/pending_calls.h"
 #include "engine/base/thread.h"
 #include "replication/protocol/member.h"
 #include "sentinel/event_queue.h"
-#include "sentinel/pending_replies.h"
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/persistent_state.h"
 #include "sentinel/protocol/status.h"
@@ -82,6 +82,11 @@ class Monitor final : public Answerer {
   void CancelRecovery();
 
  private:
+  using Questions = PendingCalls<absl::StatusOr<sentinel::Answer>>;
+  // Far more than a group of seven sentinels can have open at once. If there
+  // are more, some caller is not a sentinel.
+  static constexpr size_t kQuestionsMax = 1024;
+
   void Run();
   void StepAndExecute(const Event& event);
   // One overload for each action.
@@ -101,8 +106,9 @@ class Monitor final : public Answerer {
   const Ports ports_;
   // Shared with callbacks that may run after the monitor is gone.
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
-  const std::shared_ptr<PendingReplies> pending_ =
-      std::make_shared<PendingReplies>();
+  // The questions without an answer yet. (A member whose disk failed never answers.)
+  const std::shared_ptr<Questions> pending_ =
+      std::make_shared<Questions>(kQuestionsMax);
 
   Sentinel core_;             // only the thread touches it
   std::string save_failure_;  // of this step; the actions after it are void

@@ -318,40 +318,5 @@ TEST(Monitor, CanBeStoppedBeforeItStarts) {
   EXPECT_TRUE(answer.has_value());
 }
 
-TEST(PendingReplies, EachIsAnsweredOnce) {
-  PendingReplies pending;
-  std::vector<absl::Status> answers;
-  const auto record = [&](absl::StatusOr<Answer> answer) {
-    answers.push_back(answer.status());
-  };
-  const uint64_t first = pending.Add(record, At(100));
-  const uint64_t second = pending.Add(record, At(200));
-  pending.Answer(first, Answer(Pong{}));
-  pending.Answer(first, Answer(Pong{}));
-  ASSERT_EQ(answers.size(), 1u);
-  EXPECT_TRUE(answers[0].ok());
-
-  pending.Expire(At(199));
-  EXPECT_EQ(answers.size(), 1u);
-  pending.Expire(At(200));
-  ASSERT_EQ(answers.size(), 2u);
-  EXPECT_TRUE(absl::IsDeadlineExceeded(answers[1]));
-  pending.Answer(second, Answer(Pong{}));
-  EXPECT_EQ(answers.size(), 2u);
-}
-
-TEST(PendingReplies, AreBounded) {
-  PendingReplies pending;
-  int refused = 0;
-  for (size_t i = 0; i < PendingReplies::kPendingMax + 5; ++i) {
-    pending.Add(
-        [&](absl::StatusOr<Answer> answer) {
-          if (absl::IsResourceExhausted(answer.status())) ++refused;
-        },
-        At(100));
-  }
-  EXPECT_EQ(refused, 5);
-}
-
 }  // namespace
 }  // namespace vigil::sentinel

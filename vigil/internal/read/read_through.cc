@@ -19,7 +19,7 @@ absl::Status NodeIsGone() {
 
 }  // namespace
 
-// Each call that misses brings one, and drops it if it joins another.
+// Each call that misses brings one.
 struct ReadThrough::Load {
   bool blocks() const { return thread != std::thread::id(); }
   std::pair<int, std::string> name() const {
@@ -38,7 +38,8 @@ struct ReadThrough::Load {
   uint64_t lease = 0;  // 0: none, so the value is not stored
   MonoTime overdue_at;
   std::vector<uint64_t> calls;
-  std::optional<Result> result;
+  LoadPtr joined;  // instead of loading
+  std::shared_ptr<const Result> result;
 };
 
 ReadThrough::ReadThrough(const Options& options, Ports ports)
@@ -46,7 +47,7 @@ ReadThrough::ReadThrough(const Options& options, Ports ports)
       key_bytes_max_(options.key_bytes_max),
       ports_(std::move(ports)),
       late_(ports_.executor, clock_, [this](MonoTime) {
-        return GiveUpDue(clock_.Mono(), LoadRequest::TimedOut());
+        return calls_.Expire(clock_.Mono(), LoadRequest::TimedOut());
       }) {}
 
 ReadThrough::Result ReadThrough::GetOrLoad(std::string_view key,
@@ -77,10 +78,10 @@ ReadThrough::Result ReadThrough::GetOrLoad(std::string_view key,
     const absl::Cleanup end = [&] { End(load, Outcome{}); };
     while (next) std::exchange(next, nullptr)();
   }
-  // What its own loader has returned is good even if the call was cancelled.
-  if (load->result) return *std::move(load->result);
   if (!answer->Await(Limit::In(options.timeout)))
-    GiveUp(call, LoadRequest::TimedOut());
+    calls_.Answer(call, LoadRequest::TimedOut());
+  // What its own loader has returned is good even if the call was cancelled before.
+  if (load->result && !answer->Get().ok()) return *load->result;
   return std::move(answer->Get());
 }
 
@@ -143,17 +144,18 @@ std::optional<ReadThrough::Result> ReadThrough::FindAgain(const Load& load) {
 }
 
 uint64_t ReadThrough::Start(const LoadPtr& load, MonoTime deadline, Done done) {
+  const uint64_t call = calls_.Add(
+      [this, load, done = std::move(done)](absl::Status otherwise) mutable {
+        done(ResultFor(*load, otherwise));
+      },
+      deadline);
   const MutexLock lock(mu_);
-  if (stopped_) {
-    done(NodeIsGone());
-    return 0;
-  }
-  calls_.emplace(++numbers_, Call{deadline, std::move(done), load});
-  load->calls = {numbers_};
+  if (call == 0 || stopped_) return call;
+  load->calls = {call};
   load->post({}, [this, load] {
     Ask(load, load->request.Acquire(), &ReadThrough::Join);
   });
-  return numbers_;
+  return call;
 }
 
 void ReadThrough::Ask(const LoadPtr& load, const Command& command, Step then) {
@@ -174,23 +176,18 @@ void ReadThrough::Join(const LoadPtr& load, const Answer& answer) {
   bool alone = false;
   {
     const MutexLock lock(mu_);
-    if (stopped_) {
-      load->result = NodeIsGone();
-      return;
-    }
+    if (stopped_) return;
     load->lease = LoadRequest::Grant::Of(answer).lease;
     load->overdue_at = load->claims_until = clock_.Mono() + options.timeout;
     const LoadPtr other = LoadToJoin(*load);
     if (other != nullptr && other->blocks() && other->thread == load->thread) {
-      load->result = absl::FailedPreconditionError(
-          "the loader of a key called GetOrLoad for the same key");
+      load->result = std::make_shared<Result>(absl::FailedPreconditionError(
+          "the loader of a key called GetOrLoad for the same key"));
       return;
     }
     if (other != nullptr) {
-      const auto call = calls_.find(std::exchange(load->calls, {}).front());
-      if (call == calls_.end()) return;
-      call->second.load = other;
-      return other->calls.push_back(call->first);
+      load->joined = other;
+      return other->calls.push_back(std::exchange(load->calls, {}).front());
     }
     alone = !loads_.contains(load->name()) && ended_ == load->ended_before;
     loads_.emplace(load->name(), load);
@@ -275,68 +272,48 @@ void ReadThrough::End(const LoadPtr& load, const Answer& filled) {
       break;
     }
   }
-  const char* const failure =
-      load->blocks()
-          ? "the loader of another thread threw an exception; try again"
-          : "the loader threw an exception, or dropped its callback; try again";
-  for (const uint64_t call : calls)
-    Finish(call, load->result ? *load->result : absl::AbortedError(failure));
+  for (const uint64_t call : calls) {
+    calls_.Answer(
+        call,
+        absl::AbortedError(
+            load->blocks()
+                ? "the loader of another thread threw an exception; try again"
+                : "the loader threw an exception, or dropped its callback; try "
+                  "again"));
+  }
 }
 
 void ReadThrough::Publish(Load& load, Result result) {
+  auto shared = std::make_shared<const Result>(std::move(result));
   const MutexLock lock(mu_);
-  load.result = std::move(result);
+  load.result = std::move(shared);
 }
 
-void ReadThrough::Finish(uint64_t call, Result result) {
-  decltype(calls_)::node_type ended;  // destroyed under no lock
+// If only the write of a value is late, the value is good.
+ReadThrough::Result ReadThrough::ResultFor(Load& own,
+                                           const absl::Status& otherwise) {
+  std::shared_ptr<const Result> result;
   {
     const MutexLock lock(mu_);
-    ended = calls_.extract(call);
-  }
-  if (ended) ended.mapped().done(std::move(result));
-}
-
-void ReadThrough::GiveUp(uint64_t call, const absl::Status& why) {
-  Result result = why;
-  {
-    const MutexLock lock(mu_);
-    if (!calls_.contains(call)) return;
-    Load& load = *calls_.at(call).load;
-    // If only its write is late, the value is good.
-    if (load.result) {
-      result = *load.result;
-    } else {
+    Load& load = own.joined ? *own.joined : own;
+    result = load.result;
+    if (!result && absl::IsDeadlineExceeded(otherwise))
       load.overdue_at = MonoTime{};
-    }
   }
-  Finish(call, std::move(result));
-}
-
-bool ReadThrough::GiveUpDue(MonoTime due, const absl::Status& why) {
-  std::vector<uint64_t> late;
-  bool any = false;
-  {
-    const MutexLock lock(mu_);
-    any = !calls_.empty();
-    for (const auto& [number, call] : calls_) {
-      if (call.deadline <= due) late.push_back(number);
-    }
-  }
-  for (const uint64_t call : late) GiveUp(call, why);
-  return any;
+  return result ? *result : otherwise;
 }
 
 void ReadThrough::Cancel(uint64_t call) {
-  Finish(call, absl::CancelledError("the call was cancelled"));
+  calls_.Answer(call, absl::CancelledError("the call was cancelled"));
 }
 
 void ReadThrough::Stop() {
+  calls_.Close(
+      NodeIsGone());  // first: a load that sees stopped_ answers nobody
   {
     const MutexLock lock(mu_);
     stopped_ = true;
   }
-  GiveUpDue(MonoTime::InfiniteFuture(), NodeIsGone());
   gate_.Close();
 }
 

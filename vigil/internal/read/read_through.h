@@ -32,6 +32,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/base/pending_calls.h"
 #include "engine/engine.h"
 #include "vigil/internal/read/recent_reads.h"
 #include "vigil/internal/tasks/callback_gate.h"
@@ -75,11 +76,6 @@ class ReadThrough final : public Cancellable,
   using LoadPtr = std::shared_ptr<Load>;
   using Answer = absl::StatusOr<Outcome>;  // of the master
   using Step = void (ReadThrough::*)(const LoadPtr&, const Answer&);
-  struct Call {
-    MonoTime deadline;
-    Done done;
-    LoadPtr load;  // its own, or the one that it has joined
-  };
 
   // The result of a call that needs no load: a value, or an error.
   std::optional<Result> WithoutLoad(std::string_view key, bool has_loader,
@@ -99,25 +95,20 @@ class ReadThrough final : public Cancellable,
   void End(const LoadPtr& load, const Answer& filled);
 
   void Publish(Load& load, Result result);
-  // Answers the call, unless it has its answer.
-  void Finish(uint64_t call, Result result);
-  // For a call that can wait no longer. It gets `why`, or what is loaded already.
-  void GiveUp(uint64_t call, const absl::Status& why);
-  // Returns whether any call was waiting.
-  bool GiveUpDue(MonoTime due, const absl::Status& why);
+  Result ResultFor(Load& own, const absl::Status& otherwise);
 
   const int databases_;
   const size_t key_bytes_max_;
   const Ports ports_;
   CallbackGate gate_;  // between the steps and the ports
   const SystemClock clock_;
+  // Each is answered with the error that it gets if its load has no result.
+  PendingCalls<absl::Status> calls_;
 
   Mutex mu_;
   // By database and key, the oldest first.
   std::multimap<std::pair<int, std::string>, LoadPtr> loads_
       ABSL_GUARDED_BY(mu_);
-  std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);
-  uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   // How many loads have ended. Changed under mu_, but hits read it without.
   std::atomic<uint64_t> ended_{0};

@@ -21,7 +21,6 @@ AdminServer::AdminServer(std::function<NodeReport()> report)
 
 void AdminServer::Open(Node& node, const Parts& parts) {
   parts_ = parts;
-  MutexLock lock(mu_);
   node_ = &node;
 }
 
@@ -52,8 +51,8 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
   parts_.turns->Begin(command, step,
                       [this, call, bytes](absl::StatusOr<bool> ready) {
                         awaiting_bytes_ -= bytes;
-                        ready.ok() ? Finish(call, AwaitReply{*ready})
-                                   : Finish(call, ready.status());
+                        ready.ok() ? calls_.Answer(call, AwaitReply{*ready})
+                                   : calls_.Answer(call, ready.status());
                       });
   return true;
 }
@@ -63,7 +62,8 @@ absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
   if (const RoleView view = node.role(); view.role != NodeRole::kMaster)
     return NotMasterError(view);
   const auto done = [this, call](std::vector<ChangeBatch> batches) {
-    from_changes_.Pass([&] { Finish(call, ChangesReply{std::move(batches)}); });
+    from_changes_.Pass(
+        [&] { calls_.Answer(call, ChangesReply{std::move(batches)}); });
   };
   const absl::Duration wait = std::max(request.wait, absl::ZeroDuration());
   return parts_.changes->Poll({.watches = std::move(request.watches),
@@ -74,48 +74,42 @@ absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
 
 void AdminServer::Serve(Request request, absl::Duration timeout,
                         Answer answer) {
-  Node* node = nullptr;
-  uint64_t call = 0;
-  {
-    MutexLock lock(mu_);
-    node = node_;
-    call = ++calls_;
-    unanswered_.emplace(call, std::move(answer));
-  }
+  Node* const node = node_;
   if (node == nullptr) {
-    return Finish(call,
-                  absl::UnavailableError(
-                      "the node is starting or closing; nothing was changed"));
+    return answer(absl::UnavailableError(
+        "the node is starting or closing; nothing was changed"));
   }
+  const uint64_t call = calls_.Add(std::move(answer));
+  if (call == 0) return;
   Executor& pool = PoolFor(request);
   const auto begin = [&]<typename R>(R& each) {
     if constexpr (std::is_same_v<R, HealthRequest>) {
-      Finish(call, CheckHealth(each));
+      calls_.Answer(call, CheckHealth(each));
       return true;
     } else if constexpr (std::is_same_v<R, PollRequest>) {
       return polls_.Add(each, [this, call](PollReply reply) {
-        Finish(call, std::move(reply));
+        calls_.Answer(call, std::move(reply));
       });
     } else if constexpr (std::is_same_v<typename R::Reply, AwaitReply>) {
       return Await(call, each, timeout);
     } else if constexpr (std::is_same_v<R, ChangesRequest>) {
       each.wait = std::min({each.wait, timeout, R::kWaitMax});
       if (absl::Status s = Poll(call, std::move(each), *node); !s.ok())
-        Finish(call, s);
+        calls_.Answer(call, s);
       return true;
     } else {
       return pool
           .TryPost([this, call,
                     calls = NodeCalls{*node, *parts_.engine, parts_.databases,
                                       run_, timeout},
-                    own = std::move(each)] { Finish(call, calls(own)); })
+                    own = std::move(each)] { calls_.Answer(call, calls(own)); })
           .ok();
     }
   };
   if (std::visit(begin, request)) return;
-  Finish(call,
-         absl::UnavailableError("the node has no thread for another call of a "
-                                "client; nothing was changed; try again"));
+  calls_.Answer(call, absl::UnavailableError(
+                          "the node has no thread for another call of a "
+                          "client; nothing was changed; try again"));
 }
 
 Executor& AdminServer::PoolFor(const Request& request) {
@@ -139,28 +133,11 @@ absl::StatusOr<Reply> AdminServer::CheckHealth(
   return absl::NotFoundError("the services are '', 'ready' and 'master'");
 }
 
-void AdminServer::Finish(uint64_t call, absl::StatusOr<Reply> reply) {
-  Answer answer;
-  {
-    MutexLock lock(mu_);
-    auto found = unanswered_.extract(call);
-    if (found.empty()) return;  // Close() has answered
-    answer = std::move(found.mapped());
-  }
-  answer(std::move(reply));
-}
-
 void AdminServer::Close() {
-  std::map<uint64_t, Answer> unanswered;
-  {
-    MutexLock lock(mu_);
-    node_ = nullptr;
-    unanswered.swap(unanswered_);
-  }
+  node_ = nullptr;
   polls_.Stop();
   from_changes_.Close();
-  for (const auto& [call, answer] : unanswered)
-    answer(absl::CancelledError("the node is closing"));
+  calls_.Close(absl::CancelledError("the node is closing"));
 }
 
 void AdminServer::Stop() {

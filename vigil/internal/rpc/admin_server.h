@@ -18,12 +18,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/executor.h"
-#include "engine/base/mutex.h"
+#include "engine/base/pending_calls.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/long_polls.h"
@@ -71,14 +70,11 @@ class AdminServer {
   bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
              absl::Duration timeout);
   absl::Status Poll(uint64_t call, ChangesRequest request, const Node& node);
-  void Finish(uint64_t call, absl::StatusOr<Reply> reply);
 
   const uint64_t run_;
   const std::function<NodeReport()> report_;
-  Mutex mu_;
-  Node* node_ ABSL_GUARDED_BY(mu_) = nullptr;  // null: not open, or closed
-  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
-  std::map<uint64_t, Answer> unanswered_ ABSL_GUARDED_BY(mu_);
+  std::atomic<Node*> node_{nullptr};  // null: not open, or closed
+  PendingCalls<absl::StatusOr<Reply>> calls_;
   Parts parts_;                // set before node_
   CallbackGate from_changes_;  // they end after this server
   std::atomic<size_t> awaiting_bytes_{0};
