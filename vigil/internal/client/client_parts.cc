@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <future>
 #include <string>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
 #include "vigil/internal/rpc/grpc_admin.h"
+#include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
@@ -262,25 +262,21 @@ admin::CallResult ClientParts::CallOnce(const CallTarget& target,
                                         const std::string& address,
                                         const admin::Request& request,
                                         MonoTime deadline) {
-  const auto promise = std::make_shared<std::promise<admin::CallResult>>();
-  std::future<admin::CallResult> result = promise->get_future();
-  const uint64_t call =
-      network_.to_nodes->Call(address, request, deadline - clock_.Mono(),
-                              [promise](admin::CallResult ended) {
-                                promise->set_value(std::move(ended));
-                              });
+  const auto result = std::make_shared<OneShot<admin::CallResult>>();
+  const uint64_t call = network_.to_nodes->Call(
+      address, request, deadline - clock_.Mono(),
+      [result](admin::CallResult ended) { result->Set(std::move(ended)); });
   if (call == 0)
     return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
   // A read follows a failover. A change may be what causes it.
   const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
-  while (result.wait_for(absl::ToChronoMilliseconds(kRetryPause)) !=
-         std::future_status::ready) {
+  while (!result->Await(Limit::In(kRetryPause))) {
     const auto now = discovery_.AwaitAddress(target, MonoTime{});
     if (discovery_.HasFailed(address) ||
         (follows && now.ok() && *now != address))
       network_.to_nodes->Cancel(call);
   }
-  return result.get();
+  return std::move(result->Get());
 }
 
 }  // namespace vigil

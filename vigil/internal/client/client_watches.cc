@@ -5,9 +5,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/fork.h"
-#include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/change_poll.h"
+#include "vigil/internal/watch/listeners.h"
 
 namespace vigil {
 namespace {
@@ -21,9 +20,11 @@ constexpr absl::Duration kChangesRetryPause = absl::Milliseconds(20);
 struct ClientWatches::Watcher {
   WatchOptions next;  // what its next poll asks for; guarded by mu_
   bool reloads = false;
-  Callback callback;
-  CallbackGate gate;
-  std::atomic<bool> ended{false};
+  // Its subscription owns the callback, so what that holds is never destroyed under mu_.
+  Listeners<const ChangeBatch&> listener;
+  std::atomic<bool> failed{false};
+
+  bool ended() { return failed || listener.empty(); }
 };
 
 absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
@@ -38,14 +39,10 @@ absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
     added->next.after = start;
   }
   added->reloads = options.initial;
-  // The subscription owns the callback, so what that holds is never destroyed under mu_.
-  auto owned = std::make_shared<Callback>(std::move(callback));
-  added->callback = [weak = std::weak_ptr(owned)](const ChangeBatch& batch) {
-    (*weak.lock())(batch);
-  };
+  Subscription subscription = added->listener.Add(std::move(callback));
 
   MutexLock lock(mu_);
-  std::erase_if(watchers_, [](const auto& each) { return each->ended.load(); });
+  std::erase_if(watchers_, [](const auto& each) { return each->ended(); });
   if (watchers_.size() >= ChangePoll::kWatchesMax) {
     return absl::ResourceExhaustedError(
         absl::StrCat("this client has ", watchers_.size(),
@@ -54,10 +51,7 @@ absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
   watchers_.push_back(added);
   if (!options.initial) OnNewFollower();
   BeginPolls();
-  return Subscription([added, owned, origin = ForkDetector()] {
-    added->ended = true;
-    if (!origin.forked()) added->gate.Close();
-  });
+  return subscription;
 }
 
 void ClientWatches::SetMaster(const std::string& address) {
@@ -89,7 +83,7 @@ void ClientWatches::Begin(Poll& poll) {
   if (poll.brief) request.wait = kChangesRetryPause;
   Watchers asked;
   for (const std::shared_ptr<Watcher>& watcher : watchers_) {
-    if (watcher->ended || watcher->next.initial != poll.loads) continue;
+    if (watcher->ended() || watcher->next.initial != poll.loads) continue;
     asked.push_back(watcher);
     request.watches.push_back(watcher->next);
     if (poll.loads) break;
@@ -116,8 +110,7 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
     if (!batch.status.ok())
       callbacks_.Warn("a watch or subscription has ended: " +
                       batch.status.ToString());
-    asked[i]->gate.Pass(
-        [&] { callbacks_.Run("Watch", [&] { asked[i]->callback(batch); }); });
+    callbacks_.Run("Watch", [&] { asked[i]->listener.Call(batch); });
   };
   const absl::Status& error = reply.status();
   const bool refused = absl::IsUnauthenticated(error) ||
@@ -143,7 +136,7 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
 
 bool ClientWatches::Advance(const std::shared_ptr<Watcher>& watcher,
                             const ChangeBatch& batch) {
-  if (!batch.status.ok()) return !watcher->ended.exchange(true);
+  if (!batch.status.ok()) return !watcher->failed.exchange(true);
   MutexLock lock(mu_);
   WatchOptions& next = watcher->next;
   if (next.initial ? !batch.initial : watcher->reloads && NeedsReload(batch)) {

@@ -4,10 +4,11 @@
 
 #include <atomic>
 #include <utility>
+#include <variant>
 
-#include "engine/base/clock.h"
 #include "engine/base/fork.h"
-#include "engine/base/mutex.h"
+#include "engine/base/limit.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 // Names the program or shared library that this code is in.
 extern "C" [[gnu::visibility("hidden")]] void* __dso_handle;
@@ -17,31 +18,20 @@ namespace vigil {
 struct ExitHook::State {
   // Calls `end` if nobody has begun to end the object.
   bool EndOnce(absl::FunctionRef<void()> end) {
-    {
-      MutexLock lock(mu);
-      if (std::exchange(begun, true)) return false;
-    }
+    if (begun.exchange(true)) return false;
     end();
-    MutexLock lock(mu);
-    ended = true;
-    changed.NotifyAll();
-    return true;
+    return ended.Set({});
   }
 
   void AtExit() {
-    if (origin.forked() || EndOnce(at_exit)) return;
-    const MonoTime deadline = SystemClock().Mono() + patience;
-    MutexLock lock(mu);
-    while (!ended && changed.WaitUntil(mu, deadline)) continue;
+    if (!origin.forked() && !EndOnce(at_exit)) ended.Await(Limit::In(patience));
   }
 
   const std::function<void()> at_exit;
   const absl::Duration patience;
   const ForkDetector origin{};
-  Mutex mu{};
-  CondVar changed{};
-  bool begun ABSL_GUARDED_BY(mu) = false;
-  bool ended ABSL_GUARDED_BY(mu) = false;
+  std::atomic<bool> begun{false};
+  OneShot<std::monostate> ended{};
   // All states stay reachable, so that leak checkers report neither them nor
   // what `at_exit` has left.
   State* previous = nullptr;
