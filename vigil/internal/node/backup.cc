@@ -1,6 +1,8 @@
+// Makes, verifies and restores backups.
 #include "vigil/backup.h"
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <system_error>
 #include <utility>
@@ -14,7 +16,7 @@
 #include "vigil/internal/config/absolute_paths.h"
 #include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/headroom.h"
-#include "vigil/internal/control/backups.h"
+#include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/change_cursor.h"
@@ -31,6 +33,9 @@ engine::TaskRegistry::Listener ListenerOf(const OnWork& on_work) {
         exceptions.Run("on_work", [&] { on_work(work); });
       };
 }
+
+// The label that says when a backup was begun, in milliseconds since 1970.
+constexpr char kBackupTimeLabel[] = "made";
 
 absl::Time BackupTimeIn(const engine::MetaMap& labels) {
   const auto label = labels.find(kBackupTimeLabel);
@@ -71,9 +76,26 @@ absl::Status WriteIdentity(const engine::BackupManifest& manifest,
   return absl::OkStatus();
 }
 
-void Remove(const std::string& data_dir) {
+void Remove(const std::string& dir) {
   std::error_code ignored;
-  std::filesystem::remove_all(data_dir, ignored);
+  std::filesystem::remove_all(dir, ignored);
+}
+
+// Copies the data and their labels to `dir`, or leaves nothing there.
+absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
+                          const Limit& limit) {
+  const auto labels = replication::BackupLabels(engine);
+  if (!labels.ok()) return labels.status();
+  engine::MetaMap dated = *labels;
+  dated[kBackupTimeLabel] = std::to_string(SystemClock().Wall().ms);
+  if (absl::Status s = engine.Backup(dir, dated, limit); !s.ok()) return s;
+  const auto after = replication::BackupLabels(engine);
+  if (!after.ok()) return after.status();
+  if (*after == *labels) return absl::OkStatus();
+  // The labels may not describe the log that was copied.
+  Remove(dir);
+  return absl::AbortedError(
+      "this node's epoch or role changed while the backup was made; try again");
 }
 
 absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
@@ -131,6 +153,16 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
 }
 
 }  // namespace
+
+absl::Status NodeAdminImpl::Backup(const std::string& dir,
+                                   const WorkOptions& options) {
+  if (guard_.refuses()) return guard_.Refusal();
+  const std::string to = AbsolutePath(dir);
+  return parts_.backups.Do(
+      Limit::In(options.timeout, options.cancel),
+      std::bind_front(BackUpEngine, std::ref(*parts_.engine), to),
+      /*undo=*/std::bind_front(Remove, to));
+}
 
 absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const OnWork& on_work,

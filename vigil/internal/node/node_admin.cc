@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "vigil/internal/config/validation.h"
-#include "vigil/internal/control/backups.h"
 #include "vigil/internal/tasks/deadline_timer.h"
 #include "vigil/internal/tasks/one_shot.h"
 
@@ -122,13 +121,6 @@ absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,
                                            Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   return parts_.security->Update(security, Limit::In(timeout));
-}
-
-absl::Status NodeAdminImpl::Backup(const std::string& dir,
-                                   const WorkOptions& options) {
-  if (guard_.refuses()) return guard_.Refusal();
-  return MakeBackup(parts_.backups, *parts_.engine, dir,
-                    Limit::In(options.timeout, options.cancel));
 }
 
 absl::Status NodeAdminImpl::Checkpoint(const WorkOptions& options) {
