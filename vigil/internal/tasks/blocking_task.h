@@ -1,4 +1,4 @@
-// BlockingTask: runs work that may hang in the disk on a thread of its own, so that
+// BlockingTask: runs work that may hang, mostly in the disk, on a thread of its own, so that
 // the caller waits no longer than a limit.
 //
 //   Begin ─▶ work ──ended──────────────▶ Await: its result

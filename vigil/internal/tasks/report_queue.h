@@ -2,13 +2,13 @@
 // application that may be slow, or block for good. Whoever reports never
 // waits for it.
 //
-//   Put ─▶ queue ─▶ a thread, while the queue is not empty ─▶ sink
+//   Put ─▶ queue ─▶ a BlockingTask, while the queue is not empty ─▶ sink
 //            └─ full: the oldest report is dropped, and counted
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe. The sink is called under no lock, for one report
 // at a time, in their order.
-// Lifetime: owned by a shared_ptr, which the thread shares: so it can be left
+// Lifetime: owned by a shared_ptr, which the task shares: so it can be left
 // behind in a sink that does not return.
 #ifndef VIGIL_INTERNAL_TASKS_REPORT_QUEUE_H_
 #define VIGIL_INTERNAL_TASKS_REPORT_QUEUE_H_
@@ -22,10 +22,11 @@
 #include <optional>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "vigil/internal/tasks/blocking_task.h"
 
 namespace vigil {
 
@@ -64,10 +65,13 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
 
   // Waits until the sink has had all reports, but not beyond `deadline`.
   void Flush(MonoTime deadline) {
-    MutexLock lock(mu_);
-    Start();
-    while (running_ && ended_.WaitUntil(mu_, deadline)) {
+    std::shared_ptr<BlockingTask> delivery;
+    {
+      MutexLock lock(mu_);
+      Start();
+      delivery = delivery_;
     }
+    if (delivery != nullptr) delivery->AwaitEnd(deadline);
   }
 
   // Delivers what waits for up to half of `timeout`, and then begins no more
@@ -93,14 +97,14 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
  private:
   void Start() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (running_ || reports_.empty()) return;
-    auto started = Thread::Start(
-        thread_, [self = this->shared_from_this()] { self->Run(); });
-    if (!started.ok()) return;  // the reports wait for the next attempt
-    started->Detach();
-    running_ = true;
+    delivery_ = BlockingTask::Begin(thread_, "the delivery", Limit{},
+                                    [self = this->shared_from_this()](
+                                        const Limit&) { return self->Run(); });
+    // Without a thread it has ended already, and the reports wait for the next attempt.
+    running_ = delivery_->running();
   }
 
-  void Run() {
+  absl::Status Run() {
     while (const std::optional<Report> report = Take()) {
       if (!sink_(*report)) ++dropped_;
       const uint64_t dropped = dropped_;
@@ -109,16 +113,14 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
         noticed_ = dropped;
       }
     }
+    return absl::OkStatus();
   }
 
   // Empty: the thread must end.
   std::optional<Report> Take() {
     MutexLock lock(mu_);
-    if (reports_.empty()) {
-      running_ = false;
-      ended_.NotifyAll();
-      return std::nullopt;
-    }
+    running_ = !reports_.empty();
+    if (!running_) return std::nullopt;
     Report report = std::move(reports_.front());
     reports_.pop_front();
     return report;
@@ -137,7 +139,7 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
   uint64_t noticed_ = 0;  // of these: the sink was told. The thread's own.
 
   Mutex mu_;
-  CondVar ended_;
+  std::shared_ptr<BlockingTask> delivery_ ABSL_GUARDED_BY(mu_);  // the last one
   std::deque<Report> reports_ ABSL_GUARDED_BY(mu_);
   bool running_ ABSL_GUARDED_BY(mu_) = false;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
