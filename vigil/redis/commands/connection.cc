@@ -20,9 +20,8 @@ namespace {
 // False: it has replied with the error.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
   if (LogIn(call.session(), call[0], user, guess)) return true;
-  call.reply.Error(
-      "WRONGPASS invalid username-password pair or user is disabled.");
-  return false;
+  return Reject(
+      call, "WRONGPASS invalid username-password pair or user is disabled.");
 }
 
 void Auth(Call& call) {
@@ -40,10 +39,9 @@ void Auth(Call& call) {
 bool SetName(Call& call, std::string_view name) {
   if (std::any_of(name.begin(), name.end(),
                   [](char c) { return c < '!' || c > '~'; })) {
-    call.reply.Error(
-        "ERR Client names cannot contain spaces, newlines or special "
-        "characters.");
-    return false;
+    return Reject(call,
+                  "ERR Client names cannot contain spaces, newlines or special "
+                  "characters.");
   }
   call.session().state().name = name;
   return true;
@@ -138,8 +136,7 @@ bool CheckClientType(Call& call, std::string_view type) {
   for (const auto* known : {"normal", "pubsub", "master", "replica", "slave"}) {
     if (Is(type, known)) return true;
   }
-  call.reply.Error(Concat({"ERR Unknown client type '", type, "'"}));
-  return false;
+  return Reject(call, Concat({"ERR Unknown client type '", type, "'"}));
 }
 
 bool HasType(const Mailbox& client, std::string_view type) {
@@ -201,11 +198,10 @@ bool FilterClients(Call& call, size_t i,
         [id](Mailbox& client) { return std::cmp_equal(client.id(), id); });
   if (Is(filter, "user") && call.service().users().Find(value).user)
     return keep([&](Mailbox& client) { return client.info().user == value; });
-  call.reply.Error(Is(filter, "id") ? "ERR client-id should be greater than 0"
-                   : Is(filter, "user")
-                       ? Concat({"ERR No such user '", value, "'"})
-                       : std::string(kSyntaxError));
-  return false;
+  return Reject(
+      call, Is(filter, "id")     ? "ERR client-id should be greater than 0"
+            : Is(filter, "user") ? Concat({"ERR No such user '", value, "'"})
+                                 : std::string(kSyntaxError));
 }
 
 void ClientKill(Call& call) {

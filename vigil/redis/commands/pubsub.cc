@@ -55,11 +55,8 @@ void Unsubscribe(Call& call) {
 
 template <Topic topic>
 void ListChannels(Call& call) {
-  if (call.size() > 3) {
-    return call.reply.Error(
-        Concat({"ERR unknown subcommand or wrong number of arguments for '",
-                call[1], "'. Try PUBSUB HELP."}));
-  }
+  if (call.size() > 3)
+    return call.reply.Error(SubcommandError("pubsub", call[1]));
   std::vector<std::string> names = call.service().channels().Names(topic);
   if (call.size() == 3) {
     size_t longest = 0;

@@ -29,11 +29,8 @@ std::map<int64_t, int64_t> LatencySamples(State& state, Service& service) {
 }  // namespace
 
 void SlowLogGet(Call& call) {
-  if (call.size() > 3) {
-    return call.reply.Error(
-        "ERR unknown subcommand or wrong number of arguments for '" +
-        std::string(call[1]) + "'. Try SLOWLOG HELP.");
-  }
+  if (call.size() > 3)
+    return call.reply.Error(SubcommandError("slowlog", call[1]));
   const int64_t count =
       call.size() == 2 ? 10 : ParseInteger(call[2]).value_or(-2);
   if (count < -1)

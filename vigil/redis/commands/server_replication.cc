@@ -91,15 +91,12 @@ struct FailoverRequest {
 
 std::optional<FailoverRequest> ParseFailover(Call& call) {
   FailoverRequest request;
-  const auto fail = [&](std::string_view error) {
-    call.reply.Error(error);
-    return std::nullopt;
-  };
   for (size_t i = 1; i < call.size(); ++i) {
     if (Is(call[i], "timeout") && i + 1 < call.size() && !request.timeout_ms) {
       const auto ms = call.Integer(++i);
       if (!ms) return std::nullopt;
-      if (*ms <= 0) return fail("ERR FAILOVER timeout must be greater than 0");
+      if (*ms <= 0)
+        return Refuse(call, "ERR FAILOVER timeout must be greater than 0");
       request.timeout_ms = *ms;
     } else if (Is(call[i], "to") && i + 2 < call.size() && !request.target) {
       i += 2;
@@ -108,7 +105,7 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
     } else if (Is(call[i], "force") && !request.force) {
       request.force = true;
     } else {
-      return fail(kSyntaxError);
+      return Refuse(call, kSyntaxError);
     }
   }
   return request;

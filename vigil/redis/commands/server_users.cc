@@ -78,9 +78,8 @@ void AclDelUser(State& state, Call& call) {
 // False: it has replied with the error.
 bool HasAclFile(Call& call) {
   if (!call.session().options().acl_file.empty()) return true;
-  call.reply.Error(
-      "ERR This Redis instance is not configured to use an ACL file.");
-  return false;
+  return Reject(
+      call, "ERR This Redis instance is not configured to use an ACL file.");
 }
 
 void AclLoad(State& state, Call& call) {
@@ -146,9 +145,7 @@ void AclGetUser(Call& call) {
 void AclWhoAmI(Call& call) { call.reply.Bulk(call.session().user().name()); }
 
 void AclTooManyArguments(Call& call) {
-  call.reply.Error(
-      Concat({"ERR unknown subcommand or wrong number of arguments for '",
-              call[1], "'. Try ACL HELP."}));
+  call.reply.Error(SubcommandError("acl", call[1]));
 }
 
 void AclCat(Call& call) {

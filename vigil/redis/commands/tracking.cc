@@ -17,18 +17,16 @@ namespace {
 // The prefixes stay in their order. False: it has replied with an error.
 bool ParseTrackingMode(Call& call, TrackingMode& mode,
                        std::vector<std::string>& prefixes) {
-  const auto fail = [&call](std::string_view error) {
-    call.reply.Error(error);
-    return false;
-  };
   for (size_t i = 3; i < call.size(); ++i) {
     if (Is(call[i], "redirect") && i + 1 < call.size()) {
       if (mode.redirect != 0)
-        return fail("ERR A client can only redirect to a single other client");
+        return Reject(
+            call, "ERR A client can only redirect to a single other client");
       const auto id = call.Integer(++i);
       if (!id) return false;
       if (!call.service().clients().Find(*id))
-        return fail("ERR The client ID you want redirect to does not exist");
+        return Reject(call,
+                      "ERR The client ID you want redirect to does not exist");
       mode.redirect = *id;
     } else if (Is(call[i], "prefix") && i + 1 < call.size()) {
       prefixes.emplace_back(call[++i]);
@@ -41,7 +39,7 @@ bool ParseTrackingMode(Call& call, TrackingMode& mode,
     } else if (Is(call[i], "noloop")) {
       mode.no_loop = true;
     } else {
-      return fail(kSyntaxError);
+      return Reject(call, kSyntaxError);
     }
   }
   return true;

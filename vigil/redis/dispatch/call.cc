@@ -1,5 +1,6 @@
 #include "vigil/redis/dispatch/call.h"
 
+#include "absl/strings/ascii.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/rights.h"
@@ -50,6 +51,13 @@ std::string ErrorOf(const absl::Status& status) {
 
 std::string WrongArityError(std::string_view command) {
   return Concat({"ERR wrong number of arguments for '", command, "' command"});
+}
+
+std::string SubcommandError(std::string_view command,
+                            std::string_view subcommand) {
+  return Concat({"ERR unknown subcommand or wrong number of arguments for '",
+                 subcommand, "'. Try ",
+                 absl::AsciiStrToUpper(std::string(command)), " HELP."});
 }
 
 void Call::Run() {

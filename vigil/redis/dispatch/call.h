@@ -52,6 +52,8 @@ inline constexpr std::string_view kOutOfMemoryError =
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
 std::string WrongArityError(std::string_view command);
+std::string SubcommandError(std::string_view command,
+                            std::string_view subcommand);
 
 // What the commands of one transaction share.
 struct Context {
@@ -188,6 +190,16 @@ class Call {
   bool from_script_ = false;
   std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
 };
+
+// For a function that parses or checks: these reply with `error`, and return its failure.
+inline std::nullopt_t Refuse(Call& call, std::string_view error) {
+  call.reply.Error(error);
+  return std::nullopt;
+}
+inline bool Reject(Call& call, std::string_view error) {
+  call.reply.Error(error);
+  return false;
+}
 
 }  // namespace vigil::redis
 

@@ -118,14 +118,11 @@ lua::Limits LimitsOf(const Call& call) {
 std::optional<size_t> KeyCountOfEval(Call& call) {
   const std::optional<int64_t> count = call.Integer(2);
   if (!count) return std::nullopt;
-  if (*count > static_cast<int64_t>(call.size() - 3)) {
-    call.reply.Error("ERR Number of keys can't be greater than number of args");
-  } else if (*count < 0) {
-    call.reply.Error("ERR Number of keys can't be negative");
-  } else {
-    return *count;
-  }
-  return std::nullopt;
+  if (*count > static_cast<int64_t>(call.size() - 3))
+    return Refuse(call,
+                  "ERR Number of keys can't be greater than number of args");
+  if (*count < 0) return Refuse(call, "ERR Number of keys can't be negative");
+  return *count;
 }
 
 // Thread-safe. One interpreter is enough, since a script locks all keys.

@@ -18,11 +18,9 @@ std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
   int64_t ms = 0;
   if (*number < min ||
       __builtin_mul_overflow(*number, unit.milliseconds, &ms) ||
-      __builtin_add_overflow(ms, base, &ms)) {
-    call.reply.Error("ERR invalid expire time in '" + call.command.name +
-                     "' command");
-    return std::nullopt;
-  }
+      __builtin_add_overflow(ms, base, &ms))
+    return Refuse(
+        call, "ERR invalid expire time in '" + call.command.name + "' command");
   return absl::FromUnixMillis(ms);
 }
 
@@ -30,20 +28,16 @@ std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
                                      std::string_view error) {
   const std::optional<int64_t> number = ParseInteger(call[i]);
   if (number >= min) return static_cast<uint64_t>(*number);
-  call.reply.Error(error);
-  return std::nullopt;
+  return Refuse(call, error);
 }
 
 std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
   const std::optional<long double> seconds = ParseDecimal(call[i]);
-  if (!seconds) {
-    call.reply.Error("ERR timeout is not a float or out of range");
-    return std::nullopt;
-  }
+  if (!seconds)
+    return Refuse(call, "ERR timeout is not a float or out of range");
   const long double ms = std::ceil(*seconds * 1000);
   if (ms < 0 || ms >= 0x1p63L) {  // in Redis it overflows
-    call.reply.Error("ERR timeout is negative");
-    return std::nullopt;
+    return Refuse(call, "ERR timeout is negative");
   }
   return ms == 0 ? absl::InfiniteDuration()
                  : absl::Milliseconds(static_cast<int64_t>(ms));
@@ -51,17 +45,13 @@ std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
 
 std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
                                       std::string_view back) {
-  const auto malformed = [&] {
-    call.reply.Error(kSyntaxError);
-    return std::nullopt;
-  };
   const size_t first = call.command.has(kBlocking) ? 3 : 2;
   const auto keys =
       ParseAtLeast(call, first - 1, 1, "ERR numkeys should be greater than 0");
   if (!keys) return std::nullopt;
   size_t i = first + *keys;
   if (i >= call.size() || !(Is(call[i], front) || Is(call[i], back)))
-    return malformed();
+    return Refuse(call, kSyntaxError);
   MultiPop pop{call.arguments.subspan(first, *keys), Is(call[i], back)};
   if (i + 2 < call.size() && Is(call[i + 1], "count")) {
     i += 2;
@@ -70,7 +60,7 @@ std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
     if (!count) return std::nullopt;
     pop.count = *count;
   }
-  if (i + 1 < call.size()) return malformed();
+  if (i + 1 < call.size()) return Refuse(call, kSyntaxError);
   if (!call.command.has(kBlocking)) return pop;
   pop.timeout = ParseTimeout(call, 1);
   return pop.timeout ? std::optional(pop) : std::nullopt;
@@ -92,9 +82,8 @@ void NotifyIfEmptied(Call& call, std::string_view key) {
 
 bool CheckLength(Call& call, uint64_t offset, size_t size) {
   if (offset + size <= call.service().limits().value_bytes_max) return true;
-  call.reply.Error(
-      "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
-  return false;
+  return Reject(call,
+                "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
 }  // namespace vigil::redis

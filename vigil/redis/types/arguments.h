@@ -14,11 +14,6 @@
 
 namespace vigil::redis {
 
-inline std::nullopt_t Refuse(Call& call, std::string_view error) {
-  call.reply.Error(error);
-  return std::nullopt;
-}
-
 // Replies with the number that a handle has returned, or its error. True: it is above 0.
 template <typename T>
 bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
@@ -94,8 +89,7 @@ inline constexpr std::string_view kTypeNames[] = {"string", "list", "set",
 template <typename Found>
 bool CheckString(Call& call, const std::optional<Found>& found) {
   if (!found || found->type == ValueType::kString) return true;
-  call.reply.Error(kWrongTypeError);
-  return false;
+  return Reject(call, kWrongTypeError);
 }
 
 // Whether a value may have `size` bytes from `offset` on.

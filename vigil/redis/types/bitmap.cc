@@ -24,8 +24,7 @@ std::optional<uint64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
   const int64_t number = ParseInteger(call[i].substr(in_fields)).value_or(-1);
   if (number >= 0 && number < kBitsMax && number * unit < kBitsMax)
     return number * unit;
-  call.reply.Error("ERR bit offset is not an integer or out of range");
-  return std::nullopt;
+  return Refuse(call, "ERR bit offset is not an integer or out of range");
 }
 
 void GetBit(Call& call) {
@@ -54,8 +53,7 @@ void SetBit(Call& call) {
 std::optional<bool> ParseCountsBits(Call& call, size_t i) {
   if (i >= call.size() || Is(call[i], "byte")) return false;
   if (Is(call[i], "bit")) return true;
-  call.reply.Error(kSyntaxError);
-  return std::nullopt;
+  return Refuse(call, kSyntaxError);
 }
 
 // Here and in BITPOS, Redis looks at the key before it parses the range.
@@ -129,12 +127,11 @@ bool ParseBitField(Call& call, size_t i, BitField& field) {
   const int64_t width = field.is_signed || type.starts_with('u')
                             ? ParseInteger(type.substr(1)).value_or(0)
                             : 0;
-  if (width < 1 || width > (field.is_signed ? 64 : 63)) {
-    call.reply.Error(
+  if (width < 1 || width > (field.is_signed ? 64 : 63))
+    return Reject(
+        call,
         "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 "
         "is not supported but i64 is.");
-    return false;
-  }
   field.width = static_cast<int>(width);
   const auto offset = ParseBitOffset(call, i + 2, field.width);
   if (!offset) return false;
@@ -154,10 +151,8 @@ std::optional<std::vector<BitField>> ParseBitFields(Call& call) {
     const size_t left = call.size() - i - 1;
     if (Is(call[i], "overflow") && left >= 1) {
       const std::string_view how = call[i + 1];
-      if (!Is(how, "wrap") && !Is(how, "sat") && !Is(how, "fail")) {
-        call.reply.Error("ERR Invalid OVERFLOW type specified");
-        return std::nullopt;
-      }
+      if (!Is(how, "wrap") && !Is(how, "sat") && !Is(how, "fail"))
+        return Refuse(call, "ERR Invalid OVERFLOW type specified");
       field.overflow = Is(how, "wrap")  ? Overflow::kWrap
                        : Is(how, "sat") ? Overflow::kSaturate
                                         : Overflow::kFail;
@@ -171,8 +166,7 @@ std::optional<std::vector<BitField>> ParseBitFields(Call& call) {
     } else if (Is(call[i], "incrby") && left >= 3) {
       field.action = Action::kIncrement;
     } else {
-      call.reply.Error(kSyntaxError);
-      return std::nullopt;
+      return Refuse(call, kSyntaxError);
     }
     if (!ParseBitField(call, i, field)) return std::nullopt;
     fields.push_back(field);

@@ -131,10 +131,7 @@ class GeoSearchCommand {
   size_t details() const {
     return size_t{with_distance_} + with_hash_ + with_position_;
   }
-  bool Fail(std::string_view error) {
-    call_.reply.Error(error);
-    return false;
-  }
+
   bool Take(std::string_view keyword, size_t operands = 0) {
     const bool found =
         next_ + operands < call_.size() && Is(call_[next_], keyword);
@@ -184,7 +181,7 @@ class GeoSearchCommand {
       store_.distances = Is(call_[next_ - 1], "storedist");
       destination_ = call_[next_++];
     } else {
-      return Fail(kSyntaxError);
+      return Reject(call_, kSyntaxError);
     }
     return true;
   }
@@ -200,13 +197,15 @@ class GeoSearchCommand {
     if (!source_exists_) return true;
     const auto score = call_.data().SortedSet(source_).Score(*query_.member);
     return call_.Check(score) &&
-           (*score || Fail("ERR could not decode requested zset member"));
+           (*score ||
+            Reject(call_, "ERR could not decode requested zset member"));
   }
 
   bool ParseRadius() {
     query_.radius = ParseDouble(call_, next_++, "ERR need numeric radius");
     if (!query_.radius) return false;
-    if (*query_.radius < 0) return Fail("ERR radius cannot be negative");
+    if (*query_.radius < 0)
+      return Reject(call_, "ERR radius cannot be negative");
     return ParseUnit();
   }
 
@@ -216,7 +215,7 @@ class GeoSearchCommand {
     const auto height = ParseDouble(call_, next_++, "ERR need numeric height");
     if (!height) return false;
     if (*width < 0 || *height < 0)
-      return Fail("ERR height or width cannot be negative");
+      return Reject(call_, "ERR height or width cannot be negative");
     query_.box = {*width, *height};
     return ParseUnit();
   }
@@ -230,24 +229,26 @@ class GeoSearchCommand {
     const std::optional<int64_t> count = call_.Integer(next_++);
     if (!count) return false;
     query_.count = static_cast<uint64_t>(*count);
-    return *count > 0 || Fail("ERR COUNT must be > 0");
+    return *count > 0 || Reject(call_, "ERR COUNT must be > 0");
   }
 
   bool Validate() {
     if (destination_ && details() > 0)
-      return Fail(Concat(
-          {"ERR ", is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
-           " is not compatible with WITHDIST, WITHHASH and WITHCOORD "
-           "options"}));
+      return Reject(
+          call_,
+          Concat({"ERR ",
+                  is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
+                  " is not compatible with WITHDIST, WITHHASH and WITHCOORD "
+                  "options"}));
     const auto lacks = [&](std::string_view options) {
-      return Fail(Concat({"ERR exactly one of ", options,
-                          " can be specified for ", call_[0]}));
+      return Reject(call_, Concat({"ERR exactly one of ", options,
+                                   " can be specified for ", call_[0]}));
     };
     if (!query_.center && !query_.member)
       return lacks("FROMMEMBER or FROMLONLAT");
     if (!query_.radius && !query_.box) return lacks("BYRADIUS and BYBOX");
     if (query_.any && query_.count == UINT64_MAX)
-      return Fail("ERR the ANY argument requires COUNT argument");
+      return Reject(call_, "ERR the ANY argument requires COUNT argument");
     return true;
   }
 

@@ -16,9 +16,8 @@ bool CheckHyperLogLog(Call& call, const absl::Status& status) {
   const bool foreign =
       absl::IsInvalidArgument(status) && ReasonOf(status) == Reason::kNone;
   if (!foreign && !absl::IsOutOfRange(status)) return call.Check(status);
-  call.reply.Error(
-      absl::StrCat(foreign ? "WRONGTYPE " : "INVALIDOBJ ", status.message()));
-  return false;
+  return Reject(call, absl::StrCat(foreign ? "WRONGTYPE " : "INVALIDOBJ ",
+                                   status.message()));
 }
 
 void PfAdd(Call& call) {

@@ -162,9 +162,9 @@ bool CheckUsageHint(Call& call, size_t i, bool frequency) {
   const auto hint = call.Integer(i);
   if (!hint) return false;
   if (*hint >= 0 && (!frequency || *hint <= 255)) return true;
-  call.reply.Error(frequency ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
-                             : "ERR Invalid IDLETIME value, must be >= 0");
-  return false;
+  return Reject(call, frequency
+                          ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
+                          : "ERR Invalid IDLETIME value, must be >= 0");
 }
 
 void Restore(Call& call) {

@@ -20,8 +20,7 @@ ListHandle<> ListAt(Call& call, size_t i) {
 std::optional<ListEnd> ParseListEnd(Call& call, size_t i) {
   if (Is(call[i], "left")) return ListEnd::kFront;
   if (Is(call[i], "right")) return ListEnd::kBack;
-  call.reply.Error(kSyntaxError);
-  return std::nullopt;
+  return Refuse(call, kSyntaxError);
 }
 
 // A negative number counts from the back.

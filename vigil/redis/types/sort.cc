@@ -37,10 +37,10 @@ void StoreSorted(Call& call, const SortOptions& options,
 bool MaySortWith(Call& call, std::string_view option) {
   if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true))
     return true;
-  call.reply.Error(
+  return Reject(
+      call,
       Concat({"ERR ", option,
               " option of SORT denied due to insufficient ACL permissions."}));
-  return false;
 }
 
 void Sort(Call& call) {

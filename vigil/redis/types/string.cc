@@ -74,8 +74,7 @@ std::optional<StringOptions> ParseStringOptions(Call& call, bool is_set) {
     } else if (!is_set && Is(word, "persist") && !o.unit) {
       o.persist = true;
     } else {
-      call.reply.Error(kSyntaxError);
-      return std::nullopt;
+      return Refuse(call, kSyntaxError);
     }
   }
   return o;

@@ -20,7 +20,7 @@ bool ParseXGroupOptions(Call& call, GroupSeekOptions& options,
       continue;
     }
     if (i + 1 == call.size() || !Is(call[i], "entriesread"))
-      return Reject(call, SubcommandSyntaxError(call));
+      return Reject(call, SubcommandError(call[0], call[1]));
     options.entries_read = call.Integer(++i);
     if (!options.entries_read) return false;
     if (options.entries_read < -1)
@@ -52,7 +52,8 @@ void XGroupCreate(Call& call) {
   if (!ParseXGroupOptions(call, options, &make_stream) ||
       !CheckXGroupKey(call, make_stream))
     return;
-  if (call.size() > 8) return call.reply.Error(SubcommandSyntaxError(call));
+  if (call.size() > 8)
+    return call.reply.Error(SubcommandError(call[0], call[1]));
   if (call[4] != "$" && !ParseStreamId(call, call[4], options.after.emplace()))
     return;
   const auto created =
@@ -69,7 +70,8 @@ void XGroupSetId(Call& call) {
   if (!ParseXGroupOptions(call, options, nullptr)) return;
   const auto group = FindXGroup(call);
   if (!group) return;
-  if (call.size() > 7) return call.reply.Error(SubcommandSyntaxError(call));
+  if (call.size() > 7)
+    return call.reply.Error(SubcommandError(call[0], call[1]));
   if (call[4].starts_with('(')) return call.reply.Error(kInvalidStreamIdError);
   if (call[4] != "$" && !ParseFirstId(call, 4, options.after.emplace())) return;
   if (!call.Check(group->Seek(options))) return;

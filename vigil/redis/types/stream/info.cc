@@ -117,7 +117,7 @@ void XInfoStream(Call& call) {
     if (!given) return;
     if (*given >= 0) count = *given == 0 ? INT64_MAX : *given;
   } else if (call.size() != (full ? 4 : 3)) {
-    return call.reply.Error(SubcommandSyntaxError(call));
+    return call.reply.Error(SubcommandError(call[0], call[1]));
   }
   // There is no radix tree, but clients expect its figures.
   const uint64_t radix_keys = (info->size + 99) / 100;

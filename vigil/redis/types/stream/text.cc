@@ -124,10 +124,4 @@ void ReplyStreamEntries(Reply& reply, const std::vector<StreamEntry>& entries) {
   for (const StreamEntry& entry : entries) ReplyStreamEntry(reply, entry);
 }
 
-std::string SubcommandSyntaxError(const Call& call) {
-  return Concat({"ERR unknown subcommand or wrong number of arguments for '",
-                 call[1], "'. Try ",
-                 absl::AsciiStrToUpper(std::string(call[0])), " HELP."});
-}
-
 }  // namespace vigil::redis

@@ -18,12 +18,6 @@ namespace vigil::redis {
 inline constexpr std::string_view kInvalidStreamIdError =
     "ERR Invalid stream ID specified as stream command argument";
 
-// Refuse, for a function that returns bool.
-inline bool Reject(Call& call, std::string_view error) {
-  call.reply.Error(error);
-  return false;
-}
-
 // "5-1"; or "5", which gets `sequence`.
 std::optional<StreamId> StreamIdOf(std::string_view word,
                                    uint64_t sequence = 0);
@@ -63,7 +57,6 @@ class NewConsumerNotifier {
 
 void ReplyStreamEntry(Reply& reply, const StreamEntry& entry);
 void ReplyStreamEntries(Reply& reply, const std::vector<StreamEntry>& entries);
-std::string SubcommandSyntaxError(const Call& call);
 
 }  // namespace vigil::redis
 
