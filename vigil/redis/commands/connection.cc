@@ -51,19 +51,14 @@ void ReplyHello(Call& call) {
   Reply& reply = call.reply;
   const Node* const node = call.service().node();
   reply.Map(node ? 7 : 6);
-  for (const std::string_view word : {"server", "redis", "version"})
-    reply.Bulk(word);
-  reply.Bulk(kRedisVersion);
-  reply.Bulk("proto");
-  reply.Integer(reply.protocol());
-  reply.Bulk("id");
-  reply.Integer(static_cast<int64_t>(call.session().mailbox().id()));
-  reply.Bulk("mode");
-  reply.Bulk(node ? "standalone" : "sentinel");
-  if (node) {
-    reply.Bulk("role");
-    reply.Bulk(node->role().role == NodeRole::kMaster ? "master" : "replica");
-  }
+  reply.Field("server", "redis");
+  reply.Field("version", kRedisVersion);
+  reply.Field("proto", reply.protocol());
+  reply.Field("id", call.session().mailbox().id());
+  reply.Field("mode", node ? "standalone" : "sentinel");
+  if (node)
+    reply.Field("role",
+                node->role().role == NodeRole::kMaster ? "master" : "replica");
   reply.Bulk("modules");
   reply.Array(0);
 }
@@ -107,11 +102,8 @@ void Hello(Call& call) {
 
 void Ping(Call& call) {
   if (call.size() > 2) return call.reply.Error(WrongArityError("ping"));
-  if (call.reply.protocol() == 2 && call.from_subscriber()) {
-    call.reply.Array(2);
-    call.reply.Bulk("pong");
-    return call.reply.Bulk(call.size() == 2 ? call[1] : "");
-  }
+  if (call.reply.protocol() == 2 && call.from_subscriber())
+    return call.reply.Bulks({"pong", call.size() == 2 ? call[1] : ""});
   call.size() == 2 ? call.reply.Bulk(call[1]) : call.reply.Status("PONG");
 }
 

@@ -116,9 +116,8 @@ void Monitor(Call& call) {
 
 void Time(Call& call) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
-  call.reply.Array(2);
-  call.reply.Bulk(std::to_string(now / 1'000'000));
-  call.reply.Bulk(std::to_string(now % 1'000'000));
+  call.reply.Bulks(
+      {std::to_string(now / 1'000'000), std::to_string(now % 1'000'000)});
 }
 
 }  // namespace

@@ -53,11 +53,6 @@ void StatusSet(const std::vector<std::string>& names, Reply& reply) {
   for (const std::string& name : names) reply.Status(name);
 }
 
-void TextField(std::string_view name, std::string_view text, Reply& reply) {
-  reply.Bulk(name);
-  reply.Bulk(text);
-}
-
 // The table does not say what a command does to each key, so each gets the most that
 // the command may do. Redis answers the same for the commands of old modules.
 void DescribeKeyUse(const Command& command, Reply& reply) {
@@ -90,14 +85,11 @@ struct KeySearchStep {
   void Write(std::string_view name, Reply& reply) const {
     reply.Bulk(name);
     reply.Map(2);
-    TextField("type", type, reply);
+    reply.Field("type", type);
     reply.Bulk("spec");
     reply.Map(numbers.size() + !keyword.empty());
-    if (!keyword.empty()) TextField("keyword", keyword, reply);
-    for (const auto& [field, number] : numbers) {
-      reply.Bulk(field);
-      reply.Integer(number);
-    }
+    if (!keyword.empty()) reply.Field("keyword", keyword);
+    for (const auto& [field, number] : numbers) reply.Field(field, number);
   }
 };
 
@@ -176,8 +168,8 @@ void DocumentArguments(const Command& command, Reply& reply) {
   reply.Array(names.size() - first);
   for (int i = first; i < std::ssize(names); ++i) {
     reply.Map(i < required ? 2 : 3);
-    TextField("name", names[i], reply);
-    TextField("type", names[i] == "key" ? "key" : "string", reply);
+    reply.Field("name", names[i]);
+    reply.Field("type", names[i] == "key" ? "key" : "string");
     if (i < required) continue;
     reply.Bulk("flags");
     StatusSet({"optional", "multiple"}, reply);
@@ -191,8 +183,8 @@ void Document(const std::vector<const Command*>& commands, Reply& reply) {
     std::ranges::replace(page, '|', '-');
     reply.Bulk(command->name);
     reply.Map(3);
-    TextField("summary", "See https://redis.io/commands/" + page, reply);
-    TextField("group", GroupOf(*command), reply);
+    reply.Field("summary", "See https://redis.io/commands/" + page);
+    reply.Field("group", GroupOf(*command));
     if (command->subcommands.empty()) {
       reply.Bulk("arguments");
       DocumentArguments(*command, reply);

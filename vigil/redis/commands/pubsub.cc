@@ -72,11 +72,9 @@ void ListChannels(Call& call) {
 template <Topic topic>
 void NumSub(Call& call) {
   call.reply.Array(2 * (call.size() - 2));
-  for (const std::string_view name : call.arguments.subspan(2)) {
-    call.reply.Bulk(name);
-    call.reply.Integer(static_cast<int64_t>(
-        call.service().channels().CountSubscribers(topic, name)));
-  }
+  for (const std::string_view name : call.arguments.subspan(2))
+    call.reply.Field(name,
+                     call.service().channels().CountSubscribers(topic, name));
 }
 
 void NumPat(Call& call) {

@@ -123,10 +123,7 @@ void ConfigGet(State& state, Call& call) {
         }
         return [found](Reply& reply) {
           reply.Map(found.size());
-          for (const auto& [name, value] : found) {
-            reply.Bulk(name);
-            reply.Bulk(value);
-          }
+          for (const auto& [name, value] : found) reply.Field(name, value);
         };
       });
 }

@@ -162,10 +162,8 @@ void Role(State& state, Call& call) {
   reply.Array(status.replicas.size());
   for (const ReplicaStatus& replica : status.replicas) {
     const Endpoint at = state.AddressOf(status, replica.name, replica.address);
-    reply.Array(3);
-    reply.Bulk(at.host);
-    reply.Bulk(absl::StrCat(at.port));
-    reply.Bulk(absl::StrCat(replica.held_index));
+    reply.Bulks(
+        {at.host, absl::StrCat(at.port), absl::StrCat(replica.held_index)});
   }
 }
 

@@ -115,17 +115,14 @@ void AclList(Call& call) {
     call.reply.Bulk(std::invoke(show, *user));
 }
 
-void AclFields(Reply& reply, std::initializer_list<std::string_view> texts) {
-  for (const std::string_view text : texts) reply.Bulk(text);
-}
-
 void AclGetUser(Call& call) {
   Reply& reply = call.reply;
   const auto user = call.service().users().Find(call[2]).user;
   if (user == nullptr) return reply.Null();
   const auto describe = [&](const acl::Selector& each) {
-    AclFields(reply, {"commands", each.CommandRules(), "keys", each.KeyRules(),
-                      "channels", each.ChannelRules()});
+    reply.Field("commands", each.CommandRules());
+    reply.Field("keys", each.KeyRules());
+    reply.Field("channels", each.ChannelRules());
   };
   reply.Map(6);
   reply.Bulk("flags");
@@ -186,12 +183,14 @@ void AclLog(Call& call) {
   reply.Array(entries.size());
   for (const acl::DenialLog::Entry& each : entries) {
     reply.Map(7);
-    reply.Bulk("count");
-    reply.Integer(each.count);
-    AclFields(reply, {"reason", each.reason, "context", each.context, "object",
-                      each.object, "username", each.user, "age-seconds"});
+    reply.Field("count", each.count);
+    reply.Field("reason", each.reason);
+    reply.Field("context", each.context);
+    reply.Field("object", each.object);
+    reply.Field("username", each.user);
+    reply.Bulk("age-seconds");
     reply.Double(absl::ToDoubleSeconds(call.session().now() - each.at));
-    AclFields(reply, {"client-info", each.client});
+    reply.Field("client-info", each.client);
   }
 }
 

@@ -10,6 +10,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -47,10 +49,19 @@ class Reply {
   void Push(size_t size) { Aggregate('>', size); }
   void Map(size_t pairs) { Aggregate('%', protocol_ == 2 ? 2 * pairs : pairs); }
   // An array of bulk strings.
-  template <typename Strings>
+  template <typename Strings = std::initializer_list<std::string_view>>
   void Bulks(const Strings& strings) {
     Array(strings.size());
     for (const auto& each : strings) Bulk(each);
+  }
+  // A pair of a map.
+  void Field(std::string_view name, std::string_view text) {
+    Bulk(name);
+    Bulk(text);
+  }
+  void Field(std::string_view name, std::optional<int64_t> number) {
+    Bulk(name);
+    number ? Integer(*number) : Null();
   }
 
   // Replies that are encoded already.

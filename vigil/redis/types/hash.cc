@@ -95,8 +95,7 @@ void ReplyHashEntries(Call& call, absl::Span<const HashHandle<>::Entry> entries,
                       bool nested = false) {
   for (const auto& [field, value] : entries) {
     if (nested) call.reply.Array(2);
-    call.reply.Bulk(field);
-    call.reply.Bulk(value);
+    call.reply.Field(field, value);
   }
 }
 

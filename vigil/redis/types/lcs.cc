@@ -68,8 +68,7 @@ void Lcs(Call& call) {
   reply.Map(2);
   reply.Bulk("matches");
   ReplyRuns(reply, runs, with_size);
-  reply.Bulk("len");
-  reply.Integer(std::ssize(common));
+  reply.Field("len", std::ssize(common));
 }
 
 }  // namespace vigil::redis

@@ -210,9 +210,7 @@ void BLPop(Call& call) {
     call.Block(*timeout);
     return call.reply.NullArray();
   }
-  call.reply.Array(2);
-  call.reply.Bulk(popped->key);
-  call.reply.Bulk(popped->values[0]);
+  call.reply.Bulks({popped->key, popped->values[0]});
 }
 
 // And BLMPOP.

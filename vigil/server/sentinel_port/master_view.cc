@@ -60,10 +60,7 @@ void WriteFields(const InstanceFields& fields, const InstanceFields& more,
                  Reply& reply) {
   reply.Map(fields.size() + more.size());
   for (const InstanceFields* part : {&fields, &more}) {
-    for (const auto& [name, value] : *part) {
-      reply.Bulk(name);
-      reply.Bulk(value);
-    }
+    for (const auto& [name, value] : *part) reply.Field(name, value);
   }
 }
 
@@ -447,9 +444,7 @@ void MasterView::WriteSentinels(Reply& reply, absl::Time now) const {
 }
 
 void MasterView::WriteMasterAddress(Reply& reply) const {
-  reply.Array(2);
-  reply.Bulk(master_.address.host);
-  reply.Bulk(absl::StrCat(master_.address.port));
+  reply.Bulks({master_.address.host, absl::StrCat(master_.address.port)});
 }
 
 void MasterView::WriteQuorumCheck(Reply& reply) const {

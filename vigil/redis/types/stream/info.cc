@@ -40,15 +40,6 @@ class XInfoReply {
     return ValueOf(std::move(result));
   }
 
-  void Field(std::string_view name, std::string_view text) {
-    reply.Bulk(name);
-    reply.Bulk(text);
-  }
-  void Field(std::string_view name, std::optional<int64_t> number) {
-    reply.Bulk(name);
-    number ? reply.Integer(*number) : reply.Null();
-  }
-
   Reply& reply;
 
  private:
@@ -65,15 +56,15 @@ std::optional<StreamInfo> FindXInfoStream(Call& call,
   return std::nullopt;
 }
 
-void AddGroupPosition(XInfoReply& out, const ConsumerGroupInfo& group) {
-  out.Field("last-delivered-id", group.last_delivered_id.ToString());
-  out.Field("entries-read", group.entries_read);
-  out.Field("lag", group.lag);
+void AddGroupPosition(Reply& reply, const ConsumerGroupInfo& group) {
+  reply.Field("last-delivered-id", group.last_delivered_id.ToString());
+  reply.Field("entries-read", group.entries_read);
+  reply.Field("lag", group.lag);
 }
 
 void AddPendingEntries(XInfoReply& out, const ConsumerGroupHandle<>& group,
                        uint64_t total, const PendingRange& range) {
-  out.Field("pel-count", total);
+  out.reply.Field("pel-count", total);
   out.reply.Bulk("pending");
   for (const PendingStreamEntry& entry : out.ArrayOf(group.Pending(range))) {
     out.reply.Array(range.consumer ? 3 : 4);
@@ -92,14 +83,14 @@ void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
   for (const ConsumerGroupInfo& info : out.ArrayOf(stream.Groups())) {
     const auto group = stream.Group(info.name);
     out.reply.Map(7);
-    out.Field("name", info.name);
-    AddGroupPosition(out, info);
+    out.reply.Field("name", info.name);
+    AddGroupPosition(out.reply, info);
     AddPendingEntries(out, group, info.pending, {.count = count});
     out.reply.Bulk("consumers");
     for (const ConsumerInfo& consumer : out.ArrayOf(group.Consumers())) {
       out.reply.Map(4);
-      out.Field("name", consumer.name);
-      out.Field("seen-time", absl::ToUnixMillis(consumer.seen_at));
+      out.reply.Field("name", consumer.name);
+      out.reply.Field("seen-time", absl::ToUnixMillis(consumer.seen_at));
       AddPendingEntries(out, group, consumer.pending,
                         {.count = count, .consumer = consumer.name});
     }
@@ -123,15 +114,15 @@ void XInfoStream(Call& call) {
   const uint64_t radix_keys = (info->size + 99) / 100;
   XInfoReply out(call);
   out.reply.Map(full ? 9 : 10);
-  out.Field("length", info->size);
-  out.Field("radix-tree-keys", radix_keys);
-  out.Field("radix-tree-nodes", radix_keys + 1);
-  out.Field("last-generated-id", info->last_id.ToString());
-  out.Field("max-deleted-entry-id", info->max_deleted_id.ToString());
-  out.Field("entries-added", info->entries_added);
-  out.Field("recorded-first-entry-id", info->first_id.ToString());
+  out.reply.Field("length", info->size);
+  out.reply.Field("radix-tree-keys", radix_keys);
+  out.reply.Field("radix-tree-nodes", radix_keys + 1);
+  out.reply.Field("last-generated-id", info->last_id.ToString());
+  out.reply.Field("max-deleted-entry-id", info->max_deleted_id.ToString());
+  out.reply.Field("entries-added", info->entries_added);
+  out.reply.Field("recorded-first-entry-id", info->first_id.ToString());
   if (full) return AddFullStream(out, stream, count);
-  out.Field("groups", info->groups);
+  out.reply.Field("groups", info->groups);
   for (const bool last : {false, true}) {
     out.reply.Bulk(last ? "last-entry" : "first-entry");
     const auto end = out.ValueOf(stream.Range({.count = 1, .reverse = last}));
@@ -145,10 +136,10 @@ void XInfoGroups(Call& call) {
   XInfoReply out(call);
   for (const ConsumerGroupInfo& group : out.ArrayOf(stream.Groups())) {
     out.reply.Map(6);
-    out.Field("name", group.name);
-    out.Field("consumers", group.consumers);
-    out.Field("pending", group.pending);
-    AddGroupPosition(out, group);
+    out.reply.Field("name", group.name);
+    out.reply.Field("consumers", group.consumers);
+    out.reply.Field("pending", group.pending);
+    AddGroupPosition(out.reply, group);
   }
 }
 
@@ -161,9 +152,9 @@ void XInfoConsumers(Call& call) {
   XInfoReply out(call);
   for (const ConsumerInfo& consumer : out.ArrayOf(group->Consumers())) {
     out.reply.Map(3);
-    out.Field("name", consumer.name);
-    out.Field("pending", consumer.pending);
-    out.Field("idle", IdleMsSince(call, consumer.seen_at));
+    out.reply.Field("name", consumer.name);
+    out.reply.Field("pending", consumer.pending);
+    out.reply.Field("idle", IdleMsSince(call, consumer.seen_at));
   }
 }
 
@@ -193,10 +184,8 @@ void AddPendingSummary(XInfoReply& out, const ConsumerGroupHandle<>& group) {
   std::vector<ConsumerInfo> consumers = out.ValueOf(group.Consumers());
   std::erase_if(consumers, [](const auto& each) { return each.pending == 0; });
   out.reply.Array(consumers.size());
-  for (const ConsumerInfo& consumer : consumers) {
-    out.reply.Array(2);
-    out.Field(consumer.name, std::to_string(consumer.pending));
-  }
+  for (const ConsumerInfo& consumer : consumers)
+    out.reply.Bulks({consumer.name, std::to_string(consumer.pending)});
 }
 
 void XPending(Call& call) {

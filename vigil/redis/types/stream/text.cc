@@ -113,10 +113,7 @@ void ReplyStreamEntry(Reply& reply, const StreamEntry& entry) {
   reply.Bulk(entry.id.ToString());
   if (entry.fields.empty()) return reply.NullArray();
   reply.Array(2 * entry.fields.size());
-  for (const auto& [name, value] : entry.fields) {
-    reply.Bulk(name);
-    reply.Bulk(value);
-  }
+  for (const auto& [name, value] : entry.fields) reply.Field(name, value);
 }
 
 void ReplyStreamEntries(Reply& reply, const std::vector<StreamEntry>& entries) {
