@@ -7,6 +7,7 @@
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
+#include "vigil/redis/types/arguments.h"
 
 namespace vigil::redis::server {
 namespace {
@@ -244,10 +245,8 @@ void Wait(Call& call) {
   }
   const auto wanted = call.Integer(1);
   if (!wanted) return;
-  const auto ms =
-      call.Integer(2, "ERR timeout is not an integer or out of range");
-  if (!ms) return;
-  if (*ms < 0) return call.reply.Error("ERR timeout is negative");
+  const auto timeout = ParseTimeoutMs(call, 2);
+  if (!timeout) return;
   Session& session = call.session();
   Node& node = *call.service().node();
   const Receipt write = AwaitedWrite(node, session.state().last_write);
@@ -255,12 +254,9 @@ void Wait(Call& call) {
     reply.Integer(CountHolders(node, write));
   };
   if (*wanted <= 0 || !session.may_wait()) return count(call.reply);
-  const absl::Time deadline = *ms == 0
-                                  ? absl::InfiniteFuture()
-                                  : session.now() + absl::Milliseconds(*ms);
   const auto wait = std::make_shared<ReplicaWait>(
       node, write, static_cast<int>(std::min<int64_t>(*wanted, 1000)),
-      session.Defer(deadline, count), session.now());
+      session.Defer(session.now() + *timeout, count), session.now());
   session.CheckWhileDeferred(
       [wait, &session] { return wait->Check(session.now()); });
 }

@@ -31,6 +31,32 @@ std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
   return Refuse(call, error);
 }
 
+size_t ParseFlags(
+    const Call& call, size_t i,
+    std::initializer_list<std::pair<std::string_view, bool*>> flags) {
+  for (; i < call.size(); ++i) {
+    const auto named = std::ranges::find_if(
+        flags, [&](const auto& flag) { return Is(call[i], flag.first); });
+    if (named == flags.end()) break;
+    *named->second = true;
+  }
+  return i;
+}
+
+std::optional<uint64_t> ParsePopCount(Call& call) {
+  if (call.size() < 3) return 1;
+  return ParseAtLeast(call, 2, 0,
+                      "ERR value is out of range, must be positive");
+}
+
+std::optional<absl::Duration> ParseTimeoutMs(Call& call, size_t i) {
+  const auto ms =
+      call.Integer(i, "ERR timeout is not an integer or out of range");
+  if (!ms) return std::nullopt;
+  if (*ms < 0) return Refuse(call, "ERR timeout is negative");
+  return *ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(*ms);
+}
+
 std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
   const std::optional<long double> seconds = ParseDecimal(call[i]);
   if (!seconds)

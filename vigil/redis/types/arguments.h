@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "vigil/redis/dispatch/call.h"
@@ -28,7 +30,7 @@ bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
   return count > 0;
 }
 
-// Runs `store`, which replaces `key` by a collection and returns its size. Replies and notifies.
+// Runs `store`, which replaces `key` and returns its new size. Replies and notifies.
 void StoreResult(Call& call, EventClass type, std::string_view event,
                  std::string_view key, auto store) {
   const bool existed = call.Inspect(key).has_value();
@@ -57,8 +59,17 @@ std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
 std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
                                      std::string_view error);
 
-// Argument `i` of a blocking command, in seconds. 0 becomes infinite.
+// Sets the flags that are named from argument `i` on. Returns the index of the next argument.
+size_t ParseFlags(
+    const Call& call, size_t i,
+    std::initializer_list<std::pair<std::string_view, bool*>> flags);
+
+// "key [count]"; without a count, 1.
+std::optional<uint64_t> ParsePopCount(Call& call);
+
+// Argument `i` of a blocking command, in seconds or in milliseconds. 0 becomes infinite.
 std::optional<absl::Duration> ParseTimeout(Call& call, size_t i);
+std::optional<absl::Duration> ParseTimeoutMs(Call& call, size_t i);
 
 // LMPOP and ZMPOP: [timeout] numkeys key [key ...] `front`|`back` [COUNT count]
 struct MultiPop {

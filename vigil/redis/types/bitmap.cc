@@ -28,10 +28,8 @@ std::optional<uint64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
 }
 
 void GetBit(Call& call) {
-  const auto offset = ParseBitOffset(call, 2);
-  if (!offset) return;
-  const auto bit = call.data().Bitmap(call.Key(1)).Get(*offset);
-  if (call.Check(bit)) call.reply.Integer(*bit);
+  if (const auto offset = ParseBitOffset(call, 2))
+    ReplyCount(call, call.data().Bitmap(call.Key(1)).Get(*offset));
 }
 
 void SetBit(Call& call) {
@@ -70,10 +68,8 @@ void BitCount(Call& call) {
   if (*start < 0 && *end < 0 && *start > *end) return call.reply.Integer(0);
   const auto bits = ParseCountsBits(call, 4);
   if (!bits) return;
-  const auto count = call.data()
-                         .Bitmap({call[1], call.database()})
-                         .Count({*start, end, *bits});
-  if (call.Check(count)) call.reply.Integer(static_cast<int64_t>(*count));
+  const auto bitmap = call.data().Bitmap({call[1], call.database()});
+  ReplyCount(call, bitmap.Count({*start, end, *bits}));
 }
 
 void BitPos(Call& call) {
@@ -105,19 +101,13 @@ void BitOp(Call& call) {
   if (Is(how, "not") && sources.size() != 1)
     return call.reply.Error(
         "ERR BITOP NOT must be called with a single source key.");
-  const bool existed = call.Inspect(call[2]).has_value();
   const auto bitmap = call.data().Bitmap(call.Key(2));
-  const auto size = Is(how, "and")   ? bitmap.StoreAnd(sources)
-                    : Is(how, "or")  ? bitmap.StoreOr(sources)
-                    : Is(how, "xor") ? bitmap.StoreXor(sources)
-                                     : bitmap.StoreNot(sources[0]);
-  if (!call.Check(size)) return;
-  if (size->value > 0) {
-    call.Notify(EventClass::kString, "set", call[2]);
-  } else if (existed) {
-    call.Notify(EventClass::kGeneric, "del", call[2]);
-  }
-  call.reply.Integer(static_cast<int64_t>(size->value));
+  StoreResult(call, EventClass::kString, "set", call[2], [&] {
+    return Is(how, "and")   ? bitmap.StoreAnd(sources)
+           : Is(how, "or")  ? bitmap.StoreOr(sources)
+           : Is(how, "xor") ? bitmap.StoreXor(sources)
+                            : bitmap.StoreNot(sources[0]);
+  });
 }
 
 // Of the operation at argument `i`, whose action is known.

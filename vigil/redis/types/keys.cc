@@ -52,16 +52,10 @@ void SetExpiry(Call& call, absl::Time at, ExpireIf when) {
 template <const TimeUnit& unit>
 void Expire(Call& call) {
   bool nx = false, xx = false, gt = false, lt = false;
-  for (const std::string_view word : call.arguments.subspan(3)) {
-    bool* const flag = Is(word, "nx")   ? &nx
-                       : Is(word, "xx") ? &xx
-                       : Is(word, "gt") ? &gt
-                       : Is(word, "lt") ? &lt
-                                        : nullptr;
-    if (flag == nullptr)
-      return call.reply.Error(Concat({"ERR Unsupported option ", word}));
-    *flag = true;
-  }
+  const size_t end =
+      ParseFlags(call, 3, {{"nx", &nx}, {"xx", &xx}, {"gt", &gt}, {"lt", &lt}});
+  if (end < call.size())
+    return call.reply.Error(Concat({"ERR Unsupported option ", call[end]}));
   if (nx && (xx || gt || lt)) {
     return call.reply.Error(
         "ERR NX and XX, GT or LT options at the same time are not compatible");
@@ -130,25 +124,19 @@ void Copy(Call& call) {
   }
   const auto copied =
       call.data().Key(call.Key(1)).CopyTo({call[2], *database}, options);
-  if (!call.Check(copied)) return;
-  if (copied->value) {
-    call.Notify(EventClass::kNew, "new", call[2], *database);
-    call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
-  }
-  call.reply.Integer(copied->value);
+  if (!ReplyCount(call, copied)) return;
+  call.Notify(EventClass::kNew, "new", call[2], *database);
+  call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
 }
 
 void Move(Call& call) {
   const auto database = call.Database(2);
   if (!database) return;
   const auto moved = call.data().Key(call.Key(1)).MoveTo({call[1], *database});
-  if (!call.Check(moved)) return;
-  if (moved->value) {
-    call.Notify(EventClass::kNew, "new", call[1], *database);
-    call.Notify(EventClass::kGeneric, "move_from", call[1]);
-    call.Notify(EventClass::kGeneric, "move_to", call[1], *database);
-  }
-  call.reply.Integer(moved->value);
+  if (!ReplyCount(call, moved)) return;
+  call.Notify(EventClass::kNew, "new", call[1], *database);
+  call.Notify(EventClass::kGeneric, "move_from", call[1]);
+  call.Notify(EventClass::kGeneric, "move_to", call[1], *database);
 }
 
 void Dump(Call& call) {

@@ -39,16 +39,13 @@ void NotifyListPush(Call& call, ListEnd end, std::string_view key) {
 }
 
 void NotifyListPop(Call& call, ListEnd end, std::string_view key) {
-  call.Notify(EventClass::kList, end == ListEnd::kFront ? "lpop" : "rpop", key);
-  NotifyIfEmptied(call, key);
+  NotifyRemoval(call, EventClass::kList,
+                end == ListEnd::kFront ? "lpop" : "rpop", key);
 }
 
 // --- Reading
 
-void LLen(Call& call) {
-  const auto size = ListAt(call, 1).Size();
-  if (call.Check(size)) call.reply.Integer(static_cast<int64_t>(*size));
-}
+void LLen(Call& call) { ReplyCount(call, ListAt(call, 1).Size()); }
 
 void LIndex(Call& call) {
   // The key is judged before the index.
@@ -111,9 +108,7 @@ template <ListEnd kEnd, bool kOnlyIfExists = false>
 void LPush(Call& call) {
   const auto size = ListAt(call, 1).PushMany(kEnd, call.arguments.subspan(2),
                                              {.only_if_exists = kOnlyIfExists});
-  if (!call.Check(size)) return;
-  if (size->value > 0) NotifyListPush(call, kEnd, call[1]);
-  call.reply.Integer(static_cast<int64_t>(size->value));
+  if (ReplyCount(call, size)) NotifyListPush(call, kEnd, call[1]);
 }
 
 void LInsert(Call& call) {
@@ -144,12 +139,8 @@ void LRem(Call& call) {
   const ListDistance matches(*count == 0 ? INT64_MAX : *count);
   const auto removed = ListAt(call, 1).Remove(
       call[3], {.from = matches.from, .count = matches.steps});
-  if (!call.Check(removed)) return;
-  if (removed->value > 0) {
-    call.Notify(EventClass::kList, "lrem", call[1]);
-    NotifyIfEmptied(call, call[1]);
-  }
-  call.reply.Integer(static_cast<int64_t>(removed->value));
+  if (ReplyCount(call, removed))
+    NotifyRemoval(call, EventClass::kList, "lrem", call[1]);
 }
 
 void LTrim(Call& call) {
@@ -159,10 +150,8 @@ void LTrim(Call& call) {
   if (!last) return;
   const auto removed = ListAt(call, 1).Trim(*first, *last);
   if (!call.Check(removed)) return;
-  if (removed->value > 0 || call.Inspect(call[1])) {
-    call.Notify(EventClass::kList, "ltrim", call[1]);
-    NotifyIfEmptied(call, call[1]);
-  }
+  if (removed->value > 0 || call.Inspect(call[1]))
+    NotifyRemoval(call, EventClass::kList, "ltrim", call[1]);
   call.reply.Ok();
 }
 
@@ -185,10 +174,7 @@ void LPop(Call& call) {
   if (call.size() > 3)
     return call.reply.Error(WrongArityError(call.command.name));
   const bool counted = call.size() == 3;
-  const auto count =
-      counted ? ParseAtLeast(call, 2, 0,
-                             "ERR value is out of range, must be positive")
-              : 1;
+  const auto count = ParsePopCount(call);
   if (!count) return;
   const auto popped =
       PopLists(call, call.arguments.subspan(1, 1), kEnd, *count);

@@ -67,6 +67,16 @@ void ReplyScanOfNames(Call& call,
   call.reply.Bulks(page->items);
 }
 
+std::optional<uint64_t> ParseIntersectionLimit(Call& call, size_t i) {
+  std::optional<uint64_t> limit = 0;
+  for (; limit && i < call.size(); i += 2) {
+    if (!Is(call[i], "limit") || i + 1 == call.size())
+      return Refuse(call, kSyntaxError);
+    limit = ParseAtLeast(call, i + 1, 0, "ERR LIMIT can't be negative");
+  }
+  return limit;
+}
+
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with) {
   if (call.size() == 2) return SampleOptions{};
   const std::optional<int64_t> count = call.Integer(2);

@@ -26,6 +26,9 @@ void BeginScanReply(Call& call, uint64_t cursor);
 void ReplyScanOfNames(Call& call,
                       const absl::StatusOr<MemberPage<std::string>>& page);
 
+// "[LIMIT limit]" from argument `i` on. 0: none.
+std::optional<uint64_t> ParseIntersectionLimit(Call& call, size_t i);
+
 // "key [count [with]]". `with` is a keyword in lower case, such as "withscores".
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with);
 void ReplySampleOfNames(Call& call,

@@ -29,18 +29,6 @@ bool ParseMemberBound(std::string_view text,
 
 }  // namespace
 
-size_t ParseFlags(
-    const Call& call, size_t i,
-    std::initializer_list<std::pair<std::string_view, bool*>> flags) {
-  for (; i < call.size(); ++i) {
-    const auto named = std::ranges::find_if(
-        flags, [&](const auto& flag) { return Is(call[i], flag.first); });
-    if (named == flags.end()) break;
-    *named->second = true;
-  }
-  return i;
-}
-
 std::optional<double> ParseDouble(Call& call, size_t i,
                                   std::string_view error) {
   if (const auto integer = ParseInteger(call[i]))

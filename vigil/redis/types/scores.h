@@ -4,20 +4,13 @@
 #define VIGIL_REDIS_TYPES_SCORES_H_
 
 #include <cstddef>
-#include <initializer_list>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {
-
-// Sets the flags that are named from argument `i` on. Returns the index of the next argument.
-size_t ParseFlags(
-    const Call& call, size_t i,
-    std::initializer_list<std::pair<std::string_view, bool*>> flags);
 
 // Argument `i`. It may be infinite.
 std::optional<double> ParseDouble(

@@ -49,15 +49,13 @@ void SMove(Call& call) {
 
 void SPop(Call& call) {
   if (call.size() > 3) return call.reply.Error(kSyntaxError);
-  const bool many = call.size() == 3;
-  const int64_t count = many ? ParseInteger(call[2]).value_or(-1) : 1;
-  if (count < 0)
-    return call.reply.Error("ERR value is out of range, must be positive");
-  const auto popped = SetOf(call).PopMany(static_cast<uint64_t>(count));
+  const auto count = ParsePopCount(call);
+  if (!count) return;
+  const auto popped = SetOf(call).PopMany(*count);
   if (!call.Check(popped)) return;
   const std::vector<std::string>& members = popped->value;
   if (!members.empty()) NotifyRemoval(call, EventClass::kSet, "spop", call[1]);
-  if (many) return ReplyAsSet(call, members);
+  if (call.size() == 3) return ReplyAsSet(call, members);
   members.empty() ? call.reply.Null() : call.reply.Bulk(members[0]);
 }
 
@@ -103,15 +101,9 @@ void SInterCard(Call& call) {
   if (end > call.size())
     return call.reply.Error(
         "ERR Number of keys can't be greater than number of args");
-  int64_t limit = 0;
-  for (size_t i = end; i < call.size(); i += 2) {
-    if (!Is(call[i], "limit") || i + 1 == call.size())
-      return call.reply.Error(kSyntaxError);
-    limit = ParseInteger(call[i + 1]).value_or(-1);
-    if (limit < 0) return call.reply.Error("ERR LIMIT can't be negative");
-  }
-  ReplyCount(call, SetOf(call, 2).IntersectionSize(
-                       OtherSets(call, 3, end), static_cast<uint64_t>(limit)));
+  if (const auto limit = ParseIntersectionLimit(call, end))
+    ReplyCount(
+        call, SetOf(call, 2).IntersectionSize(OtherSets(call, 3, end), *limit));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
 #include "vigil/types/key.h"
 
@@ -22,15 +23,9 @@ void ReplySorted(Call& call, const SortOptions& options) {
 
 void StoreSorted(Call& call, const SortOptions& options,
                  std::string_view list) {
-  const bool existed = call.Inspect(list).has_value();
-  const auto size = call.data().Key(call.Key(1)).SortInto(list, options);
-  if (!call.Check(size)) return;
-  if (size->value > 0) {
-    call.Notify(EventClass::kList, "sortstore", list);
-  } else if (existed) {
-    call.Notify(EventClass::kGeneric, "del", list);
-  }
-  call.reply.Integer(static_cast<int64_t>(size->value));
+  StoreResult(call, EventClass::kList, "sortstore", list, [&] {
+    return call.data().Key(call.Key(1)).SortInto(list, options);
+  });
 }
 
 // A pattern makes names of keys from the data. False: it has replied with the error.

@@ -225,10 +225,7 @@ template <ScoreEnd end>
 void ZPop(Call& call) {
   if (call.size() > 3) return call.reply.Error(kSyntaxError);
   const bool counted = call.size() == 3;
-  const auto count =
-      counted ? ParseAtLeast(call, 2, 0,
-                             "ERR value is out of range, must be positive")
-              : 1;
+  const auto count = ParsePopCount(call);
   if (!count) return;
   const auto popped = ZPopFrom(
       call, {call.arguments.subspan(1, 1), end == ScoreEnd::kMax, *count});
@@ -326,13 +323,8 @@ void ZCombine(Call& call) {
 void ZInterCard(Call& call) {
   const auto keys = ZParseOperands(call, 1);
   if (!keys) return;
-  std::optional<uint64_t> limit = 0;
-  for (size_t i = 2 + keys->size(); i < call.size(); i += 2) {
-    if (!Is(call[i], "limit") || i + 1 == call.size())
-      return call.reply.Error(kSyntaxError);
-    limit = ParseAtLeast(call, i + 1, 0, "ERR LIMIT can't be negative");
-    if (!limit) return;
-  }
+  const auto limit = ParseIntersectionLimit(call, 2 + keys->size());
+  if (!limit) return;
   const auto first = call.data().SortedSet({keys->front(), call.database()});
   ReplyCount(call, first.IntersectionSize(keys->subspan(1), *limit));
 }

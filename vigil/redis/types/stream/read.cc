@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "vigil/redis/resp/text.h"
+#include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
 #include "vigil/redis/types/stream/text.h"
 
@@ -25,17 +26,13 @@ struct XReadArguments {
 constexpr char kXReadTooLargeError[] =
     "ERR the reply takes more than 512 MiB; use a smaller COUNT";
 
-bool ParseXReadBlock(Call& call, size_t i, absl::Duration& timeout) {
+std::optional<absl::Duration> ParseXReadBlock(Call& call, size_t i) {
   if (call.from_script())
-    return Reject(
+    return Refuse(
         call,
         Concat({"ERR ", call[0],
                 " command is not allowed with BLOCK option from scripts"}));
-  const auto ms =
-      call.Integer(i, "ERR timeout is not an integer or out of range");
-  if (!ms) return false;
-  timeout = *ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(*ms);
-  return *ms >= 0 || Reject(call, "ERR timeout is negative");
+  return ParseTimeoutMs(call, i);
 }
 
 bool ParseXRead(Call& call, XReadArguments& read) {
@@ -48,7 +45,8 @@ bool ParseXRead(Call& call, XReadArguments& read) {
   for (size_t i = 1; i < call.size(); ++i) {
     const size_t more = call.size() - i - 1;
     if (more >= 1 && Is(call[i], "block")) {
-      if (!ParseXReadBlock(call, ++i, read.block.emplace())) return false;
+      read.block = ParseXReadBlock(call, ++i);
+      if (!read.block) return false;
     } else if (more >= 1 && Is(call[i], "count")) {
       if (!ParseStreamCount(call, ++i, read.count)) return false;
       if (read.count == 0) read.count = UINT64_MAX;
