@@ -2,18 +2,109 @@
 #include <algorithm>
 #include <iostream>
 #include <sstream>
+#include <string>
 #include <string_view>
+#include <utility>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "vigil/cli/collection_text.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/client.h"
 #include "vigil/operation.h"
 #include "vigil/reason.h"
+#include "vigil/vigil.h"
 
 namespace vigil::cli {
 namespace {
+
+// The parts of an element have tabs between them.
+std::string ElementLine(const std::string& value) { return Printable(value); }
+std::string ElementLine(const std::pair<std::string, std::string>& field) {
+  return Printable(field.first) + "\t" + Printable(field.second);
+}
+std::string ElementLine(const ScoredMember& each) {
+  return Printable(each.member) + "\t" + ScoreText(each.score);
+}
+std::string ElementLine(const StreamEntry& entry) {
+  std::string line = entry.id.ToString();
+  for (const auto& field : entry.fields) line += "\t" + ElementLine(field);
+  return line;
+}
+
+// read(count) returns the next elements; none at the end.
+template <typename Read>
+absl::Status PrintInSteps(Read read) {
+  for (uint32_t count = 1024; std::cout.good();) {
+    const auto elements = read(count);
+    if (ReasonOf(elements.status()) == Reason::kTooLarge && count > 1) {
+      count /= 4;
+      continue;
+    }
+    if (!elements.ok() || elements->empty()) return elements.status();
+    for (const auto& each : *elements) std::cout << ElementLine(each) << "\n";
+  }
+  return absl::OkStatus();
+}
+
+template <typename Scanned>
+absl::Status PrintByScan(const Scanned& handle) {
+  uint64_t cursor = 0;
+  bool done = false;
+  return PrintInSteps(
+      [&](uint32_t count) -> absl::StatusOr<decltype(handle.Scan()->items)> {
+        decltype(handle.Scan()->items) items;
+        while (!done && items.empty()) {
+          auto page = handle.Scan({.cursor = cursor, .count = count});
+          if (!page.ok()) return page.status();
+          items = std::move(page->items);
+          cursor = page->cursor;
+          done = cursor == 0;
+        }
+        return items;
+      });
+}
+
+template <typename Range>
+absl::Status PrintByRank(Range range) {
+  int64_t next = 0;
+  return PrintInSteps([&](uint32_t count) {
+    auto elements = range(next, next + count - 1);
+    if (elements.ok()) next += std::ssize(*elements);
+    return elements;
+  });
+}
+
+// A line for each element. It reads from the master, in steps: what is written meanwhile may
+// or may not show.
+absl::Status PrintCollection(Client& client, const KeyName& key) {
+  const absl::StatusOr<KeyInfo> info = client.Inspect(key.name, {key.database});
+  if (!info.ok()) return info.status();
+  switch (info->type) {
+    case ValueType::kString:
+      break;
+    case ValueType::kHash:
+      return PrintByScan(client.Hash(key));
+    case ValueType::kSet:
+      return PrintByScan(client.UnorderedSet(key));
+    case ValueType::kList:
+      return PrintByRank([&](int64_t first, int64_t last) {
+        return client.List(key).Range(first, last);
+      });
+    case ValueType::kSortedSet:
+      return PrintByRank([&](int64_t first, int64_t last) {
+        return client.SortedSet(key).Range({.first = first, .last = last});
+      });
+    case ValueType::kStream:
+      return PrintInSteps([&, last = StreamId{}](uint32_t count) mutable {
+        auto entries = client.Stream(key).Read(last, {.count = count});
+        if (entries.ok() && !entries->empty()) last = entries->back().id;
+        return entries;
+      });
+  }
+  return absl::AbortedError("the key was replaced meanwhile; try again");
+}
 
 void PrintDetails(uint64_t version, absl::Time expires_at) {
   const absl::Duration ttl =
