@@ -47,9 +47,7 @@ absl::Status Membership::Place(const Config& config) {
 Options Membership::OptionsFor(const Config& config) {
   Options options = config.NodeOptions();
   options.data_dir = folder_.data_dir();
-  options.logger = [this](LogSeverity severity, std::string_view line) {
-    process_.Log(severity, line);
-  };
+  options.logger = process_.logger();
   if (is_private()) {  // nobody could join
     options.group.clear();
     options.min_replicas_to_write = 0;

@@ -34,9 +34,7 @@ inline absl::Status Restrict(Service& service, const Config& config) {
 inline RedisServerOptions PortOptionsOf(const Config& config,
                                         const Process& process) {
   RedisServerOptions options = config.PortOptions();
-  options.logger = [&process](LogSeverity severity, std::string_view line) {
-    process.Log(severity, line);
-  };
+  options.logger = process.logger();
   return options;
 }
 

@@ -46,9 +46,7 @@ RedisFollowerOptions FollowerOptionsOf(const Config& config,
           .tls = addresses.tls(),
           .announced_host = config.Text("replica-announce-ip"),
           .announced_port = addresses.announced_port(),
-          .logger = [&process](LogSeverity severity, std::string_view line) {
-            process.Log(severity, line);
-          }};
+          .logger = process.logger()};
 }
 
 // A backup job may be copying the file that Redis wrote by its default save points.

@@ -6,6 +6,7 @@
 #define VIGIL_SERVER_PROCESS_PROCESS_H_
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -29,6 +30,8 @@ class Process {
   ~Process();
 
   void Log(LogSeverity severity, std::string_view text) const;
+  // Log, for the options of a node, a port or a follower.
+  auto logger() const { return std::bind_front(&Process::Log, this); }
   void Notice(std::string_view text) const { Log(LogSeverity::kNotice, text); }
   void Warn(std::string_view text) const { Log(LogSeverity::kWarning, text); }
   // Unless `status` is OK, or `last`. For what is tried again and again.

@@ -13,9 +13,11 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <system_error>
 
 #include "engine/base/durable_file.h"
+#include "engine/base/input_file.h"
 
 namespace vigil::redis {
 namespace {
@@ -94,15 +96,9 @@ absl::Status Overwrite(const ConfigFile& old, const std::string& text) {
 }  // namespace
 
 absl::StatusOr<ConfigFile> ReadFile(const std::string& path) {
-  const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.get() < 0) return SystemError(path);
-  std::string text;
-  char block[4096];
-  while (const ssize_t got = read(file.get(), block, sizeof block)) {
-    if (got < 0) return SystemError(path);
-    text.append(block, got);
-  }
-  return ConfigFile{path, text};
+  const std::optional<std::string> text = ReadWholeFile(path);
+  if (!text) return SystemError(path);
+  return ConfigFile{path, *text};
 }
 
 ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,

@@ -36,11 +36,8 @@ Monitor::Monitor(const MonitorConfig& config, const Owner& owner)
 }
 
 Monitor::~Monitor() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.NotifyOne();
+  stopping_ = true;
+  news_.Notify();
   thread_.Join();
 }
 
@@ -71,10 +68,7 @@ void Monitor::OnReport(const WitnessReport& report) {
         (report.master.empty() || report.epoch != view.report().epoch);
     view.OnReport(report, absl::Now());
   });
-  if (is_failover) return;  // questions would slow it down
-  const MutexLock lock(mutex_);
-  has_news_ = true;
-  wake_.NotifyOne();
+  if (!is_failover) news_.Notify();  // questions would slow a failover down
 }
 
 absl::StatusOr<ServerConnection> Monitor::ConnectTo(
@@ -108,9 +102,7 @@ absl::Status Monitor::Failover() {
 
 void Monitor::Reset() {
   resetting_ = true;
-  const MutexLock lock(mutex_);
-  has_news_ = true;
-  wake_.NotifyOne();
+  news_.Notify();
 }
 
 // Sentinels that do this at the same time choose the same servers, so the floor holds.
@@ -134,6 +126,7 @@ void Monitor::RemoveTheDead(const MasterView& seen) {
 // --- The thread
 
 void Monitor::Run() {
+  uint64_t seen = 0;
   for (absl::Duration pause = kRoundPauseMin; !stopping_;) {
     if (resetting_.exchange(false)) {
       RemoveTheDead(Snapshot());
@@ -145,17 +138,10 @@ void Monitor::Run() {
     if (const auto witness = link_.witness();
         witness && pause == kRoundPauseMax)
       WarnOnce("No server answers", witness->health());
-    pause =
-        AwaitNews(pause) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
+    const bool has_news = news_.WaitPast(seen, SystemClock().Mono() + pause);
+    if (has_news) seen = news_.Seen();
+    pause = has_news ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
   }
-}
-
-bool Monitor::AwaitNews(absl::Duration time) {
-  const MonoTime deadline = SystemClock().Mono() + time;
-  const MutexLock lock(mutex_);
-  while (!has_news_ && !stopping_ && wake_.WaitUntil(mutex_, deadline))
-    continue;
-  return std::exchange(has_news_, false);
 }
 
 void Monitor::Round() {

@@ -17,6 +17,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/mutex.h"
+#include "engine/base/signal.h"
 #include "engine/base/thread.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
@@ -56,8 +57,6 @@ class Monitor {
   void OnReport(const WitnessReport& report);
   void Run();
   void Round();
-  // True: there is news.
-  bool AwaitNews(absl::Duration time);
   absl::StatusOr<ServerConnection> ConnectTo(const Endpoint& server,
                                              const MonitorConfig& config) const;
   bool Answers(const Endpoint& server, const MonitorConfig& config) const;
@@ -77,10 +76,9 @@ class Monitor {
 
   Mutex mutex_;
   MasterView view_ ABSL_GUARDED_BY(mutex_);
-  bool has_news_ ABSL_GUARDED_BY(mutex_) = false;
-  std::atomic<bool> stopping_ = false;  // set under the lock, for `wake_`
+  std::atomic<bool> stopping_ = false;
   std::atomic<bool> resetting_ = false;
-  CondVar wake_;
+  Signal news_;  // for the thread: a report, or one of these two
 
   struct {              // the thread's
     std::string group;  // empty: no server has answered
