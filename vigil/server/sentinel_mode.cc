@@ -2,7 +2,6 @@
 // has no data.
 #include <unistd.h>
 
-#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <map>

@@ -6,7 +6,6 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/server.h"

@@ -1,6 +1,5 @@
 // The subcommands of CLIENT for client-side caching (session/tracking.h).
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>

@@ -7,7 +7,6 @@
 #include <chrono>
 #include <exception>
 #include <list>
-#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>

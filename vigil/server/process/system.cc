@@ -11,8 +11,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <functional>
-#include <memory>
 #include <optional>
 #include <system_error>
 

@@ -2,7 +2,6 @@
 // ends the process if it gets none. So what a call can need is checked first.
 
 #include <algorithm>
-#include <cmath>
 #include <cstddef>
 #include <string_view>
 
