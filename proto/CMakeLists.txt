@@ -7,19 +7,14 @@ foreach(file IN LISTS protos)
   cmake_path(GET file STEM stem)
   set(out ${include}/proto/${stem})
   add_custom_command(
-    OUTPUT ${out}.pb.cc ${out}.pb.h ${out}.grpc.pb.cc ${out}.grpc.pb.h
-    COMMAND protobuf::protoc
-      --proto_path=${PROJECT_SOURCE_DIR}
-      --cpp_out=${include}
-      --grpc_out=${include}
-      --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
-      ${file}
+    OUTPUT ${out}.pb.cc ${out}.pb.h
+    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${include} ${file}
     DEPENDS ${protos}  # all: one file may import another
-    COMMENT "Generating ${stem}.pb and ${stem}.grpc.pb"
+    COMMENT "Generating ${stem}.pb"
     VERBATIM)
   # Each of these defines the same static names.
   set_source_files_properties(${out}.pb.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  list(APPEND generated ${out}.pb.cc ${out}.grpc.pb.cc)
+  list(APPEND generated ${out}.pb.cc)
 endforeach()
 
 # admin/ gets no generated code, only descriptors (README.md).
@@ -38,8 +33,7 @@ list(APPEND generated ${out}.inc)
 
 add_library(vigil_proto STATIC ${generated})
 target_include_directories(vigil_proto SYSTEM PUBLIC ${include})
-# Without NDEBUG, gRPC's stubs call a function that a release of Abseil lacks
-# (abseil/abseil-cpp#1624).
+# Protobuf's assertions check nothing of ours.
 target_compile_definitions(vigil_proto PRIVATE NDEBUG)
 if(VIGIL_SANITIZE)
   target_compile_options(vigil_proto PRIVATE -O0)  # compiles sooner

@@ -1,7 +1,7 @@
 // GrpcClientStream: the dialling end of a bidirectional stream, on a GrpcLoop.
 //
-//   let in, if the peer demands it ─▶ Prepare ─▶ connected ─▶ messages ─▶ OnEnd
-//      └── no address, no connection, refused, or not in time ───────────▶ OnEnd
+//   authenticated, if the peer demands it ─▶ connected ─▶ messages ─▶ OnEnd
+//      └── no address, no connection, refused, or not in time ──────▶ OnEnd
 //
 // Messages that are sent before the stream has begun wait (grpc_writer.h).
 //
@@ -11,7 +11,9 @@
 #ifndef VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
 #define VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
 
+#include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/support/async_stream.h>
 
 #include <atomic>
 #include <memory>
@@ -25,8 +27,8 @@
 #include "engine/base/mutex.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_connection.h"
-#include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_unary.h"
 #include "replication/net/grpc_writer.h"
 
 namespace vigil::replication {
@@ -41,10 +43,6 @@ class GrpcClientStream {
   class Handler {
    public:
     virtual ~Handler() = default;
-    // Makes the call with a stub.
-    virtual std::unique_ptr<Rpc> Prepare(
-        const std::shared_ptr<grpc::Channel>& channel,
-        grpc::ClientContext& context, grpc::CompletionQueue& queue) = 0;
     // May block, and the peer then waits. An error ends the stream.
     virtual absl::Status OnMessage(In message) = 0;
     // The last call. `why`: the error of OnMessage, or that of the call in words
@@ -52,9 +50,12 @@ class GrpcClientStream {
     virtual void OnEnd(const absl::Status& why) = 0;
   };
 
-  GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, Handler& handler)
+  // `path`: of the method, such as "/vigil.v1.Replication/Sync".
+  GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, const char* path,
+                   Handler& handler)
       : loop_(loop),
         connection_(std::move(connection)),
+        path_(path),
         handler_(handler),
         writer_(loop) {
     loop_.Post([this] { Authenticate(); });
@@ -74,9 +75,7 @@ class GrpcClientStream {
   // Ends the stream soon. Does not block. Idempotent.
   void Cancel() {
     writer_.Close();
-    MutexLock lock(mu_);
-    cancelled_ = true;
-    if (authentication_ != nullptr) authentication_->Cancel();
+    authentication_.Cancel();
     context_.TryCancel();
   }
 
@@ -92,21 +91,17 @@ class GrpcClientStream {
 
   void Authenticate() {
     if (connection_.channel() == nullptr) return End(connection_.Unresolved());
-    if (!connection_.credentials()->security.requires_authentication())
-      return Open({});
-    // End() waits for the lock, so this object lives until it is released.
-    MutexLock lock(mu_);
-    authentication_ = AuthenticationCall::Start(
-        loop_, connection_, absl::Now() + kAuthenticationTimeout,
-        [this](const absl::StatusOr<std::string>& pass) {
-          pass.ok() ? Open(*pass) : End(pass.status());
-        });
-    if (cancelled_) authentication_->Cancel();
+    if (!connection_.security().requires_authentication()) return Open({});
+    RequestPass(authentication_,
+                [this](const absl::StatusOr<std::string>& pass) {
+                  pass.ok() ? Open(*pass) : End(pass.status());
+                });
   }
 
   void Open(const std::string& pass) {
     ShowPass(pass, context_);
-    rpc_ = handler_.Prepare(connection_.channel(), context_, *loop_.queue());
+    rpc_ = grpc::TemplatedGenericStub<Out, In>(connection_.channel())
+               .PrepareCall(&context_, path_, loop_.queue());
     rpc_->StartCall(&started_);
   }
 
@@ -138,11 +133,8 @@ class GrpcClientStream {
 
   void OnFinished() {
     // A write may not have ended yet.
-    writer_.Finish([this] {
-      End(error_.ok() ? FailureInWords(status_, connection_.address(),
-                                       connection_.credentials()->security.tls)
-                      : error_);
-    });
+    writer_.Finish(
+        [this] { End(error_.ok() ? connection_.InWords(status_) : error_); });
   }
 
   void End(const absl::Status& why) {
@@ -157,7 +149,10 @@ class GrpcClientStream {
 
   GrpcLoop& loop_;
   const GrpcConnection connection_;
+  const char* const path_;
   Handler& handler_;
+  UnaryCaller authentication_{loop_, connection_,
+                              absl::Now() + kAuthenticationTimeout};
   Writer writer_;
   grpc::ClientContext context_;
   std::unique_ptr<Rpc> rpc_;
@@ -171,8 +166,6 @@ class GrpcClientStream {
 
   Mutex mu_;
   CondVar changed_;
-  std::shared_ptr<AuthenticationCall> authentication_ ABSL_GUARDED_BY(mu_);
-  bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
 };
 

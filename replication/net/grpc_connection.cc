@@ -35,7 +35,7 @@ GrpcConnection::GrpcConnection(
   // Also the server name of the TLS handshake.
   if (!address_.starts_with("unix:"))
     arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
-  channel_ = MakeChannel(authority, credentials_->security, message_bytes_max,
+  channel_ = MakeChannel(authority, security(), message_bytes_max,
                          std::move(arguments), decompress, TargetOf(endpoint_));
 }
 

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "replication/auth/credentials.h"
 #include "replication/dns/resolver.h"
+#include "replication/net/grpc_credentials.h"
 
 namespace vigil::replication {
 
@@ -35,9 +36,13 @@ class GrpcConnection {
   const std::shared_ptr<const Credentials::Version>& credentials() const {
     return credentials_;
   }
+  const Security& security() const { return credentials_->security; }
   // Null: the address has no endpoint yet, and Unresolved() says why.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   absl::Status Unresolved() const;
+  bool IsIn(grpc_connectivity_state state) const {
+    return channel_ && channel_->GetState(/*try_to_connect=*/false) == state;
+  }
 
   // As those of Resolver.
   void Reached() const;
@@ -47,6 +52,9 @@ class GrpcConnection {
   std::string NextEndpoint() const;
   bool IsOutdated() const;
 
+  absl::Status InWords(const grpc::Status& status) const {
+    return FailureInWords(status, address_, security().tls);
+  }
   // Adds to the error of a call what gRPC does not know: where it waited in vain,
   // and that DNS has failed.
   absl::Status Explain(const absl::Status& why) const;

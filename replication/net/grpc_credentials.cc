@@ -14,7 +14,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
-#include "engine/base/reason.h"
 #include "replication/auth/openssl_certificate.h"
 
 namespace vigil::replication {
@@ -237,11 +236,7 @@ absl::Status FailureInWords(const grpc::Status& status,
   const auto code = static_cast<absl::StatusCode>(status.error_code());
   if (code == absl::StatusCode::kUnauthenticated ||
       code == absl::StatusCode::kPermissionDenied) {
-    absl::Status refused(
-        code, absl::StrCat(address, " refused this node: ", message));
-    if (const std::string reason = status.error_details(); !reason.empty())
-      refused.SetPayload(engine::kReasonPayload, absl::Cord(reason));
-    return refused;
+    return {code, absl::StrCat(address, " refused this node: ", message)};
   }
   if (code != absl::StatusCode::kUnavailable) return {code, message};
   if (const size_t verdict = message.find(kVerdict);

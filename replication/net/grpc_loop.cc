@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/base/clock.h"
+#include "replication/net/grpc_service.h"
 
 namespace vigil::replication {
 namespace {
@@ -47,8 +48,7 @@ GrpcLoop::~GrpcLoop() {
 }
 
 bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
-  for (GrpcService* service : services)
-    builder_.RegisterService(service->service());
+  for (GrpcService* service : services) builder_.RegisterService(service);
   server_ = builder_.BuildAndStart();
   if (server_ == nullptr) return false;
   for (GrpcService* service : services) service->Serve(*this);

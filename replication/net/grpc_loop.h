@@ -32,10 +32,11 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 #include "replication/dns/resolver.h"
-#include "replication/net/grpc_service.h"
 #include "replication/net/loop_handoff.h"
 
 namespace vigil::replication {
+
+class GrpcService;
 
 // What to do when an operation on the queue has ended. The tag of the operation
 // is the address of its GrpcEvent.

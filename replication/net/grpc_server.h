@@ -13,7 +13,6 @@
 #include "engine/base/logger.h"
 #include "replication/auth/credentials.h"
 #include "replication/net/connection_source.h"
-#include "replication/net/grpc_service.h"
 
 namespace grpc {
 class ServerCredentials;
@@ -23,6 +22,8 @@ namespace vigil::replication {
 
 class Acceptor;
 class ConnectionTable;
+class GrpcLoop;
+class GrpcService;
 class ListeningSockets;
 
 // Lifetime: all that uses loop() must have ended before it is destroyed.

@@ -11,13 +11,17 @@
 #define VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_
 
 #include <grpcpp/grpcpp.h>
+#include <grpcpp/support/async_stream.h>
 
 #include <cstddef>
 #include <memory>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "engine/base/mutex.h"
+#include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_service.h"
 #include "replication/net/grpc_writer.h"
 
 namespace vigil::replication {
@@ -34,31 +38,28 @@ class GrpcServerStream
   // Takes the next call of the method. REQUIRES: a shared_ptr owns this object.
   void Await() {
     self_ = this->shared_from_this();
-    Request(call_->context, call_->rpc, *loop_.queue(), &accepted_);
+    grpc::ServerCompletionQueue* const queue = method_.loop->queue();
+    method_.service.RequestAsyncBidiStreaming(
+        method_.number, &call_->context, &call_->rpc, queue, queue, &accepted_);
   }
 
  protected:
   // Reads nothing more while `unsent_max` messages or more wait to be sent.
-  GrpcServerStream(GrpcLoop& loop, size_t unsent_max)
-      : loop_(loop),
+  GrpcServerStream(const GrpcService::Method& method, size_t unsent_max)
+      : method_(method),
         unsent_max_(unsent_max),
-        writer_(loop),
-        call_(std::make_unique<Call>(loop)) {}
+        writer_(*method.loop),
+        call_(std::make_unique<Call>(*method.loop)) {}
 
-  // Asks the server for the next call.
-  virtual void Request(grpc::ServerContext& context, Rpc& rpc,
-                       grpc::ServerCompletionQueue& queue, void* tag) = 0;
-  // A call has come. Await the next one with another object first. An error
-  // refuses the call.
-  virtual grpc::Status OnCall(grpc::ServerContext& context) = 0;
+  // A call has come. An error refuses it.
+  virtual absl::Status OnCall(grpc::ServerContext& context) = 0;
   // May block, and the peer then waits. An error ends the stream.
-  virtual grpc::Status OnMessage(In message) = 0;
+  virtual absl::Status OnMessage(In message) = 0;
   // No further message comes. What waits to be sent still is, unless the stream
   // is cancelled.
-  virtual void OnEnd(const grpc::Status& status) = 0;
+  virtual void OnEnd(const absl::Status& /*why*/) {}
 
   Writer& writer() { return writer_; }
-  GrpcLoop& loop() { return loop_; }
 
   // Ends the stream soon. Does not block. Idempotent.
   void Cancel() {
@@ -81,17 +82,18 @@ class GrpcServerStream
       const auto last = std::move(self_);
       return;
     }
-    // First, because OnCall may send, and Send() waits for this.
+    method_.await(method_);
+    // Before OnCall, which may send: Send() waits for this.
     writer_.Open(call_->rpc);
-    if (const grpc::Status status = OnCall(call_->context); !status.ok())
-      return call_->rpc.Finish(status, &finished_);
+    if (const absl::Status status = OnCall(call_->context); !status.ok())
+      return call_->rpc.Finish(ToGrpc(status), &finished_);
     Read();
   }
 
   void Read() { call_->rpc.Read(&call_->in, &read_); }
 
   void OnRead(bool ok) {
-    grpc::Status status;
+    absl::Status status;
     if (ok) {
       status = OnMessage(std::move(call_->in));
       call_->in.Clear();
@@ -99,7 +101,8 @@ class GrpcServerStream
         return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
     }
     OnEnd(status);
-    writer_.Finish([this, status] { call_->rpc.Finish(status, &finished_); });
+    writer_.Finish(
+        [this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
   }
 
   // The server cannot shut down before the call is freed, whoever still holds
@@ -110,7 +113,7 @@ class GrpcServerStream
     call_ = nullptr;
   }
 
-  GrpcLoop& loop_;
+  const GrpcService::Method& method_;
   const size_t unsent_max_;
   Writer writer_;
   GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};

@@ -13,6 +13,12 @@
 #define VIGIL_REPLICATION_NET_GRPC_WRITER_H_
 
 #include <grpcpp/grpcpp.h>
+// How gRPC reads and writes protobuf's messages. Newer versions have moved it.
+#if __has_include(<grpcpp/impl/proto_utils.h>)
+#include <grpcpp/impl/proto_utils.h>
+#else
+#include <grpcpp/impl/codegen/proto_utils.h>
+#endif
 
 #include <cstddef>
 #include <deque>

@@ -5,16 +5,19 @@
 #include <string>
 #include <utility>
 
-#include "proto/replication.grpc.pb.h"
+#include "proto/replication.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
+#include "replication/net/grpc_service.h"
 #include "replication/rpc/grpc_parts.h"
 #include "replication/rpc/wire.h"
 
 namespace vigil::replication {
 namespace {
+
+constexpr char kSyncPath[] = "/vigil.v1.Replication/Sync";
 
 // --- The replica's end
 
@@ -30,7 +33,7 @@ class ClientLink final
       : id_(id),
         handler_(handler),
         parts_(message_bytes_max),
-        stream_(loop, std::move(connection), *this) {}
+        stream_(loop, std::move(connection), kSyncPath, *this) {}
 
   bool Send(Message message) override {
     v1::FromReplica out;
@@ -46,15 +49,6 @@ class ClientLink final
   void Close() override { stream_.Cancel(); }
 
  private:
-  using Stream = GrpcClientStream<v1::FromReplica, v1::FromMaster>;
-
-  std::unique_ptr<Stream::Rpc> Prepare(
-      const std::shared_ptr<grpc::Channel>& channel,
-      grpc::ClientContext& context, grpc::CompletionQueue& queue) override {
-    stub_ = v1::Replication::NewStub(channel);
-    return stub_->PrepareAsyncSync(&context, &queue);
-  }
-
   absl::Status OnMessage(v1::FromMaster in) override {
     auto whole = parts_.Add(std::move(in));
     if (!whole.ok()) return whole.status();
@@ -72,11 +66,11 @@ class ClientLink final
     handler_.OnClosed(id_, std::move(why));
   }
 
-  std::unique_ptr<v1::Replication::Stub> stub_;
   const LinkId id_;
   LinkHandler& handler_;
   PartCollector parts_;
-  Stream stream_;  // last: its handler uses the rest
+  // Last: its handler uses the rest.
+  GrpcClientStream<v1::FromReplica, v1::FromMaster> stream_;
 };
 
 class GrpcTransport final : public Transport {
@@ -118,21 +112,17 @@ constexpr size_t kCompressedBytesMin = 1 << 10;
 // More than a master has under way to a replica that reads.
 constexpr size_t kUnsentMax = 64;
 
-// What all accepted links share.
-struct Accepting {
-  LinkAcceptor& acceptor;
-  Authenticator& authenticator;
-  const bool compress;
-  v1::Replication::AsyncService service;
-};
-
 // May outlive its stream: Send() returns false after the call has ended.
 class ServerLink final
     : public Link,
       public GrpcServerStream<v1::FromReplica, v1::FromMaster> {
  public:
-  ServerLink(GrpcLoop& loop, Accepting& accepting)
-      : GrpcServerStream(loop, kUnsentMax), accepting_(accepting) {}
+  ServerLink(const GrpcService::Method& method, LinkAcceptor& acceptor,
+             Authenticator& authenticator, bool compress)
+      : GrpcServerStream(method, kUnsentMax),
+        acceptor_(acceptor),
+        authenticator_(authenticator),
+        compress_(compress) {}
 
   bool Send(Message message) override {
     v1::FromMaster out;
@@ -149,57 +139,32 @@ class ServerLink final
   void Close() override { Cancel(); }
 
  private:
-  void Request(grpc::ServerContext& context, Rpc& rpc,
-               grpc::ServerCompletionQueue& queue, void* tag) override {
-    accepting_.service.RequestSync(&context, &rpc, &queue, &queue, tag);
-  }
-
-  grpc::Status OnCall(grpc::ServerContext& context) override {
-    std::make_shared<ServerLink>(loop(), accepting_)->Await();
-    if (grpc::Status s = accepting_.authenticator.Authenticate(context);
-        !s.ok())
+  absl::Status OnCall(grpc::ServerContext& context) override {
+    if (absl::Status s = authenticator_.Authenticate(context); !s.ok())
       return s;
-    if (accepting_.compress)
-      context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
-    id_ = accepting_.acceptor.OnAccepted(
+    if (compress_) context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
+    id_ = acceptor_.OnAccepted(
         std::static_pointer_cast<ServerLink>(shared_from_this()));
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
 
-  grpc::Status OnMessage(v1::FromReplica in) override {
+  absl::Status OnMessage(v1::FromReplica in) override {
     absl::StatusOr<Message> message = FromProto(std::move(in));
-    if (!message.ok()) {
-      return {grpc::StatusCode::INVALID_ARGUMENT,
-              std::string(message.status().message())};
-    }
-    accepting_.acceptor.OnMessage(id_, *std::move(message));
-    return grpc::Status::OK;
+    if (!message.ok()) return message.status();
+    acceptor_.OnMessage(id_, *std::move(message));
+    return absl::OkStatus();
   }
 
-  void OnEnd(const grpc::Status& status) override {
+  void OnEnd(const absl::Status& status) override {
     Close();
-    accepting_.acceptor.OnClosed(id_, status.ok()
-                                          ? "the replica closed the stream"
-                                          : status.error_message());
+    acceptor_.OnClosed(id_, status.ok() ? "the replica closed the stream"
+                                        : std::string(status.message()));
   }
 
-  Accepting& accepting_;
+  LinkAcceptor& acceptor_;
+  Authenticator& authenticator_;
+  const bool compress_;
   LinkId id_ = 0;
-};
-
-class GrpcLinkService final : public GrpcService {
- public:
-  GrpcLinkService(LinkAcceptor& acceptor, Authenticator& authenticator,
-                  bool compress)
-      : accepting_{acceptor, authenticator, compress, {}} {}
-
-  grpc::Service* service() override { return &accepting_.service; }
-  void Serve(GrpcLoop& loop) override {
-    std::make_shared<ServerLink>(loop, accepting_)->Await();
-  }
-
- private:
-  Accepting accepting_;
 };
 
 }  // namespace
@@ -213,7 +178,13 @@ std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
 std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
                                              Authenticator& authenticator,
                                              bool compress) {
-  return std::make_unique<GrpcLinkService>(acceptor, authenticator, compress);
+  auto service = std::make_unique<GrpcService>();
+  service->AddStream(
+      kSyncPath, [&, compress](const GrpcService::Method& method) {
+        std::make_shared<ServerLink>(method, acceptor, authenticator, compress)
+            ->Await();
+      });
+  return service;
 }
 
 }  // namespace vigil::replication

@@ -7,12 +7,13 @@
 #include <memory>
 
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_service.h"
 #include "replication/protocol/transport.h"
 
 namespace vigil::replication {
 
 class Authenticator;
+class GrpcLoop;
+class GrpcService;
 
 // The replica's end: dials a master with the credentials that are current then.
 // `loop` and `credentials` must outlive it. `message_bytes_max` bounds a message

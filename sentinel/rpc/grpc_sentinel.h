@@ -6,12 +6,13 @@
 #include <memory>
 
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_service.h"
 #include "sentinel/protocol/transport.h"
 
 namespace vigil::replication {
 class Authenticator;
-}
+class GrpcLoop;
+class GrpcService;
+}  // namespace vigil::replication
 
 namespace vigil::sentinel {
 

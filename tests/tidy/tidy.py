@@ -262,8 +262,7 @@ def edge_include(_tree, source):
             yield number, f"{include} belongs into an openssl_* file"
         elif path.startswith("rocksdb/") and not source.path.startswith("engine/rocksdb/"):
             yield number, f"{include} belongs into engine/rocksdb/"
-        elif ((path.startswith(("grpc/", "grpcpp/")) or path.endswith(".grpc.pb.h"))
-              and not source.name.startswith("grpc_")):
+        elif path.startswith(("grpc/", "grpcpp/")) and not source.name.startswith("grpc_"):
             yield number, f"{include} belongs into a grpc_* file"
         elif ((path.endswith(".pb.h") or path.startswith("google/protobuf/"))
               and not source.name.startswith(("grpc_", "wire."))):

@@ -37,7 +37,7 @@ SEEDED = {
         ("engine/grpc_storage.cc", '#include "rocksdb/db.h"\n', 1),
         ("replication/auth/authentication.cc", "#include <openssl/hmac.h>\n", 1),
         ("vigil/node.cc", "#include <grpcpp/grpcpp.h>\n", 1),
-        ("replication/rpc/wire.cc", '#include "proto/replication.grpc.pb.h"\n', 1),
+        ("replication/rpc/wire.cc", "#include <grpcpp/grpcpp.h>\n", 1),
         ("replication/replicator.cc", '#include "proto/replication.pb.h"\n', 1),
         ("sentinel/vote.h", "#include <google/protobuf/message.h>\n", 1),
     ],
@@ -129,7 +129,7 @@ CLEAN = {
                            'auto s = "rand() std::thread";\nint n = 1\'000; char c = \'"\';\n'
                            "Time expiry_time(const Entry& e); auto t = e.time();\n"),
     "replication/rpc/wire.h": '#include "proto/replication.pb.h"\n',
-    "replication/rpc/grpc_replication.cc": ('#include "proto/replication.grpc.pb.h"\n'
+    "replication/rpc/grpc_replication.cc": ('#include "proto/replication.pb.h"\n'
                                         'char kPass[] = "vigil-pass-bin";\n'),
     "tests/cluster/kill_test.cc": '#include "vigil/node.h"\nabsl::SleepFor(x);\n',
     "tests/cluster/root_test.cc": 'if (auto s = Enter(); !s.ok())\n  GTEST_SKIP() << s;\n',

@@ -7,32 +7,28 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "proto/replication.grpc.pb.h"
+#include "proto/replication.pb.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/support/grpc_blocking.h"
 #include "tests/support/process/child.h"
 #include "tests/support/process/parent.h"
 
 namespace vigil::bench {
 namespace {
 
-using Stream = grpc::ServerReaderWriter<v1::FromMaster, v1::FromReplica>;
-
-class Service final : public v1::Replication::Service {
-  grpc::Status Sync(grpc::ServerContext*, Stream* stream) override {
-    v1::FromReplica in;
-    v1::FromMaster out;
-    while (stream->Read(&in)) {
-      *out.mutable_entries()->mutable_records() =
-          std::move(*in.mutable_rewind_keys()->mutable_records());
-      if (!stream->Write(out)) break;
-    }
-    return grpc::Status::OK;
+void Echo(test::MasterEnd& stream) {
+  v1::FromReplica in;
+  v1::FromMaster out;
+  while (stream.Read(&in)) {
+    *out.mutable_entries()->mutable_records() =
+        std::move(*in.mutable_rewind_keys()->mutable_records());
+    if (!stream.Write(out)) break;
   }
-};
+}
 
 // Prints its port.
 void Serve() {
-  Service service;
+  test::BlockingSyncService service(Echo);
   int port = 0;
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(),
@@ -49,18 +45,16 @@ void Serve() {
 struct GrpcEcho::Impl {
   std::unique_ptr<process::Child> server;
   grpc::ClientContext context;
-  std::unique_ptr<v1::Replication::Stub> stub;
-  std::unique_ptr<grpc::ClientReaderWriter<v1::FromReplica, v1::FromMaster>>
-      stream;
+  std::unique_ptr<test::ReplicaEnd> stream;
 };
 
 GrpcEcho::GrpcEcho() : impl_(std::make_unique<Impl>()) {
   impl_->server = Must(process::Child::Fork([] { Serve(); }));
   const auto port = impl_->server->AwaitLine();
   if (!port) Must(absl::InternalError("no gRPC server"));
-  impl_->stub = v1::Replication::NewStub(grpc::CreateChannel(
-      "127.0.0.1:" + std::string(*port), grpc::InsecureChannelCredentials()));
-  impl_->stream = impl_->stub->Sync(&impl_->context);
+  const auto channel = grpc::CreateChannel("127.0.0.1:" + std::string(*port),
+                                           grpc::InsecureChannelCredentials());
+  impl_->stream = test::OpenSync(channel, impl_->context);
 }
 
 GrpcEcho::~GrpcEcho() {

@@ -8,7 +8,7 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/network/generic_call.h"
 #include "tests/support/fakes/test_authority.h"
-#include "vigil/internal/rpc/grpc_bytes.h"
+#include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/wire.h"
 #include "vigil/types/list.h"
 #include "vigil/vigil.h"

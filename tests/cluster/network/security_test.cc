@@ -355,12 +355,14 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
       .material = {issued.certificate, issued.key, authority.certificate()}});
   std::promise<absl::Status> told;
   replication::GrpcLoop loop;
-  const auto call = replication::AuthenticationCall::Start(
-      loop, {loop.resolver(), address, credentials.now(), 1 << 20, {}},
-      absl::Now() + absl::Seconds(20),
-      [&](const absl::StatusOr<std::string>& pass) {
-        told.set_value(pass.status());
-      });
+  const replication::GrpcConnection connection(loop.resolver(), address,
+                                               credentials.now(), 1 << 20, {});
+  replication::UnaryCaller caller(loop, connection,
+                                  absl::Now() + absl::Seconds(20));
+  replication::RequestPass(caller,
+                           [&](const absl::StatusOr<std::string>& pass) {
+                             told.set_value(pass.status());
+                           });
   return told.get_future().get();
 }
 

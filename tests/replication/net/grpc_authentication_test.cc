@@ -18,12 +18,14 @@
 #include "engine/base/mutex.h"
 #include "engine/base/reason.h"
 #include "engine/base/signal.h"
-#include "proto/replication.grpc.pb.h"
+#include "proto/replication.pb.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/grpc_server.h"
+#include "replication/net/grpc_unary.h"
 #include "replication/rpc/grpc_replication.h"
 #include "tests/support/fakes/test_authority.h"
+#include "tests/support/grpc_blocking.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::replication {
@@ -131,11 +133,8 @@ class Outcome final : public LinkHandler {
 absl::StatusOr<std::string> Authenticate(const GrpcConnection& connection) {
   std::promise<absl::StatusOr<std::string>> result;
   GrpcLoop loop;
-  const auto call =
-      AuthenticationCall::Start(loop, connection, absl::Now() + kTestTimeout,
-                                [&](absl::StatusOr<std::string> pass) {
-                                  result.set_value(std::move(pass));
-                                });
+  UnaryCaller caller(loop, connection, absl::Now() + kTestTimeout);
+  RequestPass(caller, [&](const auto& pass) { result.set_value(pass); });
   return result.get_future().get();
 }
 
@@ -144,8 +143,7 @@ grpc::Status OpenStream(const GrpcConnection& connection,
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
   ShowPass(pass, context);
-  const auto stub = v1::Replication::NewStub(connection.channel());
-  const auto stream = stub->Sync(&context);
+  const auto stream = test::OpenSync(connection.channel(), context);
   stream->WritesDone();
   v1::FromMaster ignored;
   while (stream->Read(&ignored)) {
@@ -346,16 +344,8 @@ TEST_F(AuthenticationOverGrpc, ALinkThatIsAuthenticatedCarriesMessages) {
 // A stranger at a member's address learns only that a node wants to authenticate.
 TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
   // The stranger accepts everyone, and would so receive the Hello.
-  class Stranger final : public v1::Replication::Service {
-   public:
-    grpc::Status Sync(
-        grpc::ServerContext*,
-        grpc::ServerReaderWriter<v1::FromMaster, v1::FromReplica>*) override {
-      ++called;
-      return grpc::Status::OK;
-    }
-    std::atomic<int> called{0};
-  } stranger;
+  std::atomic<int> called{0};
+  test::BlockingSyncService stranger([&](test::MasterEnd&) { ++called; });
   const SystemClock clock;
   const Credentials none(Secret({"guess"}));
   const auto authenticator = MakeAuthenticator(none, address_, clock, {});
@@ -370,7 +360,7 @@ TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
   const auto link = transport->Dial(address_, 1, outcome);
   EXPECT_FALSE(link->Send(Hello{.group = "g", .name = "a"}));
   EXPECT_TRUE(outcome.AwaitClosed());
-  EXPECT_EQ(stranger.called, 0);
+  EXPECT_EQ(called, 0);
 }
 
 TEST_F(AuthenticationOverGrpc,
@@ -414,23 +404,24 @@ TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
 // channel.
 TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   struct Held {
-    std::shared_ptr<AuthenticationCall> call;
-    std::shared_ptr<Signal> gone = std::make_shared<Signal>();
+    Held(GrpcLoop& loop, GrpcConnection made)
+        : connection(std::move(made)),
+          caller(loop, connection, absl::Now() + kTestTimeout) {}
     ~Held() { gone->Notify(); }
+    const GrpcConnection connection;
+    UnaryCaller caller;
+    std::shared_ptr<Signal> gone = std::make_shared<Signal>();
   };
-  auto held = std::make_shared<Held>();
+  GrpcLoop loop;
+  auto held = std::make_shared<Held>(loop, Dial(Secret({"one"})));
   const std::shared_ptr<Signal> gone = held->gone;
   const uint64_t seen = gone->Seen();
   std::promise<void> may_end;
-  GrpcLoop loop;
-  auto call = AuthenticationCall::Start(
-      loop, Dial(Secret({"one"})), absl::Now() + kTestTimeout,
-      [held, let = may_end.get_future().share()](
-          const absl::StatusOr<std::string>& pass) {
-        EXPECT_FALSE(pass.ok());  // no server
-        let.wait();
-      });
-  held->call = std::move(call);
+  RequestPass(held->caller, [held, let = may_end.get_future().share()](
+                                const absl::StatusOr<std::string>& pass) {
+    EXPECT_FALSE(pass.ok());  // no server
+    let.wait();
+  });
   held.reset();
   may_end.set_value();
   EXPECT_TRUE(gone->WaitPast(seen, SystemClock().Mono() + kTestTimeout));
@@ -442,9 +433,8 @@ TEST_F(AuthenticationOverGrpc, AnOversizedMessageEndsTheCall) {
   for (const size_t sender_limit : {8 << 20, 1 << 20}) {
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
-    const auto stub =
-        v1::Replication::NewStub(MakeChannel(address_, {}, sender_limit, {}));
-    const auto stream = stub->Sync(&context);
+    const auto stream =
+        test::OpenSync(MakeChannel(address_, {}, sender_limit, {}), context);
     v1::FromReplica large;
     large.mutable_rewind_keys()->set_records(std::string(2 << 20, 'x'));
     stream->Write(large);

@@ -7,12 +7,13 @@
 #include <string>
 
 #include "absl/time/clock.h"
-#include "proto/replication.grpc.pb.h"
+#include "proto/replication.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/rpc/grpc_replication.h"
 #include "tests/support/fakes/slow_link.h"
+#include "tests/support/grpc_blocking.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::replication {
@@ -48,12 +49,11 @@ size_t BytesSent(bool compress) {
   size_t bytes = 0;
   {
     const test::SlowLink relay(path + ".relay", path);
-    const auto stub = v1::Replication::NewStub(
-        MakeChannel("unix:" + path + ".relay", {}, 1 << 20, {},
-                    /*decompress=*/true));
+    const auto channel = MakeChannel("unix:" + path + ".relay", {}, 1 << 20, {},
+                                     /*decompress=*/true);
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + absl::Seconds(20)));
-    const auto stream = stub->Sync(&context);
+    const auto stream = test::OpenSync(channel, context);
     v1::FromMaster message;
     EXPECT_TRUE(stream->Read(&message));
     EXPECT_EQ(message.entries().records(), std::string(kBytes, 'v'));

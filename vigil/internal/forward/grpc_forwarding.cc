@@ -13,11 +13,12 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
-#include "proto/forwarding.grpc.pb.h"
+#include "proto/forwarding.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
+#include "replication/net/grpc_service.h"
 #include "vigil/internal/forward/wire.h"
 
 namespace vigil {
@@ -29,6 +30,9 @@ using replication::GrpcClientStream;
 using replication::GrpcConnection;
 using replication::GrpcLoop;
 using replication::GrpcServerStream;
+using replication::GrpcService;
+
+constexpr char kForwardPath[] = "/vigil.v1.Forwarding/Forward";
 
 // When this many answers of a stream wait to be sent, no further request is
 // read from it.
@@ -51,7 +55,7 @@ class ClientStream final
   // `failure`: why the previous stream to that address ended, if there was one.
   ClientStream(GrpcLoop& loop, GrpcConnection connection, std::string failure)
       : failure_(std::move(failure)),
-        stream_(loop, std::move(connection), *this) {}
+        stream_(loop, std::move(connection), kForwardPath, *this) {}
 
   // Returns false if the stream has not begun, or has ended; nothing was sent
   // then. On a broken stream the request gets its error after those that came
@@ -95,18 +99,10 @@ class ClientStream final
   }
 
  private:
-  using Stream = GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>;
   struct Unanswered {
     Answered answered;
     size_t bytes;
   };
-
-  std::unique_ptr<Stream::Rpc> Prepare(
-      const std::shared_ptr<grpc::Channel>& channel,
-      grpc::ClientContext& context, grpc::CompletionQueue& queue) override {
-    stub_ = v1::Forwarding::NewStub(channel);
-    return stub_->PrepareAsyncForward(&context, &queue);
-  }
 
   absl::Status OnMessage(v1::ForwardReply in) override {
     const uint64_t call = in.call();
@@ -160,7 +156,6 @@ class ClientStream final
     return std::move(request.mapped().answered);
   }
 
-  std::unique_ptr<v1::Forwarding::Stub> stub_;
   mutable Mutex mu_;
   uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
   // In the order of the calls, in which they are answered when the stream
@@ -169,7 +164,8 @@ class ClientStream final
   size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string failure_ ABSL_GUARDED_BY(mu_);
-  Stream stream_;  // last: its handler uses the rest
+  // Last: its handler uses the rest.
+  GrpcClientStream<v1::ForwardRequest, v1::ForwardReply> stream_;
 };
 
 class GrpcForwardTransport final : public ForwardTransport {
@@ -246,42 +242,31 @@ class GrpcForwardTransport final : public ForwardTransport {
 
 // --- The master's end
 
-// What all accepted streams share.
-struct Accepting {
-  ForwardHandler& handler;
-  replication::Authenticator& authenticator;
-  v1::Forwarding::AsyncService service;
-};
-
 class ServerStream final
     : public GrpcServerStream<v1::ForwardRequest, v1::ForwardReply> {
  public:
-  ServerStream(GrpcLoop& loop, Accepting& accepting)
-      : GrpcServerStream(loop, kAnswersMax), accepting_(accepting) {}
+  ServerStream(const GrpcService::Method& method, ForwardHandler& handler,
+               replication::Authenticator& authenticator)
+      : GrpcServerStream(method, kAnswersMax),
+        handler_(handler),
+        authenticator_(authenticator) {}
 
  private:
-  void Request(grpc::ServerContext& context, Rpc& rpc,
-               grpc::ServerCompletionQueue& queue, void* tag) override {
-    accepting_.service.RequestForward(&context, &rpc, &queue, &queue, tag);
-  }
-
-  grpc::Status OnCall(grpc::ServerContext& context) override {
-    std::make_shared<ServerStream>(loop(), accepting_)->Await();
-    grpc::Status status = accepting_.authenticator.Authenticate(
-        context, replication::Access::kWrite);
-    if (status.error_code() != grpc::StatusCode::PERMISSION_DENIED)
-      return status;
+  absl::Status OnCall(grpc::ServerContext& context) override {
+    const absl::Status status =
+        authenticator_.Authenticate(context, replication::Access::kWrite);
+    if (!absl::IsPermissionDenied(status)) return status;
     // Each write gets the refusal: a stream that ends would leave it in doubt.
-    denied_ = absl::PermissionDeniedError(status.error_message());
-    return grpc::Status::OK;
+    denied_ = status;
+    return absl::OkStatus();
   }
 
-  grpc::Status OnMessage(v1::ForwardRequest in) override {
+  absl::Status OnMessage(v1::ForwardRequest in) override {
     const uint64_t call = in.call();
     const absl::StatusOr<ForwardRequest> request =
         denied_.ok() ? FromProto(std::move(in)) : denied_;
     if (request.ok()) {
-      accepting_.handler.Serve(
+      handler_.Serve(
           *request,
           [self = std::static_pointer_cast<ServerStream>(shared_from_this()),
            call](const ForwardReply& reply) { self->Answer(call, reply); });
@@ -289,10 +274,8 @@ class ServerStream final
       Answer(call, {.kind = ForwardReply::Kind::kRefused,
                     .status = request.status()});
     }
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
-
-  void OnEnd(const grpc::Status&) override {}
 
   void Answer(uint64_t call, const ForwardReply& reply) {
     v1::ForwardReply out;
@@ -301,23 +284,9 @@ class ServerStream final
     writer().Put(std::move(out));
   }
 
-  Accepting& accepting_;
+  ForwardHandler& handler_;
+  replication::Authenticator& authenticator_;
   absl::Status denied_;  // not OK: the peer is a read-only client
-};
-
-class GrpcForwardService final : public replication::GrpcService {
- public:
-  GrpcForwardService(ForwardHandler& handler,
-                     replication::Authenticator& authenticator)
-      : accepting_{handler, authenticator, {}} {}
-
-  grpc::Service* service() override { return &accepting_.service; }
-  void Serve(GrpcLoop& loop) override {
-    std::make_shared<ServerStream>(loop, accepting_)->Await();
-  }
-
- private:
-  Accepting accepting_;
 };
 
 }  // namespace
@@ -329,9 +298,13 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
       loop, credentials, message_bytes_max, unanswered_bytes_max);
 }
 
-std::unique_ptr<replication::GrpcService> MakeForwardService(
+std::unique_ptr<GrpcService> MakeForwardService(
     ForwardHandler& handler, replication::Authenticator& authenticator) {
-  return std::make_unique<GrpcForwardService>(handler, authenticator);
+  auto service = std::make_unique<GrpcService>();
+  service->AddStream(kForwardPath, [&](const GrpcService::Method& method) {
+    std::make_shared<ServerStream>(method, handler, authenticator)->Await();
+  });
+  return service;
 }
 
 }  // namespace vigil

@@ -8,12 +8,13 @@
 #include <memory>
 
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_service.h"
 #include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil::replication {
 class Authenticator;
-}
+class GrpcLoop;
+class GrpcService;
+}  // namespace vigil::replication
 
 namespace vigil {
 

@@ -11,6 +11,7 @@
 #include "replication/dns/address.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_server.h"
+#include "replication/net/grpc_service.h"
 #include "replication/rpc/grpc_replication.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/internal/config/layer_options.h"

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "replication/auth/security.h"
 #include "vigil/admin.h"
@@ -319,6 +320,11 @@ using Reply =
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);
+}
+
+inline std::string PathOf(const Request& request) {
+  const Method method = MethodOf(request);
+  return absl::StrCat("/", method.service, "/", method.name);
 }
 
 // One request of each method, with its defaults.

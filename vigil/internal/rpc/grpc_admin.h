@@ -10,12 +10,13 @@
 #include <memory>
 
 #include "replication/auth/credentials.h"
-#include "replication/net/grpc_service.h"
 #include "vigil/internal/rpc/admin_transport.h"
 
 namespace vigil::replication {
 class Authenticator;
-}
+class GrpcLoop;
+class GrpcService;
+}  // namespace vigil::replication
 
 namespace vigil::admin {
 
@@ -29,12 +30,6 @@ std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(
 // The node's end. Both arguments must outlive it.
 std::unique_ptr<replication::GrpcService> MakeAdminService(
     AdminServer& server, replication::Authenticator& authenticator);
-
-// A node sends this trailer with its answers. Their errors have the same codes as
-// those of gRPC itself, after which the outcome is unknown.
-inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
-// The name of an error's Reason, if it has one.
-inline constexpr char kReasonTrailer[] = "vigil-reason-bin";
 
 }  // namespace vigil::admin
 

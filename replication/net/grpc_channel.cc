@@ -1,0 +1,186 @@
+#include "replication/net/grpc_channel.h"
+
+#include <atomic>
+#include <utility>
+
+#include "absl/time/clock.h"
+#include "engine/base/clock.h"
+#include "replication/net/grpc_authentication.h"
+
+namespace vigil::replication {
+namespace {
+
+// Nodes move and leave, and gRPC would go on dialling their addresses.
+constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
+
+}  // namespace
+
+// The connection to one node, made with one version of the credentials.
+struct UnaryChannel::Peer {
+  explicit Peer(GrpcConnection made) : connection(std::move(made)) {}
+
+  std::string GetPass() {
+    MutexLock lock(mu);
+    return pass;
+  }
+  void SetPass(std::string to) {
+    MutexLock lock(mu);
+    pass = std::move(to);
+  }
+
+  const GrpcConnection connection;
+  std::atomic<bool> doubted{false};
+  MonoTime called_at;  // under the channel's lock
+  Mutex mu;
+  // Empty: not authenticated yet. It also says that the peer has proved itself,
+  // so it must not outlive the connection: a stranger may answer the next one.
+  std::string pass ABSL_GUARDED_BY(mu);
+};
+
+// Its steps run one after the other.
+struct UnaryChannel::Pending {
+  const uint64_t number;
+  const std::shared_ptr<Peer> peer;
+  const std::string path;
+  const std::string request;
+  Done done;
+  UnaryCaller caller;
+  int authentications_left = 2;
+};
+
+UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials,
+                           size_t message_bytes_max,
+                           grpc::ChannelArguments arguments)
+    : loop_(loop),
+      credentials_(credentials),
+      message_bytes_max_(message_bytes_max),
+      arguments_(std::move(arguments)) {}
+
+UnaryChannel::~UnaryChannel() { Close(); }
+
+uint64_t UnaryChannel::Call(const std::string& address, std::string path,
+                            std::string request, absl::Duration timeout,
+                            Done done) {
+  uint64_t number = 0;
+  Pending* call = nullptr;
+  {
+    MutexLock lock(mu_);
+    if (closed_) return 0;
+    const std::shared_ptr<Peer> peer = PeerAt(address);
+    number = ++last_number_;
+    call = new Pending{
+        .number = number,
+        .peer = peer,
+        .path = std::move(path),
+        .request = std::move(request),
+        .done = std::move(done),
+        .caller = UnaryCaller(loop_, peer->connection, absl::Now() + timeout)};
+    calls_[number].reset(call);
+  }
+  Begin(*call);
+  return number;
+}
+
+void UnaryChannel::Cancel(uint64_t call) {
+  MutexLock lock(mu_);
+  if (const auto it = calls_.find(call); it != calls_.end())
+    it->second->caller.Cancel();
+}
+
+void UnaryChannel::Doubt(const std::string& address) {
+  MutexLock lock(mu_);
+  if (const auto it = peers_.find(address); it != peers_.end())
+    it->second->doubted = true;
+}
+
+void UnaryChannel::Disconnect(const std::string& address,
+                              const GrpcConnection* only) {
+  MutexLock lock(mu_);
+  const auto it = peers_.find(address);
+  if (it != peers_.end() && (!only || only == &it->second->connection))
+    peers_.erase(it);
+}
+
+void UnaryChannel::Close() {
+  MutexLock lock(mu_);
+  closed_ = true;
+  for (const auto& [number, call] : calls_) call->caller.Cancel();
+  while (!calls_.empty()) ended_.Wait(mu_);
+  peers_.clear();
+}
+
+std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(
+    const std::string& address) {
+  const MonoTime now = SystemClock().Mono();
+  std::erase_if(peers_, [now](const auto& each) {
+    return now - each.second->called_at > kUnusedPeerKept;
+  });
+  auto credentials = credentials_.now();
+  std::shared_ptr<Peer>& peer = peers_[address];
+  if (peer == nullptr ||
+      peer->connection.credentials()->number != credentials->number ||
+      (peer->doubted && peer->connection.IsOutdated())) {
+    peer = std::make_shared<Peer>(
+        GrpcConnection(loop_.resolver(), address, std::move(credentials),
+                       message_bytes_max_, arguments_));
+  }
+  peer->called_at = now;
+  return peer;
+}
+
+void UnaryChannel::Begin(Pending& call) {
+  const GrpcConnection& connection = call.peer->connection;
+  if (connection.channel() == nullptr) {
+    return loop_.Post([this, &call, &connection] {
+      End(call, {.reply = connection.Unresolved(),
+                 .cancelled = call.caller.cancelled()});
+    });
+  }
+  if (!connection.security().requires_authentication()) return Send(call, {});
+  // gRPC would connect again, to a peer that has proved nothing.
+  if (!connection.IsIn(GRPC_CHANNEL_READY)) call.peer->SetPass({});
+  const std::string pass = call.peer->GetPass();
+  pass.empty() ? Authenticate(call) : Send(call, pass);
+}
+
+void UnaryChannel::Authenticate(Pending& call) {
+  --call.authentications_left;
+  RequestPass(call.caller,
+              [this, &call](const absl::StatusOr<std::string>& pass) {
+                if (!pass.ok()) {
+                  return End(call, {.reply = pass.status(),
+                                    .cancelled = call.caller.cancelled()});
+                }
+                call.peer->SetPass(*pass);
+                Send(call, *pass);
+              });
+}
+
+void UnaryChannel::Send(Pending& call, const std::string& pass) {
+  call.caller.Call(
+      call.path, call.request, pass, [this, &call](UnaryResult result) {
+        // If the peer rejects this node for good, it says so in Authenticate.
+        const bool again =
+            !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
+            call.peer->connection.security().requires_authentication() &&
+            call.authentications_left > 0;
+        again ? Authenticate(call) : End(call, std::move(result));
+      });
+}
+
+void UnaryChannel::End(Pending& call, UnaryResult result) {
+  if (result.reply.ok()) {
+    call.peer->doubted = false;
+  } else if (result.refusal.ok() && !result.cancelled &&
+             !absl::IsDeadlineExceeded(result.reply.status())) {
+    // Not after a time-out: on a slow network only one call may fit into it.
+    call.peer->SetPass({});
+  }
+  std::exchange(call.done, nullptr)(call.peer->connection, std::move(result));
+  // Hold the lock to the end: the destructor may go on as soon as it is free.
+  MutexLock lock(mu_);
+  calls_.erase(uint64_t{call.number});
+  ended_.NotifyAll();
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,103 @@
+#include "replication/net/grpc_service.h"
+
+#include <grpcpp/support/async_unary_call.h>
+
+#include <utility>
+
+#include "engine/base/reason.h"
+#include "replication/net/grpc_credentials.h"
+#include "replication/net/grpc_unary.h"
+
+namespace vigil::replication {
+namespace {
+
+// One call of a unary method, which deletes itself at its end.
+class ServedUnaryCall {
+ public:
+  ServedUnaryCall(const GrpcService::Method& method, const UnaryMethod& handler)
+      : method_(method), handler_(handler) {}
+
+  void Await() {
+    grpc::ServerCompletionQueue* const queue = method_.loop->queue();
+    method_.service.RequestAsyncUnary(method_.number, &context_, &request_,
+                                      &responder_, queue, queue, &accepted_);
+  }
+
+ private:
+  void OnAccepted(bool ok) {
+    if (!ok) return delete this;  // the server is shut down
+    method_.await(method_);
+    // Respond() may free this call before answer() returns. StopServer() waits for
+    // both.
+    const GrpcLoop::ServerCall answering(*method_.loop);
+    const absl::StatusOr<std::string> request = Admit();
+    request_.Clear();
+    if (!request.ok()) return Fail(request.status());
+    handler_.answer(context_, *request,
+                    [this](const auto& reply) { Respond(reply); });
+  }
+
+  absl::StatusOr<std::string> Admit() const {
+    if (handler_.admit) {
+      if (absl::Status s = handler_.admit(context_); !s.ok()) return s;
+    }
+    if (request_.Length() > handler_.request_bytes_max)
+      return absl::ResourceExhaustedError("the request is too large");
+    return FromBuffer(request_);
+  }
+
+  void Respond(const absl::StatusOr<std::string>& reply) {
+    if (reply.ok())
+      return responder_.Finish(ToBuffer(*reply), grpc::Status::OK, &finished_);
+    context_.AddTrailingMetadata(kAnsweredTrailer, "1");
+    Fail(reply.status());
+  }
+
+  void Fail(const absl::Status& why) {
+    if (const auto reason = why.GetPayload(engine::kReasonPayload))
+      context_.AddTrailingMetadata(kReasonTrailer, std::string(*reason));
+    responder_.FinishWithError(ToGrpc(why), &finished_);
+  }
+
+  const GrpcService::Method& method_;
+  const UnaryMethod& handler_;
+  const GrpcLoop::ServerCall counted_{*method_.loop};
+  grpc::ServerContext context_;
+  grpc::ByteBuffer request_;
+  grpc::ServerAsyncResponseWriter<grpc::ByteBuffer> responder_{&context_};
+  GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
+  GrpcEvent finished_{[this](bool) { delete this; }};
+};
+
+}  // namespace
+
+void GrpcService::AddUnary(std::string path, UnaryMethod method) {
+  Add(std::move(path), grpc::internal::RpcMethod::NORMAL_RPC,
+      [handler = std::move(method)](const Method& added) {
+        (new ServedUnaryCall(added, handler))->Await();
+      });
+}
+
+void GrpcService::AddStream(std::string path,
+                            std::function<void(const Method&)> await) {
+  Add(std::move(path), grpc::internal::RpcMethod::BIDI_STREAMING,
+      std::move(await));
+}
+
+void GrpcService::Add(std::string path, grpc::internal::RpcMethod::RpcType type,
+                      std::function<void(const Method&)> await) {
+  added_.push_back({*this, static_cast<int>(added_.size()), std::move(path),
+                    std::move(await)});
+  // Without a handler gRPC leaves the calls to the queue.
+  AddMethod(new grpc::internal::RpcServiceMethod(added_.back().path.c_str(),
+                                                 type, nullptr));
+}
+
+void GrpcService::Serve(GrpcLoop& loop) {
+  for (Method& method : added_) {
+    method.loop = &loop;
+    method.await(method);
+  }
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,77 @@
+#include "replication/net/grpc_unary.h"
+
+#include <grpcpp/generic/generic_stub.h>
+
+#include "absl/strings/cord.h"
+#include "engine/base/reason.h"
+
+namespace vigil::replication {
+
+grpc::ByteBuffer ToBuffer(const std::string& bytes) {
+  const grpc::Slice slice(bytes);
+  return grpc::ByteBuffer(&slice, 1);
+}
+
+std::string FromBuffer(const grpc::ByteBuffer& buffer) {
+  grpc::Slice slice;
+  if (!buffer.DumpToSingleSlice(&slice).ok()) return {};
+  return {slice.begin(), slice.end()};
+}
+
+void ShowPass(const std::string& pass, grpc::ClientContext& context) {
+  if (!pass.empty()) context.AddMetadata(kPassHeader, pass);
+}
+
+void UnaryCaller::Call(const std::string& path, const std::string& request,
+                       const std::string& pass,
+                       std::function<void(UnaryResult)> done) {
+  grpc::ClientContext* context = nullptr;
+  {
+    MutexLock lock(mu_);
+    context = &context_.emplace();
+    if (cancelled_) context->TryCancel();
+  }
+  context->set_deadline(absl::ToChronoTime(deadline_));
+  ShowPass(pass, *context);
+  done_ = std::move(done);
+  rpc_ = grpc::GenericStub(connection_.channel())
+             .PrepareUnaryCall(context, path, ToBuffer(request), loop_.queue());
+  rpc_->StartCall();
+  rpc_->Finish(&reply_, &status_, &finished_);
+}
+
+void UnaryCaller::Cancel() {
+  MutexLock lock(mu_);
+  cancelled_ = true;
+  if (context_) context_->TryCancel();
+}
+
+bool UnaryCaller::cancelled() const {
+  MutexLock lock(mu_);
+  return cancelled_;
+}
+
+UnaryResult UnaryCaller::TakeResult() {
+  rpc_ = nullptr;  // before its context, which has its memory
+  if (status_.ok()) return {.reply = FromBuffer(reply_), .sent = true};
+  absl::Status error(static_cast<absl::StatusCode>(status_.error_code()),
+                     status_.error_message());
+  MutexLock lock(mu_);
+  const auto& trailers = context_->GetServerTrailingMetadata();
+  if (const auto why = trailers.find(kReasonTrailer); why != trailers.end()) {
+    error.SetPayload(
+        engine::kReasonPayload,
+        absl::Cord(std::string(why->second.begin(), why->second.end())));
+  }
+  const bool refused = trailers.contains(kAnsweredTrailer) ||
+                       absl::IsPermissionDenied(error) ||
+                       absl::IsResourceExhausted(error);
+  return {
+      .reply = engine::WithReason(engine::ReasonIn(error),
+                                  connection_.InWords(status_)),
+      .refusal = refused ? error : absl::OkStatus(),
+      .sent = !absl::IsUnauthenticated(error) && !absl::IsUnimplemented(error),
+      .cancelled = cancelled_};
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,102 @@
+// Tests of UnaryChannel against a GrpcService, over a Unix socket in a temporary folder.
+#include "replication/net/grpc_channel.h"
+
+#include <grpcpp/grpcpp.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "engine/base/clock.h"
+#include "engine/base/reason.h"
+#include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_service.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::replication {
+namespace {
+
+// The server echoes a request, except "refuse" and "keep".
+class UnaryChannelTest : public testing::Test {
+ protected:
+  static constexpr char kEcho[] = "/test.Test/Echo";
+
+  void SetUp() override {
+    UnaryMethod echo;
+    echo.admit = [this](const grpc::ServerContext& context) {
+      return authenticator_->Authenticate(context);
+    };
+    echo.request_bytes_max = 100;
+    echo.answer = [this](const grpc::ServerContext&, const std::string& request,
+                         UnaryMethod::Respond respond) {
+      ++answered_;
+      if (request == "keep") return kept_.set_value(std::move(respond));
+      if (request != "refuse") return respond(request);
+      respond(
+          engine::WithReason(Reason::kLoading, absl::UnavailableError("no")));
+    };
+    service_.AddUnary(kEcho, std::move(echo));
+    loop_.builder().AddListeningPort(address_,
+                                     grpc::InsecureServerCredentials());
+    ASSERT_TRUE(loop_.StartServer({authenticator_.get(), &service_}));
+  }
+
+  std::future<UnaryResult> Begin(std::string request) {
+    const auto result = std::make_shared<std::promise<UnaryResult>>();
+    channel_.Call(address_, kEcho, std::move(request), absl::Seconds(20),
+                  [result](const GrpcConnection&, UnaryResult got) {
+                    result->set_value(std::move(got));
+                  });
+    return result->get_future();
+  }
+
+  const TempDir folder_;
+  const std::string address_ = "unix:" + folder_.path() + "/b";
+  const SystemClock clock_{};
+  const Credentials callers_{{.secrets = {"one"}}};
+  Credentials servers_{{.secrets = {"one"}}};
+  std::atomic<int> answered_{0};
+  std::promise<UnaryMethod::Respond> kept_;
+  const std::unique_ptr<Authenticator> authenticator_ =
+      MakeAuthenticator(servers_, address_, clock_, {});
+  GrpcService service_;
+  GrpcLoop loop_;
+  UnaryChannel channel_{loop_, callers_, 1 << 20};
+};
+
+TEST_F(UnaryChannelTest, ACallWhosePassIsVoidIsRepeatedAndAnsweredOnce) {
+  EXPECT_EQ(Begin("first").get().reply.value(), "first");
+  servers_.Replace({.secrets = {"two", "one"}});
+  EXPECT_EQ(Begin("second").get().reply.value(), "second");
+  EXPECT_EQ(answered_, 2);
+}
+
+TEST_F(UnaryChannelTest, NothingIsSentWithoutAPass) {
+  servers_.Replace({.secrets = {"two"}});
+  const UnaryResult result = Begin("first").get();
+  EXPECT_TRUE(absl::IsUnauthenticated(result.reply.status()));
+  EXPECT_FALSE(result.sent);
+  EXPECT_EQ(answered_, 0);
+}
+
+TEST_F(UnaryChannelTest, TheErrorOfAMethodIsARefusalAndKeepsItsReason) {
+  const UnaryResult result = Begin("refuse").get();
+  EXPECT_EQ(result.refusal.message(), "no");
+  EXPECT_EQ(engine::ReasonIn(result.refusal), Reason::kLoading);
+}
+
+TEST_F(UnaryChannelTest, CloseCancelsWhatIsUnderWayAndTakesNoMore) {
+  std::future<UnaryResult> call = Begin("keep");
+  const UnaryMethod::Respond respond = kept_.get_future().get();
+  channel_.Close();
+  const UnaryResult result = call.get();
+  EXPECT_TRUE(result.cancelled && result.sent && result.refusal.ok());
+  EXPECT_EQ(channel_.Call(address_, kEcho, "", absl::Seconds(1), nullptr), 0u);
+  respond(std::string("too late"));
+}
+
+}  // namespace
+}  // namespace vigil::replication
