@@ -119,10 +119,10 @@ class Engine {
   }
 
   // --- Reads of a whole database (scanner.h).
-  ScanPage Scan(const ScanRequest& request) const {
+  ScanPage Scan(const ScanOptions& request) const {
     return scanner_.Scan(request);
   }
-  uint64_t ScanStored(const ScanRequest& request,
+  uint64_t ScanStored(const ScanOptions& request,
                       Scanner::Visitor visit) const {
     return scanner_.ScanStored(request, visit);
   }

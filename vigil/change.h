@@ -69,6 +69,7 @@ constexpr uint32_t operator|(uint32_t a, ChangeKind b) {
 
 // What has happened in a collection. The value is that of its Change or DroppedWrite.
 struct ElementChange {
+  // The numbers are stored.
   enum class Kind {
     kCreated,  // the key is an empty collection now, whatever it was before
     // Its elements are not told: read them. It was stored, copied or renamed (from the key

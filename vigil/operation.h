@@ -114,11 +114,13 @@ struct ReadOptions {
 // A key with its database: `"stock"`, or `{"stock", 3}` for database 3. It does not own
 // its bytes.
 struct KeyName {
-  KeyName(std::string_view key, int in = 0)  // NOLINT: a string is a name.
+  // A string is a name, so these are implicit.
+  constexpr KeyName(std::string_view key, int in = 0)  // NOLINT
       : name(key), database(in) {}
   KeyName(const std::string& key, int in = 0)  // NOLINT
       : name(key), database(in) {}
-  KeyName(const char* key, int in = 0) : name(key), database(in) {}  // NOLINT
+  constexpr KeyName(const char* key, int in = 0)  // NOLINT
+      : name(key), database(in) {}
 
   std::string_view name;
   int database;
@@ -208,8 +210,16 @@ struct Value {
   absl::Time expires_at = absl::InfiniteFuture();
 };
 
-// The types of Redis. All but kString are collections (handle.h).
-enum class ValueType { kString, kList, kSet, kSortedSet, kHash, kStream };
+// The types of Redis. All but kString are collections (handle.h). The numbers are
+// stored, in three bits.
+enum class ValueType : uint8_t {
+  kString,
+  kList,
+  kSet,
+  kSortedSet,
+  kHash,
+  kStream
+};
 
 // What Node::Inspect returns about a key.
 struct KeyInfo {

@@ -10,7 +10,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// The numbers are sent over the wire.
+// The numbers are stored, and sent over the wire.
 enum class Reason {
   kNone,  // OK, or the code says all that is known
   // kFailedPrecondition

@@ -41,6 +41,12 @@ struct WallTime {
   friend constexpr auto operator<=>(const WallTime&, const WallTime&) = default;
 };
 
+// An expiry as the API shows it. Zero means never.
+inline absl::Time ToTime(WallTime expires_at) {
+  return expires_at == WallTime{} ? absl::InfiniteFuture()
+                                  : absl::FromUnixMillis(expires_at.ms);
+}
+
 // Thread-safe.
 class Clock {
  public:

@@ -1,5 +1,4 @@
-// Reason: the cause of an error, as a payload of its status. vigil/reason.h has
-// the same numbers, and their meaning.
+// The Reason of an error (vigil/reason.h), as a payload of its status.
 #ifndef VIGIL_ENGINE_BASE_REASON_H_
 #define VIGIL_ENGINE_BASE_REASON_H_
 
@@ -8,25 +7,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
+#include "vigil/reason.h"
 
 namespace vigil::engine {
 
-enum class Reason : uint8_t {
-  kNone,
-  kNotMaster,
-  kReadOnly,
-  kNoReplicas,
-  kNoQuorum,
-  kLoading,
-  kOutOfMemory,
-  kBackPressure,
-  kNotAnInteger,
-  kNotAFloat,
-  kTooLarge,
-  kWrongType,
-  kMirror,
-  kWrongSecret,
-};
 inline constexpr Reason kLastReason = Reason::kWrongSecret;
 
 // The payload is a name, because Status::ToString() prints it.

@@ -26,7 +26,7 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
-#include "engine/record/value_type.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 

@@ -15,41 +15,28 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/record/databases.h"
-#include "engine/record/value_type.h"
 #include "engine/storage/storage.h"
+#include "vigil/change.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
-
-// Bits, so that a set of them is a mask.
-enum class ChangeKind : uint16_t {
-  kSet = 1,         // has this value and expiry, whatever changed it
-  kDeleted = 2,     // by a command
-  kExpired = 4,     // deleted because it had expired
-  kEvicted = 8,     // deleted to free memory
-  kFlushed = 16,    // the whole database was emptied
-  kSwapped = 32,    // the database now has the keys that another one had
-  kPublished = 64,  // a message: the key is its channel
-  kPatched = 128,   // one edit of a patch; whoever wants kSet gets it, too
-  kElement = 256,   // the value is an ElementChange; likewise
-};
-inline constexpr uint32_t kAllChangeKinds = 447;  // all but kPublished
 
 // The views point into the log slice.
 struct ChangeView {
   uint64_t index = 0;  // of the record: the version of the changed entry
   ChangeKind kind = ChangeKind::kSet;
-  uint8_t database = 0;                 // the application's number
-  std::string_view key;                 // empty for kFlushed and kSwapped
-  std::string_view value;               // of kSet, kPatched and kPublished
-  WallTime expires_at;                  // of kSet and kPatched; zero: never
-  uint64_t offset = 0;                  // of kPatched
+  uint8_t database = 0;    // the application's number
+  std::string_view key;    // empty for kFlushed and kSwapped
+  std::string_view value;  // of kSet, kPatched, kPublished and kElement
+  WallTime expires_at;     // of kSet and kPatched; zero: never
+  uint64_t offset = 0;     // of kPatched
   ValueType type = ValueType::kString;  // of kElement
 };
 
 struct ChangeFilter {
   // A flush and a swap pass any prefix: they concern every key.
   std::string key_prefix;
-  uint32_t kinds = kAllChangeKinds;
+  uint32_t kinds = kAllChanges;
   std::optional<uint8_t> database;  // none: all but the protected one
 
   bool Passes(const ChangeView& change) const;

@@ -26,7 +26,7 @@
 #include "absl/types/span.h"
 #include "engine/mutation/memory_need.h"
 #include "engine/mutation/mutation.h"
-#include "engine/record/element_change.h"
+#include "engine/record/element_effect.h"
 #include "engine/record/record.h"
 #include "engine/tree/head.h"
 

@@ -19,13 +19,9 @@
 #include "engine/base/clock.h"
 #include "engine/record/entry.h"
 #include "engine/record/record.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
-
-struct KeyName {
-  std::string_view name;
-  int database = 0;  // the application's number
-};
 
 struct Mutation {
   // In the order of vigil::internal::Operation::Kind.

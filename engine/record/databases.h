@@ -29,6 +29,8 @@
 #include <string>
 #include <string_view>
 
+#include "vigil/operation.h"
+
 namespace vigil::engine {
 
 // Higher than any number of the application.
@@ -37,7 +39,7 @@ inline constexpr int kDatabasesMax = 127;
 
 // The last one exists however few the options ask for. The layer above neither flushes
 // nor swaps it, so this is its physical number, too.
-inline constexpr uint8_t kProtectedDatabase = kDatabasesMax - 1;
+static_assert(kProtectedDatabase == kDatabasesMax - 1);
 inline bool IsDatabase(int64_t number, int databases) {
   return (number >= 0 && number < databases) || number == kProtectedDatabase;
 }

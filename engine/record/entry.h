@@ -6,7 +6,7 @@
 #include <string>
 
 #include "engine/base/clock.h"
-#include "engine/record/value_type.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 

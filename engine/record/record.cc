@@ -82,7 +82,8 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
       static_cast<Cause>((flags & kFlagCauseMask) >> kFlagCauseShift);
   record.value_type =
       static_cast<ValueType>((flags & kFlagTypeMask) >> kFlagTypeShift);
-  return record.cause <= Cause::kEvicted && record.value_type <= kLastValueType;
+  return record.cause <= Cause::kEvicted &&
+         record.value_type <= ValueType::kStream;
 }
 
 // Stores what stands between the checksum and the key. Returns its end.

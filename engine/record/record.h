@@ -33,7 +33,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/record/databases.h"
-#include "engine/record/value_type.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 
@@ -43,7 +43,7 @@ enum class RecordType : uint8_t {
   kBatch = 3,    // `value` is a run of effects
   kPublish = 4,  // only in a batch: the message `value` on the channel `key`
   kPatch = 5,    // `value` is a Patch; the expiry is the key's new one
-  kElement = 6,  // only in a batch: `value` is an ElementChange of the key
+  kElement = 6,  // only in a batch: `value` is an ElementEffect of the key
   // Markers: part of the log, but no key changes. The engine carries `value`
   // without reading it; replication gives it meaning.
   kEpoch = 16,

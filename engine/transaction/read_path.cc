@@ -165,14 +165,16 @@ KeyInfo InfoOf(const KeyState& key, size_t cell_bytes) {
       key.type == ValueType::kString ? 0 : Head::Decode(key.value).page_bytes;
   return {.type = key.type,
           .version = key.version,
-          .expires_at = key.expires_at,
-          .value_bytes = key.value.size() + pages,
+          .expires_at = ToTime(key.expires_at),
+          .size = key.value.size() + pages,
           .memory_bytes = cell_bytes + pages};
 }
 
 KeyInfo InfoOf(const Shard& shard, const Cell& cell) {
   KeyInfo info = InfoOf(StateOf(&cell), CellHeap::BytesOf(cell));
-  info.usage = shard.UsageOf(cell);
+  const Usage usage = shard.UsageOf(cell);
+  info.idle = usage.idle;
+  info.frequency = usage.frequency;
   return info;
 }
 

@@ -24,6 +24,7 @@
 #include "engine/keyspace/eviction.h"
 #include "engine/record/entry.h"
 #include "engine/stats/operation_timer.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 
@@ -60,15 +61,6 @@ class PinnedEntry {
   Entry entry_;  // its value is empty if pin_ is set
 };
 
-// What is known of a key, without its value.
-struct KeyInfo {
-  ValueType type = ValueType::kString;
-  uint64_t version = 0;
-  WallTime expires_at;
-  size_t value_bytes = 0;   // of a collection: with its pages, like the next
-  size_t memory_bytes = 0;  // of the whole cell, with its allocation
-  Usage usage = {};
-};
 KeyInfo InfoOf(const KeyState& key, size_t cell_bytes);
 KeyInfo InfoOf(const Shard& shard, const Cell& cell);
 

@@ -106,12 +106,12 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
 }
 
 template <typename Data>
-ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
+ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical,
                 WallTime now) {
   // Segments without a key of this database also take time, above all if they are
   // full of other cells: some microseconds each.
   constexpr int kEmptyMax = 128;
-  ScanPage page{.cursor = request.cursor};
+  ScanPage page{.cursor = options.cursor};
   // Moves the cursor past the shards that have no such key. False: none is left.
   const auto skip_shards = [&] {
     const auto count = [&](const Shard& shard) { return shard.keys(physical); };
@@ -122,18 +122,18 @@ ScanPage ScanOf(const Data& data, const ScanRequest& request, uint8_t physical,
     page.cursor = 0;
     return false;
   };
-  KeyPattern pattern(request);
+  KeyPattern pattern(options);
   SegmentKeys keys;
   size_t seen = 0;
   int empty = 0;
-  while (skip_shards() && (seen == 0 || seen < request.count) &&
+  while (skip_shards() && (seen == 0 || seen < options.count) &&
          empty < kEmptyMax) {
     const size_t before = seen;
     page.cursor = VisitAt(data, page.cursor, [&](const Cell& cell) {
       if (cell.database() != physical) return;
       ++seen;
       if (!cell.ExpiredAt(now) &&
-          request.type.value_or(cell.type()) == cell.type())
+          options.type.value_or(cell.type()) == cell.type())
         keys.Add(cell);
     });
     // Not under the lock: the caller's pattern decides how long this takes.
@@ -173,14 +173,14 @@ std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical,
 
 }  // namespace
 
-KeyPattern::KeyPattern(const ScanRequest& request) : prefix_(request.prefix) {
-  if (!request.pattern.empty())
-    glob_.emplace(request.pattern, kStoredKeyBytesMax);
+KeyPattern::KeyPattern(const ScanOptions& options) : prefix_(options.prefix) {
+  if (!options.pattern.empty())
+    glob_.emplace(options.pattern, kStoredKeyBytesMax);
 }
 
-ScanPage ScanLocked(const LockedShards& shards, const ScanRequest& request,
+ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
                     uint8_t physical, WallTime now) {
-  return ScanOf(Held{shards}, request, physical, now);
+  return ScanOf(Held{shards}, options, physical, now);
 }
 
 std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
@@ -188,16 +188,16 @@ std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
   return RandomKeyOf(Held{shards}, physical, now);
 }
 
-ScanPage Scanner::Scan(const ScanRequest& request) const {
+ScanPage Scanner::Scan(const ScanOptions& options) const {
   const OperationTimer timer(stats_, clock_, OperationKind::kScan,
-                             static_cast<uint8_t>(request.database), {});
-  return ScanOf(data_, request, data_.Physical(request.database),
+                             static_cast<uint8_t>(options.database), {});
+  return ScanOf(data_, options, data_.Physical(options.database),
                 clock_.Wall());
 }
 
-uint64_t Scanner::ScanStored(const ScanRequest& request, Visitor visit) const {
+uint64_t Scanner::ScanStored(const ScanOptions& options, Visitor visit) const {
   ScanPage page =
-      ScanOf(data_, request, data_.Physical(request.database), /*now=*/{});
+      ScanOf(data_, options, data_.Physical(options.database), /*now=*/{});
   for (std::string& key : page.keys) {
     EntryView entry;
     std::string copy;
@@ -214,7 +214,7 @@ uint64_t Scanner::ScanStored(const ScanRequest& request, Visitor visit) const {
       }
       return true;
     };
-    if (data_.ReadKey(request.database, key, read))
+    if (data_.ReadKey(options.database, key, read))
       visit(std::move(key), entry);
   }
   return page.cursor;

@@ -20,31 +20,17 @@
 #include "engine/record/glob.h"
 #include "engine/stats/operation_timer.h"
 #include "engine/transaction/read_path.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 
 class DataSet;
 class Shard;
 
-struct ScanRequest {
-  int database = 0;
-  uint64_t cursor = 0;  // 0: begin a new scan
-  // Keys must begin with `prefix`, and match `pattern` (glob.h) unless it is
-  // empty.
-  std::string_view prefix;
-  std::string_view pattern;
-  size_t count = 10;                   // about how many keys to look at
-  std::optional<ValueType> type = {};  // none: any
-};
-struct ScanPage {
-  std::vector<std::string> keys;
-  uint64_t cursor = 0;  // for the next call; 0: the scan is complete
-};
-
-// The prefix and the pattern of a request. Lifetime: the prefix outlives it.
+// The prefix and the pattern of a scan. Lifetime: the prefix outlives it.
 class KeyPattern {
  public:
-  explicit KeyPattern(const ScanRequest& request);
+  explicit KeyPattern(const ScanOptions& options);
   bool Matches(std::string_view key) {
     return key.starts_with(prefix_) && (!glob_ || glob_->Matches(key));
   }
@@ -59,7 +45,7 @@ struct LockedShards {
   size_t count;
   absl::FunctionRef<const Shard&(size_t)> at;
 };
-ScanPage ScanLocked(const LockedShards& shards, const ScanRequest& request,
+ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
                     uint8_t physical, WallTime now);
 std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
                                            uint8_t physical, WallTime now);
@@ -72,11 +58,11 @@ class Scanner {
   // Returns some keys and a cursor for the next call. A key that exists during
   // the whole scan is returned, perhaps twice. A cursor is only valid on the
   // node that returned it.
-  ScanPage Scan(const ScanRequest& request) const;
+  ScanPage Scan(const ScanOptions& options) const;
   // As Scan, with the entries as the log has left them: also those that have expired
   // and are not deleted yet. It is no use of a key. Returns the next cursor.
   using Visitor = absl::FunctionRef<void(std::string key, const EntryView&)>;
-  uint64_t ScanStored(const ScanRequest& request, Visitor visit) const;
+  uint64_t ScanStored(const ScanOptions& options, Visitor visit) const;
   std::optional<std::string> RandomKey(int database) const;
   // Counts expired keys until they are deleted.
   uint64_t KeyCount(int database) const;

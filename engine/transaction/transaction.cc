@@ -232,7 +232,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
   return info;
 }
 
-ScanPage Transaction::Scan(const ScanRequest& request) {
+ScanPage Transaction::Scan(const ScanOptions& request) {
   if (!RequireAllKeys()) return {};
   const OperationTimer timer(context_.stats, context_.clock,
                              OperationKind::kScan,
@@ -273,7 +273,7 @@ std::optional<std::string> Transaction::RandomKey(int database) {
       {context_.data.shards(), context_.at}, physical, expiry_cutoff());
   if (key ? Exists(physical, *key) : batch_.changes().empty()) return key;
   // This transaction has deleted that key, or has made the only ones.
-  ScanRequest request{.database = database};
+  ScanOptions request{.database = database};
   do {
     ScanPage page = Scan(request);
     if (!page.keys.empty())

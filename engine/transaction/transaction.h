@@ -74,7 +74,7 @@ class Transaction final : private Store {
   std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
                                       uint64_t length, int database);
   std::optional<KeyInfo> Inspect(std::string_view key, int database);
-  ScanPage Scan(const ScanRequest& request);
+  ScanPage Scan(const ScanOptions& request);
   std::optional<std::string> RandomKey(int database);
   uint64_t KeyCount(int database);
   bool OverMemoryLimit() const;

@@ -53,14 +53,13 @@ class Transaction;
 
 // What a transaction may use, and what becomes of its writes.
 struct TransactionScope {
-  using Key = KeyName;
   enum class Mode : uint8_t {
     kWrite,
     kRead,     // they are refused
     kPropose,  // they are not applied: a replica sends them to its master
   };
 
-  absl::Span<const Key> keys = {};
+  absl::Span<const KeyName> keys = {};
   bool all_keys = false;
   Mode mode = Mode::kWrite;
   absl::Duration busy_after = absl::InfiniteDuration();  // see LockHolder

@@ -34,7 +34,7 @@ void Collection::CopyFrom(Collection& source) {
   expires_at_ = source.expires_at_;
 }
 
-void Collection::Report(const ElementChange& change) {
+void Collection::Report(const ElementEffect& change) {
   if (report_bytes_max_ == 0) return;
   AppendElementEffect({.expires_at = expires_at_,
                        .key = origin_.key,

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "engine/mutation/batch.h"
-#include "engine/record/element_change.h"
+#include "engine/record/element_effect.h"
 #include "engine/tree/tree.h"
 #include "engine/types/store.h"
 
@@ -53,7 +53,7 @@ class Collection {
 
   // Tells subscribers of a change. A rule reports each, except in a replacement. If the
   // reports would crowd the pages out of the record, one kReplaced stands for them all.
-  void Report(const ElementChange& change);
+  void Report(const ElementEffect& change);
 
   // --- For the Invocation. Saving ends the views of all collections, so all are sealed first.
   const absl::Status& status() const { return pager_.status(); }

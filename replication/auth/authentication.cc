@@ -91,8 +91,8 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients,
 }
 
 absl::Status WrongSecret(std::string why) {
-  return WithReason(engine::Reason::kWrongSecret,
-                    NotAuthenticated(std::move(why)));
+  return engine::WithReason(Reason::kWrongSecret,
+                            NotAuthenticated(std::move(why)));
 }
 
 std::string KeyOfSecret(std::string_view secret) {

@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/durable_file.h"
 #include "engine/record/databases.h"
-#include "engine/record/element_change.h"
+#include "engine/record/element_effect.h"
 #include "engine/record/patch.h"
 #include "engine/record/record.h"
 
@@ -206,7 +206,7 @@ absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(
       ++losses.writes;
       losses.bytes += effect.key.size();
       if (effect.type == engine::RecordType::kElement) {
-        const auto change = engine::ElementChange::Decode(effect.value);
+        const auto change = engine::ElementEffect::Decode(effect.value);
         losses.bytes += change.name.size() + change.value.size();
       } else if (effect.type == engine::RecordType::kPatch) {
         engine::Patch(effect.value).ForEachEdit([&](const auto& edit) {

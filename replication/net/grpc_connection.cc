@@ -86,7 +86,7 @@ absl::Status GrpcConnection::Explain(const absl::Status& why) const {
     absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ",
                     trouble);
   }
-  return WithReason(engine::ReasonIn(why), {why.code(), text});
+  return engine::WithReason(engine::ReasonIn(why), {why.code(), text});
 }
 
 }  // namespace vigil::replication

@@ -89,8 +89,8 @@ struct Instance {
   std::string down_reason;
   bool identity_lost = false;  // already announced
   std::string refusal;  // why the peer rejects this node; empty: it does not
-  engine::Reason refusal_reason = {};  // while it does
-  MonoTime heard_at;                   // when its last view came
+  Reason refusal_reason = {};  // while it does
+  MonoTime heard_at;           // when its last view came
   FailureDetector detector;
   PingLog ping;
   Profile profile = {};

@@ -24,7 +24,7 @@ struct PeerStatus {
   std::string refusal;  // why one node rejects the other; empty: neither does
   std::string down_reason = {};  // empty unless sdown
   Profile profile = {};          // of its last answer
-  engine::Reason refusal_reason = {};
+  Reason refusal_reason = {};
 };
 
 struct Status {

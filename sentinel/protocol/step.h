@@ -60,7 +60,7 @@ struct AskFailed {
   uint64_t round = 0;
   Failure failure = Failure::kOther;
   std::string why;
-  engine::Reason reason = {};
+  Reason reason = {};
 };
 
 // A SaveState failed. The actions after it were not executed.

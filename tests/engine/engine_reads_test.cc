@@ -75,7 +75,7 @@ TEST_F(EngineReads, APageOfAScanDoesNotTakeLongAfterAFlush) {
   Set("k", "v");
   int pages = 0;
   std::vector<std::string> found;
-  ScanRequest request;
+  ScanOptions request;
   do {
     const ScanPage page = engine_->Scan(request);
     found.insert(found.end(), page.keys.begin(), page.keys.end());

@@ -24,7 +24,7 @@ namespace {
 
 class EngineTransaction : public EngineTest {
  protected:
-  using Keys = std::vector<TransactionScope::Key>;
+  using Keys = std::vector<KeyName>;
   using Mode = TransactionScope::Mode;
   using Kind = Mutation::Kind;
 
@@ -108,7 +108,7 @@ class TransactionModel {
   void ExpectSame(Transaction& t, int number) const {
     const Database& keys = data[static_cast<size_t>(number)];
     Database found;
-    ScanRequest scan{.database = number};
+    ScanOptions scan{.database = number};
     do {
       const ScanPage page = t.Scan(scan);
       for (const std::string& key : page.keys)
@@ -395,7 +395,7 @@ TEST_F(EngineTransaction, MessagesFollowItsChangesAndChangeNoKey) {
       text.append(change.key).append("=").append(change.value).append(" ");
     return text;
   };
-  EXPECT_EQ(filtered(kAllChangeKinds), "k=v ");
+  EXPECT_EQ(filtered(kAllChanges), "k=v ");
   EXPECT_EQ(filtered(UINT32_MAX), "k=v news=1 k=2 ");
   OpenOnDisk();
   EXPECT_EQ(ContentOf(*engine_), (Content{{"k", "v@1"}}));

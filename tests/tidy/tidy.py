@@ -21,7 +21,9 @@ USERS = ["tests", "examples"]
 # The exception: headers of the API with plain values, which every layer may include, so that
 # no value is defined twice. They include only the standard library, Abseil and each other.
 LEAF_HEADERS = [
+    "vigil/change.h",
     "vigil/duration.h",
+    "vigil/operation.h",
     "vigil/policies.h",
     "vigil/reason.h",
     "vigil/status.h",

@@ -61,11 +61,11 @@ class EngineSubject final : public ModelTransaction::Subject {
   std::optional<size_t> Size(std::string_view key, int database) override {
     const auto info = t_.Inspect(key, database);
     if (!info) return std::nullopt;
-    return info->value_bytes;
+    return info->size;
   }
   std::multiset<std::string> Scan(int database) override {
     std::multiset<std::string> keys;
-    ScanRequest request{.database = database};
+    ScanOptions request{.database = database};
     do {
       const ScanPage page = t_.Scan(request);
       keys.insert(page.keys.begin(), page.keys.end());
@@ -429,9 +429,9 @@ void ModelRun::ReadOne() {
   if (info.has_value() != (expected != nullptr)) Check("Look", "wrong");
   if (info.has_value() && expected != nullptr &&
       (info->version != expected->version ||
-       info->expires_at.ms != expected->expires_ms ||
-       info->value_bytes != expected->value.size() ||
-       info->memory_bytes < key.size() + info->value_bytes)) {
+       info->expires_at != ToTime({expected->expires_ms}) ||
+       info->size != expected->value.size() ||
+       info->memory_bytes < key.size() + info->size)) {
     Check("Look", "wrong");
   }
 }
@@ -462,7 +462,7 @@ void ModelRun::ReadRandomKey() {
 void ModelRun::ScanSome() {
   if (!scanning_) {
     scanning_.emplace();
-    ScanRequest& request = scanning_->request;
+    ScanOptions& request = scanning_->request;
     request.database = maker_.Database();
     // A prefix and the equivalent pattern must give the same result.
     static constexpr std::string_view kPrefixes[] = {"", "user:", "[k]*"};
@@ -482,7 +482,7 @@ void ModelRun::ScanSome() {
     if (request.prefix.empty() && which == 0 && random_.Uniform(2) == 0)
       request.pattern = "";
   }
-  ScanRequest& request = scanning_->request;
+  ScanOptions& request = scanning_->request;
   const ScanPage page = engine_->Scan(request);
   for (const std::string& key : page.keys) {
     scanning_->missing.erase(key);

@@ -62,7 +62,7 @@ class ModelRun final : public ModelReplica::Model {
 
   // A scan in progress, and the keys that it still has to return.
   struct Scanning {
-    ScanRequest request;
+    ScanOptions request;
     std::set<std::string, std::less<>> missing;
   };
 

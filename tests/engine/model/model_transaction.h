@@ -50,7 +50,7 @@ class ModelTransaction {
                    int64_t now_ms, bool whole_databases,
                    absl::FunctionRef<Mutation(bool in_batch)> next);
 
-  const std::vector<TransactionScope::Key>& keys() const { return keys_; }
+  const std::vector<KeyName>& keys() const { return keys_; }
   bool all_keys() const { return all_keys_; }
   bool read_only() const { return read_only_; }
 
@@ -82,7 +82,7 @@ class ModelTransaction {
   const bool all_keys_;
   const bool read_only_;
   Ending ending_ = Ending::kCommit;
-  std::vector<TransactionScope::Key> keys_;
+  std::vector<KeyName> keys_;
   std::vector<Step> steps_;
   std::string wrong_ = "the body has not run";
 };

@@ -260,7 +260,7 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
     EXPECT_THAT(std::string(result.status().message()),
                 AllOf(HasSubstr(c.who), HasSubstr(c.why)))
         << c.what;
-    EXPECT_EQ(engine::ReasonIn(result.status()) == engine::Reason::kWrongSecret,
+    EXPECT_EQ(engine::ReasonIn(result.status()) == Reason::kWrongSecret,
               std::string(c.why).find("secret") != std::string::npos)
         << c.what;
     if (!c.log.empty()) {

@@ -19,7 +19,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "engine/record/element_change.h"
+#include "engine/record/element_effect.h"
 #include "tests/simulation/checks/log_tree.h"
 #include "tests/simulation/world/operation.h"
 #include "vigil/internal/write/ack.h"
@@ -29,7 +29,7 @@ namespace vigil::simulation {
 class DeliveredJobs {
  public:
   // Jobs are pushed at the back, and popped one by one.
-  static constexpr engine::KeyName kQueue{"jobs", 3};
+  static constexpr KeyName kQueue{"jobs", 3};
   // The other key of its database.
   static constexpr std::string_view kBooking = "booking";
 
@@ -77,7 +77,7 @@ class DeliveredJobs {
   // The job that each record has popped.
   static std::map<Position, std::string> TakenIn(const LogTree& tree,
                                                  const Branch& branch) {
-    using Kind = engine::ElementChange::Kind;
+    using Kind = ElementChange::Kind;
     std::deque<std::string> queue;
     std::map<Position, std::string> taken;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
@@ -85,7 +85,7 @@ class DeliveredJobs {
         if (effect.type != engine::RecordType::kElement ||
             effect.database != kQueue.database)
           return;
-        const auto change = engine::ElementChange::Decode(effect.value);
+        const auto change = engine::ElementEffect::Decode(effect.value);
         if (change.kind == Kind::kInsert) {
           queue.emplace_back(change.value);
         } else if (change.kind == Kind::kRemoveRange) {

@@ -48,7 +48,7 @@ class TransactionPath {
     virtual void OnProposed(const Position& read_at) = 0;
     virtual void OnDone(const absl::StatusOr<Receipt>& receipt) = 0;
 
-    std::vector<engine::KeyName> keys;
+    std::vector<KeyName> keys;
     uint64_t number = 0;
     ProposalLoop loop;
     Ack ack;

@@ -9,7 +9,7 @@
 namespace vigil::simulation {
 namespace {
 
-constexpr engine::KeyName kSignatures{"signatures", 4};
+constexpr KeyName kSignatures{"signatures", 4};
 
 }  // namespace
 

@@ -73,7 +73,7 @@ bool Subscribers::Step(Subscriber& subscriber, Process& process) {
   const auto messages = engine::FilterChanges(
       *slice, end,
       {.key_prefix = subscriber.channels,
-       .kinds = static_cast<uint32_t>(engine::ChangeKind::kPublished)},
+       .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
       numbers);
   if (!messages.ok()) {
     world_.checks.Fail("messages: " + messages.status().ToString());

@@ -1,12 +1,12 @@
 #include "tests/support/collections/log_mirror.h"
 
-#include "engine/record/element_change.h"
+#include "engine/record/element_effect.h"
 #include "engine/record/patch.h"
 
 namespace vigil::engine {
 namespace {
 
-bool ApplyElementChange(const ElementChange& change, PlainValue& to) {
+bool ApplyElementChange(const ElementEffect& change, PlainValue& to) {
   using Kind = ElementChange::Kind;
   PlainElement element{std::string(change.name), std::string(change.value),
                        change.score};
@@ -95,7 +95,7 @@ bool LogMirror::ApplyToCell(const PlainKey& key, const RecordView& effect) {
 }
 
 bool LogMirror::ApplyReport(const PlainKey& key, const RecordView& effect) {
-  const ElementChange change = ElementChange::Decode(effect.value);
+  const ElementEffect change = ElementEffect::Decode(effect.value);
   PlainValue& value = told_[key];
   if (change.kind == ElementChange::Kind::kCreated) {
     value = {effect.value_type};

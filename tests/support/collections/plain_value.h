@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/record/tuple.h"
-#include "engine/record/value_type.h"
 #include "engine/types/stream/entry_id.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 
@@ -24,7 +24,7 @@ inline bool IsOver(WallTime expires_at, WallTime now) {
   return expires_at != WallTime{} && expires_at <= now;
 }
 
-// As an ElementChange tells it.
+// As an ElementEffect tells it.
 struct PlainElement {
   std::string name = {};
   std::string value = {};

@@ -102,18 +102,19 @@ absl::StatusOr<Outcome> RemoteTransaction::ExecuteCommand(
   if (absl::Status s = Admit(command); !s.ok()) return s;
   const bool writes = command.kind != Command::Kind::kRead;
   if (writes && options_.read_only) {
-    return WithReason(engine::Reason::kReadOnly,
-                      absl::FailedPreconditionError(
-                          "the transaction is read_only; nothing was applied"));
+    return engine::WithReason(
+        Reason::kReadOnly,
+        absl::FailedPreconditionError(
+            "the transaction is read_only; nothing was applied"));
   }
   // What it writes comes back with it, so that no later read of that can fail.
   admin::RehearseRequest request{.step = CopyCommand(command)};
-  ForEachKey(command, [&](const engine::KeyName& key) {
+  ForEachKey(command, [&](const KeyName& key) {
     if (writes) request.reads.push_back({std::string(key.name), key.database});
   });
   if (!Step(std::move(request))) return failure_;
   if (!last_.refusal.ok())
-    return WithReason(engine::ToReason(last_.reason), last_.refusal);
+    return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
   absl::StatusOr<Outcome> outcome = DecodeOutcome(last_.outcome);
   if (outcome.ok()) popped_ |= outcome->popped;
   return outcome;

@@ -205,8 +205,8 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
   }
   to.duplicate = from.duplicate();
   to.popped = from.popped();
-  to.status = WithReason(engine::ToReason(from.reason()),
-                         absl::Status(code, from.words()));
+  to.status = engine::WithReason(engine::ToReason(from.reason()),
+                                 absl::Status(code, from.words()));
   // Only kDone can be a success, whatever the master has sent.
   if (to.kind != ForwardReply::Kind::kDone && to.status.ok())
     to.status = absl::UnknownError("the master gave no reason");

@@ -93,7 +93,7 @@ absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes) {
   if (code == 0) {
     entry.outcome = std::string(bytes);
   } else {
-    entry.verdict = WithReason(
+    entry.verdict = engine::WithReason(
         engine::ToReason(reason),
         absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes)));
   }

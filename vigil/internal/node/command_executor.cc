@@ -59,7 +59,7 @@ absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
   absl::StatusOr<Outcome> outcome = writer_.Prepare(command).ReadFrom(engine_);
   if (recent_reads_.open())
     ForEachKey(command,
-               [this](const engine::KeyName& key) { recent_reads_.Note(key); });
+               [this](const KeyName& key) { recent_reads_.Note(key); });
   // A full sync may have freed the data meanwhile.
   if (absl::Status s = check_data_(); !s.ok()) return s;
   return outcome;

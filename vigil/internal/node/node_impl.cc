@@ -25,10 +25,6 @@ namespace {
 // that keeps up, even on a busy machine.
 constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
 
-bool IsValueType(ValueType type) {
-  return type >= ValueType::kString && type <= ValueType::kStream;
-}
-
 void EndWithin(absl::Duration timeout, const Logger& logger,
                const std::function<void()>& end) {
   const auto task =
@@ -199,8 +195,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
   std::optional<engine::Entry> entry =
       parts_->engine->Get(key, options.database);
   if (!entry) return NotFound(had_data);
-  if (entry->type != engine::ValueType::kString)
-    return engine::WrongTypeError();
+  if (entry->type != ValueType::kString) return engine::WrongTypeError();
   NoteRead(key, options);
   return ToValue(*std::move(entry));
 }
@@ -213,8 +208,7 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
   if (!HasDatabase(options)) return NotFound(had_data);
   auto entry = parts_->engine->GetPinned(key, options.database);
   if (!entry) return NotFound(had_data);
-  if (entry->type() != engine::ValueType::kString)
-    return engine::WrongTypeError();
+  if (entry->type() != ValueType::kString) return engine::WrongTypeError();
   NoteRead(key, options);
   PinnedValue value;
   // To release a large value takes a lock of the engine.
@@ -275,7 +269,7 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
   if (!HasDatabase(options)) return NotFound(had_data);
   const auto info = parts_->engine->Inspect(key, options.database);
   if (!info) return NotFound(had_data);
-  return ToKeyInfo(*info);
+  return *info;
 }
 
 absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
@@ -308,17 +302,17 @@ absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
 
 absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
-  if (options.type && !IsValueType(*options.type)) {
+  if (options.type && *options.type > ValueType::kStream) {
     return absl::InvalidArgumentError(
         absl::StrCat("type is ", static_cast<int>(*options.type),
                      "; allowed: a value of ValueType"));
   }
   if (!HasData()) return NoData();
   if (!HasDatabase({options.database})) return ScanPage{};
-  engine::ScanPage page = parts_->engine->Scan(ToScanRequest(options));
+  ScanPage page = parts_->engine->Scan(options);
   // If the data were freed meanwhile, keys are missing.
   if (!HasData()) return NoData();
-  return ScanPage{.keys = std::move(page.keys), .cursor = page.cursor};
+  return page;
 }
 
 absl::StatusOr<std::string> NodeImpl::RandomKey(
@@ -356,7 +350,7 @@ absl::Status NodeImpl::ForEach(
   if (!HasData()) return NoData();
   parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
-        if (entry.type == engine::ValueType::kString)
+        if (entry.type == ValueType::kString)
           visit(key, ToValue(engine::Entry(entry)));
       },
       options.database);
@@ -400,11 +394,9 @@ Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
                                     std::string_view queue,
                                     std::function<void()> wake) {
   if (guard_.refuses()) return {};
-  std::vector<engine::KeyName> names;
-  for (const KeyName& key : keys) names.push_back({key.name, key.database});
   const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
   const auto ticket =
-      waiters->Join(names, queue, parts_->clock.Mono(), std::move(wake));
+      waiters->Join(keys, queue, parts_->clock.Mono(), std::move(wake));
   return OfThisProcess(
       Subscription([waiters, ticket] { waiters->Leave(ticket); }));
 }

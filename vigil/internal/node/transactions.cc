@@ -22,19 +22,19 @@ struct Transactions::Call {
        const TransactOptions& given, const Ports& ports)
       : body(run),
         options(given),
+        keys(declared.begin(), declared.end()),
         ack(given.ack.Or(ports.commands.default_ack())) {
     if (!given.read_only) options.ack = ack;
     valid = CheckTransactOptions(given);
     for (const KeyName& key : declared) {
       if (!engine::IsDatabase(key.database, ports.databases))
         valid = CheckDatabase(key.database, ports.databases);
-      keys.push_back({key.name, key.database});
     }
   }
 
   const Transaction::Body body;
   TransactOptions options;
-  absl::InlinedVector<engine::TransactionScope::Key, 8> keys;
+  absl::InlinedVector<KeyName, 8> keys;
   absl::Status valid;
   bool mirrors = false;  // these two as in TransactionScope
   bool manual_flush = false;

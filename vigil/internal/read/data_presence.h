@@ -55,9 +55,10 @@ class DataPresence {
   }
   absl::Status NoData() const {
     if (!awaits_data_ && !loads_mirror()) return DataNotLoaded();
-    return WithReason(engine::Reason::kLoading,
-                      absl::UnavailableError(
-                          "this node does not have the data of its group yet"));
+    return engine::WithReason(
+        Reason::kLoading,
+        absl::UnavailableError(
+            "this node does not have the data of its group yet"));
   }
 
  private:

@@ -23,8 +23,8 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
       return absl::UnavailableError(
           "this node could not reach a master in time");
     case ReadOutcome::kIsolated:
-      return WithReason(
-          engine::Reason::kNoQuorum,
+      return engine::WithReason(
+          Reason::kNoQuorum,
           absl::UnavailableError("too few members are in reach to confirm that "
                                  "this node is master"));
     case ReadOutcome::kBusy:
@@ -41,8 +41,8 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
 }  // namespace
 
 absl::Status DataNotLoaded() {
-  return WithReason(
-      engine::Reason::kLoading,
+  return engine::WithReason(
+      Reason::kLoading,
       absl::UnavailableError(
           "this node is loading its data, for or after a full sync"));
 }

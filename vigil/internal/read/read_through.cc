@@ -130,8 +130,7 @@ std::optional<ReadThrough::Result> ReadThrough::Find(std::string_view key,
     return std::nullopt;
   std::optional<engine::Entry> entry = ports_.engine.Get(key, database);
   if (!entry) return std::nullopt;
-  if (entry->type != engine::ValueType::kString)
-    return engine::WrongTypeError();
+  if (entry->type != ValueType::kString) return engine::WrongTypeError();
   ports_.recent_reads.Note({key, database});
   return std::move(entry->value);
 }

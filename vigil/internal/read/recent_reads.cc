@@ -6,7 +6,7 @@
 
 namespace vigil {
 
-void RecentReads::Add(const engine::KeyName& key) {
+void RecentReads::Add(const KeyName& key) {
   if (key.name.size() > kKeyBytesMax) return;
   const uint64_t hash =
       engine::HashKey(static_cast<uint8_t>(key.database), key.name, seed_);

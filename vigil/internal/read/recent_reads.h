@@ -27,7 +27,7 @@ class RecentReads {
   static constexpr size_t kKeysMax = 1024;
   static constexpr size_t kKeyBytesMax = 64 << 10;
 
-  void Note(const engine::KeyName& key) {
+  void Note(const KeyName& key) {
     if (open()) Add(key);
   }
   bool open() const { return open_.load(std::memory_order_relaxed); }
@@ -38,7 +38,7 @@ class RecentReads {
   void OnAnswered() { under_way_ = false; }
 
  private:
-  void Add(const engine::KeyName& key);
+  void Add(const KeyName& key);
 
   std::atomic<bool> open_{false};
   // Changes with each batch, so that two keys do not collide in `seen_` for good.

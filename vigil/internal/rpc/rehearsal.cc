@@ -35,7 +35,7 @@ absl::Status RehearseReads(const std::vector<NamedKey>& keys, int databases,
       continue;
     const auto info = transaction.Inspect(key, database);
     const auto entry = transaction.Get(key, database);
-    if (info && entry) found = {ToKeyInfo(*info), std::string(entry->value)};
+    if (info && entry) found = {*info, std::string(entry->value)};
     bytes += found.data.size();
   }
   if (bytes <= kValuesBytesMax) return absl::OkStatus();
@@ -77,7 +77,7 @@ absl::Status RehearseIn(engine::Transaction& transaction,
 
 absl::StatusOr<RehearseReply> Rehearse(const RehearseRequest& request,
                                        engine::Engine& engine, int databases) {
-  std::vector<engine::KeyName> keys;
+  std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     if (absl::Status s = CheckDatabase(database, databases); !s.ok()) return s;
     keys.push_back({key, database});

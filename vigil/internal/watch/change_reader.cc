@@ -10,10 +10,6 @@
 namespace vigil {
 namespace {
 
-static_assert(kAllChanges == engine::kAllChangeKinds);
-static_assert(static_cast<uint32_t>(ChangeKind::kPublished) ==
-              static_cast<uint32_t>(engine::ChangeKind::kPublished));
-
 engine::ChangeFilter FilterOf(const WatchOptions& options) {
   engine::ChangeFilter filter{.key_prefix = options.prefix,
                               .kinds = options.kinds};
@@ -25,17 +21,15 @@ engine::ChangeFilter FilterOf(const WatchOptions& options) {
 
 Change ToChange(const engine::ChangeView& view, bool with_value) {
   Change change{.index = view.index,
-                .kind = static_cast<ChangeKind>(view.kind),
+                .kind = view.kind,
                 .database = view.database,
                 .key = std::string(view.key),
+                .expires_at = ToTime(view.expires_at),
                 .offset = view.offset};
   if (change.kind == ChangeKind::kElement) {
     DecodeElement(view.type, view.value, with_value, change);
   } else if (with_value || change.kind == ChangeKind::kPublished) {
     change.value = view.value;
-  }
-  if (view.expires_at != WallTime{}) {
-    change.expires_at = absl::FromUnixMillis(view.expires_at.ms);
   }
   return change;
 }

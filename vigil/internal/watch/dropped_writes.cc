@@ -66,8 +66,7 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
     if (write.kind == DroppedWrite::Kind::kElement)
       DecodeElement(effect.value_type, effect.value, /*with_value=*/true,
                     write);
-    if (effect.expires_at != WallTime{})
-      write.expires_at = absl::FromUnixMillis(effect.expires_at.ms);
+    write.expires_at = ToTime(effect.expires_at);
   }
   return write;
 }

@@ -5,24 +5,21 @@
 #include <string>
 #include <string_view>
 
-#include "engine/record/element_change.h"
+#include "engine/base/clock.h"
+#include "engine/record/element_effect.h"
 #include "vigil/change.h"
 #include "vigil/internal/tuple.h"
-#include "vigil/internal/write/expiry.h"
 
 namespace vigil {
 
-static_assert(static_cast<int>(ElementChange::Kind::kGroup) ==
-              static_cast<int>(engine::ElementChange::kLastKind));
-
 // Fills in `element` and `value` of a Change or a DroppedWrite.
 template <typename Report>
-void DecodeElement(engine::ValueType type, std::string_view effect,
-                   bool with_value, Report& report) {
-  engine::ElementChange from = engine::ElementChange::Decode(effect);
+void DecodeElement(ValueType type, std::string_view effect, bool with_value,
+                   Report& report) {
+  engine::ElementEffect from = engine::ElementEffect::Decode(effect);
   ElementChange& to = report.element;
-  to = {.kind = static_cast<ElementChange::Kind>(from.kind),
-        .type = static_cast<ValueType>(type),
+  to = {.kind = from.kind,
+        .type = type,
         .name = std::string(from.name),
         .count = from.count,
         .score = from.score};

@@ -20,22 +20,20 @@ bool InitialKeys::ScanPage() {
   const int database = *options_.database;
   const auto add = [&](std::string key, const engine::EntryView& entry) {
     if (too_large_) return;
-    const auto type = static_cast<ValueType>(entry.type);
     Apply({.index = entry.version,
-           .kind = type == ValueType::kString ? ChangeKind::kSet
-                                              : ChangeKind::kElement,
+           .kind = entry.type == ValueType::kString ? ChangeKind::kSet
+                                                    : ChangeKind::kElement,
            .database = database,
            .key = std::move(key),
            .value = std::string(options_.values ? entry.value : ""),
            .expires_at = ToTime(entry.expires_at),
-           .element = {.type = type}});
+           .element = {.type = entry.type}});
   };
   // Other subscribers wait for a page: this one takes less than a millisecond.
-  cursor_ = engine_.ScanStored({.database = database,
-                                .cursor = cursor_,
+  cursor_ = engine_.ScanStored({.cursor = cursor_,
                                 .prefix = options_.prefix,
-                                .pattern = {},
-                                .count = 1000},
+                                .count = 1000,
+                                .database = database},
                                add);
   if (cursor_ == 0) end_ = engine_.visible_index();
   return true;

@@ -85,7 +85,6 @@ engine::RuleCall RuleCallOf(const Operation& operation) {
 }  // namespace
 
 absl::Status CheckDatabase(int database, int databases) {
-  static_assert(kProtectedDatabase == engine::kProtectedDatabase);
   if (engine::IsDatabase(database, databases)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "database is ", database, "; allowed: 0 to ", databases - 1));
@@ -293,11 +292,11 @@ std::shared_ptr<const Command> OwningCommand(const Command& command,
 }
 
 void ForEachKey(const Command& command,
-                absl::FunctionRef<void(const engine::KeyName&)> visit) {
+                absl::FunctionRef<void(const KeyName&)> visit) {
   using Kind = Operation::Kind;
   ForEachOperation(command, [&](const Operation& each) {
     if (each.kind == Kind::kRule) {
-      for (const engine::KeyName& key : RuleCallOf(each).keys) visit(key);
+      for (const KeyName& key : RuleCallOf(each).keys) visit(key);
     } else if (each.kind != Kind::kPublish && each.kind != Kind::kReplay) {
       visit({each.key, each.database});
       if (each.kind == Kind::kRename) visit({each.value, each.database});

@@ -96,7 +96,7 @@ void ForEachOperation(const Command& command, Visit visit) {
 
 // Calls `visit` for each key that the command names, whatever it does to it.
 void ForEachKey(const Command& command,
-                absl::FunctionRef<void(const engine::KeyName&)> visit);
+                absl::FunctionRef<void(const KeyName&)> visit);
 
 // Whether it is one operation whose result is what it takes away (engine::Rule::kPops).
 bool IsPop(const Command& command);

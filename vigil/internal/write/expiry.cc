@@ -42,11 +42,6 @@ absl::StatusOr<WallTime> ExpiryOf(absl::Duration ttl, absl::Time expires_at,
   return At(now_ms + std::min(ttl_ms, ttl_ms_max));
 }
 
-absl::Time ToTime(WallTime expires_at) {
-  return expires_at == WallTime{} ? absl::InfiniteFuture()
-                                  : absl::FromUnixMillis(expires_at.ms);
-}
-
 Value ToValue(engine::Entry&& entry) {
   return {.data = std::move(entry.value),
           .version = entry.version,

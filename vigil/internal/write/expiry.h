@@ -20,7 +20,6 @@ namespace vigil {
 absl::StatusOr<WallTime> ExpiryOf(absl::Duration ttl, absl::Time expires_at,
                                   bool keep, absl::FunctionRef<WallTime()> now);
 
-absl::Time ToTime(WallTime expires_at);
 Value ToValue(engine::Entry&& entry);
 
 }  // namespace vigil

@@ -62,10 +62,9 @@ void Leases::RevokeSome(const Command& command) {
       command.kind == Command::Kind::kSwapDatabases) {
     leases_.clear();
   }
-  ForEachKey(command,
-             [&](const engine::KeyName& key) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-               leases_.erase(HashOf(key.database, key.name));
-             });
+  ForEachKey(command, [&](const KeyName& key) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    leases_.erase(HashOf(key.database, key.name));
+  });
   any_ = !leases_.empty();
 }
 

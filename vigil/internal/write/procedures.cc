@@ -45,10 +45,10 @@ ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
       std::min<uint64_t>(in.Unsigned(), Ack::kQuorumDurable));
   needed.replicas = static_cast<int>(in.Integer());
   const auto code = static_cast<absl::StatusCode>(in.Integer());
-  const engine::Reason reason = engine::ToReason(in.Unsigned());
+  const Reason reason = engine::ToReason(in.Unsigned());
   std::string rest(in.rest());
   if (code == absl::StatusCode::kOk) return {needed, std::move(rest)};
-  return {needed, WithReason(reason, absl::Status(code, rest))};
+  return {needed, engine::WithReason(reason, absl::Status(code, rest))};
 }
 
 struct Procedures::Registered {

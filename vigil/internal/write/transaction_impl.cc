@@ -11,30 +11,6 @@
 
 namespace vigil {
 
-static_assert(static_cast<int>(ValueType::kStream) ==
-              static_cast<int>(engine::kLastValueType));
-
-engine::ScanRequest ToScanRequest(const ScanOptions& options) {
-  engine::ScanRequest request{.database = options.database,
-                              .cursor = options.cursor,
-                              .prefix = options.prefix,
-                              .pattern = options.pattern,
-                              .count = options.count};
-  if (options.type)
-    request.type = static_cast<engine::ValueType>(*options.type);
-  return request;
-}
-
-KeyInfo ToKeyInfo(const engine::KeyInfo& info) {
-  return {.type = static_cast<ValueType>(info.type),
-          .version = info.version,
-          .expires_at = ToTime(info.expires_at),
-          .size = info.value_bytes,
-          .memory_bytes = info.memory_bytes,
-          .idle = info.usage.idle,
-          .frequency = info.usage.frequency};
-}
-
 absl::Status CheckTransactOptions(const TransactOptions& options) {
   if (options.read_only && options.ack != Ack::kMemory) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -103,7 +79,7 @@ std::optional<ValueView> TransactionImpl::Find(std::string_view key,
   const auto entry = engine_.Get(key, options.database);
   if (!entry) return Missed(key, options);
   return ValueView{entry->value, entry->version, ToTime(entry->expires_at),
-                   static_cast<ValueType>(entry->type)};
+                   entry->type};
 }
 
 void TransactionImpl::ReleaseViews() { engine_.ReleaseViews(); }
@@ -122,7 +98,7 @@ std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
   if (!Has(options.database)) return std::nullopt;
   const auto info = engine_.Inspect(key, options.database);
   if (!info) return Missed(key, options);
-  return ToKeyInfo(*info);
+  return info;
 }
 
 // The body may have looked in order to delete the key, as Redis' DEL does.
@@ -137,8 +113,7 @@ std::nullopt_t TransactionImpl::Missed(std::string_view key,
 
 ScanPage TransactionImpl::Scan(const ScanOptions& options) {
   if (!Has(options.database)) return {};
-  engine::ScanPage page = engine_.Scan(ToScanRequest(options));
-  return {.keys = std::move(page.keys), .cursor = page.cursor};
+  return engine_.Scan(options);
 }
 
 std::optional<std::string> TransactionImpl::RandomKey(

@@ -20,9 +20,6 @@
 
 namespace vigil {
 
-KeyInfo ToKeyInfo(const engine::KeyInfo& info);
-engine::ScanRequest ToScanRequest(const ScanOptions& options);
-
 // kInvalidArgument: the options contradict each other.
 absl::Status CheckTransactOptions(const TransactOptions& options);
 

@@ -50,15 +50,15 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
   if (terms.lacks_replicas && !mirrors &&
       engine_.mirror_phase() == engine::MirrorPhase::kOff) {
     CountRefusal(&RefusedWrites::replicas);
-    return WithReason(
-        engine::Reason::kNoReplicas,
+    return engine::WithReason(
+        Reason::kNoReplicas,
         absl::UnavailableError(absl::StrCat(
             terms.good_replicas, " good replicas, ", terms.replicas_needed,
             " needed (min_replicas_to_write); nothing was applied")));
   }
   if (options_.refuses_when_isolated && port_.isolated()) {
-    const absl::Status refused = WithReason(
-        engine::Reason::kNoQuorum,
+    const absl::Status refused = engine::WithReason(
+        Reason::kNoQuorum,
         absl::UnavailableError("too few members are in reach "
                                "(refuse_writes_when_isolated); nothing "
                                "was applied"));
@@ -105,11 +105,11 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
   const replication::CommitPoint group = port_.commit_point();
   if (applied != 0 && applied <= (durable ? group.durable : group.index))
     return terms.epoch;
-  return WithReason(engine::Reason::kNoQuorum,
-                    absl::UnavailableError(absl::StrCat(
-                        "too few members are in reach for a quorum; ",
-                        applied == 0 ? "nothing was applied"
-                                     : "the write may reach it later")));
+  return engine::WithReason(
+      Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
+                             "too few members are in reach for a quorum; ",
+                             applied == 0 ? "nothing was applied"
+                                          : "the write may reach it later")));
 }
 
 void WriteAdmission::Count(const absl::Status& refusal,

@@ -34,8 +34,8 @@ std::optional<std::vector<std::string>> Words(const absl::Status& status,
 absl::Status NotMasterError(const RoleView& view) {
   if (view.master.empty() || view.role == NodeRole::kMaster) {
     // A view that still says kMaster: this node has just stepped down.
-    return WithReason(
-        engine::Reason::kNotMaster,
+    return engine::WithReason(
+        Reason::kNotMaster,
         absl::FailedPreconditionError(
             "not the master, and no master is known at this moment"));
   }
@@ -44,7 +44,7 @@ absl::Status NotMasterError(const RoleView& view) {
   status.SetPayload(
       kMasterPayload,
       absl::Cord(absl::StrCat(view.master, " ", view.master_address)));
-  return WithReason(engine::Reason::kNotMaster, std::move(status));
+  return engine::WithReason(Reason::kNotMaster, std::move(status));
 }
 
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
@@ -56,12 +56,7 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   return status;
 }
 
-static_assert(static_cast<int>(Reason::kWrongSecret) ==
-              static_cast<int>(engine::kLastReason));
-
-Reason ReasonOf(const absl::Status& status) {
-  return static_cast<Reason>(engine::ReasonIn(status));
-}
+Reason ReasonOf(const absl::Status& status) { return engine::ReasonIn(status); }
 
 std::optional<MasterHint> MasterOf(const absl::Status& status) {
   const auto words = Words(status, kMasterPayload, 2);

@@ -179,7 +179,7 @@ absl::StatusOr<Written> Writer::Wait(const Command& command) {
 }
 
 Written Writer::Touch(const Command& command) {
-  ForEachKey(command, [&](const engine::KeyName& key) {
+  ForEachKey(command, [&](const KeyName& key) {
     if (CheckDatabase(key.database, databases_).ok()) engine_.MarkUsed(key);
   });
   return {};
@@ -220,7 +220,7 @@ absl::StatusOr<Written> Writer::Fill(const Command& command,
   const Operation& set = command.operation;
   if (absl::Status s = CheckDatabase(set.database, databases_); !s.ok())
     return s;
-  const engine::TransactionScope::Key key{set.key, set.database};
+  const KeyName key{set.key, set.database};
   absl::StatusOr<Written> written =
       AdmitAndWrite(command, mode, [&](Admitted& admitted) {
         const auto body =
@@ -252,12 +252,10 @@ absl::StatusOr<Written> Writer::Call(const Command& call,
   if (call.batch->size() == 0)
     return absl::InvalidArgumentError("the call names no procedure");
   std::vector<KeyName> keys;
-  std::vector<engine::KeyName> locked;
   absl::Status valid;
-  ForEachKey(call, [&](const engine::KeyName& key) {
+  ForEachKey(call, [&](const KeyName& key) {
     valid.Update(CheckDatabase(key.database, databases_));
-    keys.emplace_back(key.name, key.database);
-    locked.push_back(key);
+    keys.push_back(key);
   });
   if (!valid.ok()) return valid;
   Command raised = call;
@@ -277,7 +275,7 @@ absl::StatusOr<Written> Writer::Call(const Command& call,
       return absl::OkStatus();
     };
     admitted.is_gated = true;
-    return engine_.Transact({.keys = locked,
+    return engine_.Transact({.keys = keys,
                              .all_keys = call.all_keys,
                              .busy_after = call.ttl,
                              .read_at = call.receipt.index,

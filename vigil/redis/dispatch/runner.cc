@@ -130,9 +130,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
       standby == Reason::kNone
           ? Hooks(node).TransactInLoop(plan.keys, run, options,
                                        mode.manual_flush)
-          : engine::WithReason(
-                static_cast<engine::Reason>(standby),
-                absl::FailedPreconditionError("the server takes no writes"));
+          : engine::WithReason(standby, absl::FailedPreconditionError(
+                                            "the server takes no writes"));
   if (result.ok())
     return RunResult{.applied = *result, .one_write = plan.has_one_write()};
 

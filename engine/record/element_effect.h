@@ -1,10 +1,10 @@
-// ElementChange: the value of a kElement effect. Patches of pages mean nothing to a
+// ElementEffect: the value of a kElement effect. Patches of pages mean nothing to a
 // subscriber, so each write of a collection also says what it did. These effects change
 // no cell. They precede the changes of keys in their record, in the order of the writes.
 //
 // Pure. Lifetime: it does not own its bytes.
-#ifndef VIGIL_ENGINE_RECORD_ELEMENT_CHANGE_H_
-#define VIGIL_ENGINE_RECORD_ELEMENT_CHANGE_H_
+#ifndef VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
+#define VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
 
 #include <cstdint>
 #include <string>
@@ -12,26 +12,15 @@
 
 #include "engine/record/record.h"
 #include "engine/record/tuple.h"
+#include "vigil/change.h"
 
 namespace vigil::engine {
 
-struct ElementChange {
-  // The numbers are stored.
-  enum class Kind : uint8_t {
-    kCreated,   // the key is an empty collection now, whatever it was
-    kReplaced,  // the key is a collection whose elements are not told; after a rename, `name` is the old key
-    kKeyExpiry,  // the key has the expiry of the effect
-    // `name` has `value` and no expiry; in a sorted set, it has `score`. In a list, the
-    // element at `position` has `value`. In a stream, `name` is an id such as "17-0", and
-    // `value` a list (tuple.h) of pairs of strings.
-    kPut,
-    kInsert,       // `value` came into a list, at `position`
-    kRemove,       // `name` is gone
-    kRemoveRange,  // `count` elements from `position` on are gone
-    kFieldExpiry,  // `name` expires at `position`, in Unix milliseconds; 0: never
-    kFieldExpired,  // `name` is gone, because it had expired
-    kGroup,  // the consumer group `name` has changed; no name: the stream's last id
-  };
+// The members mean what those of an ElementChange do, except:
+//   kPut in a stream  `value` is a list (tuple.h) of pairs of strings
+//   kFieldExpiry      `position` is the time in Unix milliseconds; 0: never
+struct ElementEffect {
+  using Kind = ElementChange::Kind;
   static constexpr Kind kLastKind = Kind::kGroup;
 
   Kind kind = Kind::kPut;
@@ -47,7 +36,7 @@ struct ElementChange {
     if (score != 0) tuple.Add(score);
   }
   // What a newer version has written becomes kReplaced.
-  static ElementChange Decode(std::string_view bytes) {
+  static ElementEffect Decode(std::string_view bytes) {
     TupleReader in(bytes);
     const uint64_t number = in.Unsigned();
     if (number > static_cast<uint64_t>(kLastKind)) return {Kind::kReplaced};
@@ -61,7 +50,7 @@ struct ElementChange {
 };
 
 // `key` gives the database, the name, the type and the expiry of the collection.
-inline void AppendElementEffect(RecordView key, const ElementChange& change,
+inline void AppendElementEffect(RecordView key, const ElementEffect& change,
                                 std::string& batch) {
   constexpr size_t kNumbersBytes = 40;
   std::string encoded;
@@ -74,4 +63,4 @@ inline void AppendElementEffect(RecordView key, const ElementChange& change,
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_RECORD_ELEMENT_CHANGE_H_
+#endif  // VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
