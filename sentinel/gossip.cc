@@ -26,7 +26,7 @@ void Gossip::SendPings(const Opinion& opinion,
                         .introduction = topology_.IntroductionFor(peer),
                         .awaited = topology_.AwaitedEpoch(),
                         .handover = handover,
-                        .reported = last_failover_.epoch,
+                        .reported = last_failover_.report.epoch,
                         .founders = topology_.founders(),
                         .address = address},
                    options_.ping_timeout());
@@ -115,18 +115,17 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
     LearnFailover(*pong.failover, now);
 }
 
-void Gossip::LearnFailover(FailoverReport report, MonoTime now) {
-  if (report.epoch <= last_failover_.epoch) return;
-  last_failover_ = std::move(report);
+void Gossip::LearnFailover(PastFailover failover, MonoTime now) {
+  if (failover.report.epoch <= last_failover_.report.epoch) return;
+  last_failover_ = std::move(failover);
   last_failover_at_ = now;
 }
 
-std::optional<FailoverReport> Gossip::FailoverAfter(uint64_t known,
-                                                    MonoTime now) const {
-  if (last_failover_.epoch <= known) return std::nullopt;
-  FailoverReport report = last_failover_;
-  report.age += now - last_failover_at_;
-  return report;
+std::optional<PastFailover> Gossip::FailoverAfter(uint64_t known,
+                                                  MonoTime now) const {
+  if (last_failover_.report.epoch <= known) return std::nullopt;
+  return PastFailover{last_failover_.report,
+                      last_failover_.age + (now - last_failover_at_)};
 }
 
 // Says that the peer holds data of another lineage; empty if it does not.

@@ -46,10 +46,9 @@ class Gossip {
                  MonoTime now);
 
   // Keeps the report, unless one of a higher epoch is known.
-  void LearnFailover(FailoverReport report, MonoTime now);
+  void LearnFailover(PastFailover failover, MonoTime now);
   // The newest report, if it is of an epoch above `known`.
-  std::optional<FailoverReport> FailoverAfter(uint64_t known,
-                                              MonoTime now) const;
+  std::optional<PastFailover> FailoverAfter(uint64_t known, MonoTime now) const;
 
   // Why the peer rejects this node, or this node the peer; empty: neither does.
   std::string RefusalOf(const Instance& peer) const;
@@ -68,8 +67,8 @@ class Gossip {
   Outbox& outbox_;
   Opinion last_sent_;
   Discovery discovery_{options_, topology_, outbox_};
-  FailoverReport last_failover_;  // epoch 0: none
-  MonoTime last_failover_at_;     // when it was learnt
+  PastFailover last_failover_;  // epoch 0: none
+  MonoTime last_failover_at_;   // when it was learnt
 };
 
 }  // namespace vigil::sentinel

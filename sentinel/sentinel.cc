@@ -288,7 +288,7 @@ void Sentinel::Act(MonoTime now) {
     election_.FailoverAborted(now);
   }
   if (std::optional<FailoverReport> report = failover_.TakeReport(now))
-    gossip_.LearnFailover(*std::move(report), now);
+    gossip_.LearnFailover({*std::move(report)}, now);
   calls_.Advance(now);
   RepointOwnMember(now);
 }

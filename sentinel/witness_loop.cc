@@ -25,10 +25,10 @@ std::string WitnessLoop::Trouble() const {
 
 void WitnessLoop::Run() {
   MonoTime wake = clock_.Mono();
-  Witness::Report reported;
+  WitnessReport reported;
   while (const std::optional<Event> event = queue_->Take(wake)) {
     std::vector<Ask> asks;
-    Witness::Report report;
+    WitnessReport report;
     {
       MutexLock lock(mu_);
       asks = core_.Step(*event, clock_.Mono());

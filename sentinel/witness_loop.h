@@ -24,7 +24,7 @@ class WitnessLoop {
  public:
   // `on_report` is called on the thread, for each change.
   WitnessLoop(const Options& options, Transport& transport, const Clock& clock,
-              std::function<void(const Witness::Report&)> on_report)
+              std::function<void(const WitnessReport&)> on_report)
       : transport_(transport),
         clock_(clock),
         on_report_(std::move(on_report)),
@@ -45,7 +45,7 @@ class WitnessLoop {
 
   Transport& transport_;
   const Clock& clock_;
-  const std::function<void(const Witness::Report&)> on_report_;
+  const std::function<void(const WitnessReport&)> on_report_;
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
   mutable Mutex mu_;
   Witness core_ ABSL_GUARDED_BY(mu_);

@@ -65,6 +65,27 @@ struct MemberStatus {
   std::string version = {};  // of its library
 };
 
+// A group as a witness sees it (witness.h).
+struct WitnessReport {
+  struct Node {
+    std::string name;
+    std::string address;
+    MemberKind kind = MemberKind::kMember;
+    bool down = false;        // also if a node of another group answers there
+    bool promotable = false;  // it has recent data, and a priority above 0
+
+    friend bool operator==(const Node&, const Node&) = default;
+  };
+
+  // Its name; empty: none that takes writes is in reach.
+  std::string master = {};
+  uint64_t epoch = 0;  // of the last master
+  // The recorded ones and those that answer, by name.
+  std::vector<Node> nodes = {};
+
+  friend bool operator==(const WitnessReport&, const WitnessReport&) = default;
+};
+
 // A member or read replica, judged as the next master.
 struct Candidate {
   std::string name;

@@ -32,27 +32,6 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A group as a witness sees it.
-struct WitnessReport {
-  struct Node {
-    std::string name;
-    std::string address;
-    MemberKind kind = MemberKind::kMember;
-    bool down = false;        // also if a node of another group answers there
-    bool promotable = false;  // it has recent data, and a priority above 0
-
-    friend bool operator==(const Node&, const Node&) = default;
-  };
-
-  std::string master =
-      {};              // its name; empty: none that takes writes is in reach
-  uint64_t epoch = 0;  // of the last master
-  std::vector<Node> nodes =
-      {};  // the recorded ones and those that answer, by name
-
-  friend bool operator==(const WitnessReport&, const WitnessReport&) = default;
-};
-
 struct WitnessOptions {
   // The group's name, as in Options::group.
   std::string group = {};

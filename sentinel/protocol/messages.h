@@ -72,7 +72,7 @@ struct Pong {
   uint64_t epoch = 0;  // highest epoch number that the answerer has seen
   Opinion opinion;
   Profile profile = {};
-  std::optional<FailoverReport> failover = {};  // if newer than the caller's
+  std::optional<PastFailover> failover = {};  // if newer than the caller's
   // Redis' master_link_down_since_seconds. nullopt: a witness goes by what it has seen itself.
   std::optional<absl::Duration> link_down = {};
 };

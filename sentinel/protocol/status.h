@@ -43,7 +43,7 @@ struct Status {
   Epoch recovered = {};
   std::vector<PeerStatus> peers;
   std::string obstacle;  // why no master can commit writes; empty: one can
-  std::optional<FailoverReport> last_failover = {};  // wherever it was led
+  std::optional<PastFailover> last_failover = {};  // wherever it was led
   std::vector<Candidate> candidates = {};
 };
 

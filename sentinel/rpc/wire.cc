@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -89,12 +90,13 @@ Profile ProfileFromProto(const v1::Pong& from) {
   return to;
 }
 
-void ReportToProto(const FailoverReport& from, v1::FailoverExplanation* to) {
+void ReportToProto(const PastFailover& past, v1::FailoverExplanation* to) {
+  const FailoverReport& from = past.report;
   to->set_epoch(from.epoch);
   to->set_leader(from.leader);
   to->set_old_master(from.old_master);
   to->set_new_master(from.new_master);
-  to->set_age_ns(absl::ToInt64Nanoseconds(from.age));
+  to->set_age_ns(absl::ToInt64Nanoseconds(past.age));
   to->set_took_ns(absl::ToInt64Nanoseconds(from.took));
   to->set_cause(from.cause);
   for (const Candidate& each : from.candidates) {
@@ -114,14 +116,13 @@ std::optional<absl::Duration> LinkDownFromProto(const v1::Pong& pong) {
       std::min<uint64_t>(pong.link_down_ms(), UINT32_MAX));
 }
 
-std::optional<FailoverReport> ReportFromProto(const v1::Pong& pong) {
+std::optional<PastFailover> ReportFromProto(const v1::Pong& pong) {
   if (!pong.has_failover()) return std::nullopt;
   const v1::FailoverExplanation& from = pong.failover();
   FailoverReport to{.epoch = from.epoch(),
                     .leader = Printable(from.leader()),
                     .old_master = Printable(from.old_master()),
                     .new_master = Printable(from.new_master()),
-                    .age = absl::Nanoseconds(from.age_ns()),
                     .took = absl::Nanoseconds(from.took_ns()),
                     .cause = Printable(from.cause())};
   for (int i = 0; i < std::min(from.candidates_size(), kListMax); ++i) {
@@ -131,7 +132,7 @@ std::optional<FailoverReport> ReportFromProto(const v1::Pong& pong) {
   }
   for (int i = 0; i < std::min(from.steps_size(), kListMax); ++i)
     to.steps.push_back(Printable(from.steps(i)));
-  return to;
+  return PastFailover{std::move(to), absl::Nanoseconds(from.age_ns())};
 }
 
 void TestimonyToProto(const Testimony& from, v1::Testimony* to) {

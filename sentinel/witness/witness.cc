@@ -1,6 +1,8 @@
 #include "sentinel/witness/witness.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
 #include <tuple>
 #include <utility>
 
@@ -240,15 +242,17 @@ std::vector<Ask> Witness::SendPings() {
   return asks;
 }
 
-Witness::Report Witness::report() const {
-  Report report{.epoch = last_master_.epoch.number};
+WitnessReport Witness::report() const {
+  WitnessReport report{.epoch = last_master_.epoch.number};
+  std::map<std::string, WitnessReport::Node> nodes;
   // Until it is replaced, an ousted master takes writes.
   for (const auto& [address, node] : list_.nodes()) {
     if (!node.ours || !node.IsUp(now_)) continue;
     const MemberView& view = *node.view;
-    report.nodes[view.name] = {.address = view.address,
-                               .down = false,
-                               .promotable = IsPromotable(node)};
+    nodes[view.name] = {.name = view.name,
+                        .address = view.address,
+                        .kind = MemberKind::kNewcomer,
+                        .promotable = IsPromotable(node)};
     // One that a quorum has elected calls itself master when its epoch is committed.
     const bool settled =
         view.commit > 0 || IsProvisional(view) || view.configuration.size() < 3;
@@ -258,17 +262,20 @@ Witness::Report Witness::report() const {
   }
   const replication::Configuration& members = list_.configuration();
   for (const replication::Member& member : members.everybody()) {
-    Report::Node& node = report.nodes[member.name];
+    const WitnessReport::Node silent{.name = member.name, .down = true};
+    auto& node = nodes.try_emplace(member.name, silent).first->second;
     if (node.down) node.address = member.address;
-    node.recorded = true;
     // CKQUORUM counts these, so not one that a failover could not count.
     const auto is_intact = [&](const auto& each) {
       const auto& view = each.second.view;
       return view && view->id == member.id && view->formed && view->healthy;
     };
-    node.votes = members.Find(member.id) != nullptr &&
-                 (node.down || std::ranges::any_of(list_.nodes(), is_intact));
+    const bool votes =
+        members.Find(member.id) != nullptr &&
+        (node.down || std::ranges::any_of(list_.nodes(), is_intact));
+    node.kind = votes ? MemberKind::kMember : MemberKind::kReadReplica;
   }
+  for (auto& [name, node] : nodes) report.nodes.push_back(std::move(node));
   return report;
 }
 

@@ -9,34 +9,18 @@
 #ifndef VIGIL_SENTINEL_WITNESS_WITNESS_H_
 #define VIGIL_SENTINEL_WITNESS_WITNESS_H_
 
-#include <map>
 #include <string>
 #include <vector>
 
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/step.h"
 #include "sentinel/witness/watch_list.h"
+#include "vigil/status.h"
 
 namespace vigil::sentinel {
 
 class Witness {
  public:
-  // See vigil::WitnessReport.
-  struct Report {
-    struct Node {
-      std::string address;
-      bool recorded = false;
-      bool votes = false;
-      bool down = true;
-      bool promotable = false;
-      friend bool operator==(const Node&, const Node&) = default;
-    };
-    std::string master;
-    uint64_t epoch = 0;
-    std::map<std::string, Node> nodes;
-    friend bool operator==(const Report&, const Report&) = default;
-  };
-
   // Of `options` it uses group, name, id, join, down_after and fast_fail. Options::quorum is
   // how many witnesses must agree. REQUIRES: join is not empty.
   Witness(const Options& options, MonoTime now);
@@ -47,7 +31,7 @@ class Witness {
   std::vector<Ask> Step(const Event& event, MonoTime now);
   MonoTime wake() const { return wake_; }
 
-  Report report() const;  // as of the last step
+  WitnessReport report() const;  // as of the last step
   // Why no node answers; empty: one does.
   std::string Trouble(MonoTime now) const;
 

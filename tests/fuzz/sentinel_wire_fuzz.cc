@@ -49,13 +49,13 @@ std::vector<std::string> Seeds() {
   }
   seeds.push_back(Bytes<v1::Answer>(
       sentinel::Answer{sentinel::VoteReply{true, 7, {5}, "why"}}));
-  seeds.push_back(Bytes<v1::Answer>(sentinel::Answer{sentinel::Pong{
-      .profile = {"0.2.0", {{"zone", "west"}}},
-      .failover =
-          sentinel::FailoverReport{.epoch = 3,
-                                   .age = absl::Seconds(1),
-                                   .candidates = {{"b", 2, 9, 100, "is down"}},
-                                   .steps = {"chosen c"}}}}));
+  seeds.push_back(Bytes<v1::Answer>(sentinel::Answer{
+      sentinel::Pong{.profile = {"0.2.0", {{"zone", "west"}}},
+                     .failover = sentinel::PastFailover{
+                         .report = {.epoch = 3,
+                                    .candidates = {{"b", 2, 9, 100, "is down"}},
+                                    .steps = {"chosen c"}},
+                         .age = absl::Seconds(1)}}}));
   return seeds;
 }
 

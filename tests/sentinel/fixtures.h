@@ -10,6 +10,7 @@
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/protocol/options.h"
+#include "vigil/status.h"
 
 namespace vigil::sentinel {
 
@@ -129,6 +130,14 @@ inline std::vector<std::string> Lines(const std::vector<Action>& actions) {
     lines.push_back(announce.event.name + " " + announce.event.text);
   }
   return lines;
+}
+
+// Without a name if there is none.
+inline WitnessReport::Node NodeIn(const WitnessReport& report,
+                                  const std::string& name) {
+  for (const WitnessReport::Node& node : report.nodes)
+    if (node.name == name) return node;
+  return {};
 }
 
 }  // namespace vigil::sentinel

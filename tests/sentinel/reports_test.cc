@@ -45,7 +45,7 @@ TEST_F(RunningGroup, EveryNodeExplainsTheFailoverEvenTheOneThatWasDead) {
   cluster_.Start(master_);
   Wait(absl::Seconds(1));
   for (const char* name : {"a", "b", "c"}) {
-    const FailoverReport report = cluster_.status(name).last_failover.value();
+    const auto [report, age] = cluster_.status(name).last_failover.value();
     EXPECT_EQ(report.old_master, master_);
     EXPECT_EQ(report.new_master, cluster_.SettledMaster());
     EXPECT_THAT(replicas_, testing::Contains(report.leader));
@@ -54,8 +54,8 @@ TEST_F(RunningGroup, EveryNodeExplainsTheFailoverEvenTheOneThatWasDead) {
     EXPECT_THAT(ObstacleOf(master_, report.candidates),
                 testing::StartsWith("is down"));
     EXPECT_EQ(ObstacleOf(report.new_master, report.candidates), "");
-    EXPECT_LT(report.age, cluster_.now() - killed);
-    EXPECT_GT(report.age, absl::Seconds(9));
+    EXPECT_LT(age, cluster_.now() - killed);
+    EXPECT_GT(age, absl::Seconds(9));
   }
 }
 
@@ -64,7 +64,7 @@ TEST_F(RunningGroup, AnAbortedFailoverIsExplainedToo) {
   cluster_.Kill(master_);
   Wait(absl::Seconds(12));
   const FailoverReport report =
-      cluster_.status(replicas_[0]).last_failover.value();
+      cluster_.status(replicas_[0]).last_failover.value().report;
   EXPECT_EQ(report.new_master, "");
   EXPECT_THAT(report.steps.back(), testing::StartsWith("aborted"));
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gtest/gtest.h"
+#include "tests/sentinel/fixtures.h"
 #include "tests/sentinel/local_network.h"
 
 namespace vigil::sentinel {
@@ -45,14 +46,14 @@ TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
   LocalNetwork network;
   MemberThatListens a;
   network.Attach("a:1", &a);
-  Witness::Report last;
+  WitnessReport last;
   WitnessLoop witness({.group = "g",
                        .name = "w",
                        .join = {"a:1"},
                        .quorum = 2,
                        .down_after = absl::Milliseconds(200)},
                       network, clock,
-                      [&](const Witness::Report& report) { last = report; });
+                      [&](const WitnessReport& report) { last = report; });
   EXPECT_EQ(witness.Trouble(), "a:1: no answer yet");
   std::future<Testimony> told = a.told.get_future();
   ASSERT_TRUE(witness.Start().ok());
@@ -61,7 +62,7 @@ TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
   while (!witness.Trouble().starts_with("a:1: refused"))
     std::this_thread::yield();
   witness.Stop();
-  EXPECT_TRUE(last.nodes.at("b").down);
+  EXPECT_TRUE(NodeIn(last, "b").down);
 }
 
 }  // namespace

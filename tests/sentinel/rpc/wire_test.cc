@@ -140,13 +140,15 @@ TEST(Wire, WhatAPeerReportsIsCutToSizeAndMadePrintable) {
   Pong pong{Formed("b", {kTwo, 9})};
   for (int i = 0; i < 1000; ++i)
     pong.profile.labels[std::to_string(i)] = "\x1b[2J";
-  pong.failover = {.epoch = 2, .steps = {1000, std::string(5000, 'x')}};
+  pong.failover = {
+      .report = {.epoch = 2, .steps = {1000, std::string(5000, 'x')}}};
   v1::Answer proto;
   ToProto(Answer(pong), &proto);
   const Pong back = std::get<Pong>(*FromProto(proto));
   EXPECT_EQ(back.profile.labels.size(), 48u);
   EXPECT_EQ(back.profile.labels.at("0"), "?[2J");
-  EXPECT_EQ(back.failover->steps, std::vector(48, std::string(512, 'x')));
+  EXPECT_EQ(back.failover->report.steps,
+            std::vector(48, std::string(512, 'x')));
 }
 
 }  // namespace

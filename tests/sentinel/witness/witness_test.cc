@@ -175,8 +175,8 @@ TEST_F(WitnessOfThree, AReplicaThatItHasLongMissedIsJudgedByItsData) {
   a.position = {kOne, 9};
   MasterAmong({a}, 12);
   MasterAmong({Formed("b", {kOne, 9}), Formed("c", {kOne, 5})});
-  EXPECT_TRUE(witness_.report().nodes.at("b").promotable);
-  EXPECT_FALSE(witness_.report().nodes.at("c").promotable);
+  EXPECT_TRUE(NodeIn(witness_.report(), "b").promotable);
+  EXPECT_FALSE(NodeIn(witness_.report(), "c").promotable);
 }
 
 TEST_F(WitnessOfThree, AForcedFailoverThatComesLateSparesTheNewMaster) {
@@ -185,7 +185,7 @@ TEST_F(WitnessOfThree, AForcedFailoverThatComesLateSparesTheNewMaster) {
     Step(FailoverAsked{.deadline = now_ + absl::Seconds(9),
                        .epoch = meant.number},
          {b_, c_});
-    EXPECT_EQ(witness_.report().nodes.at("b").promotable, meant == kOne);
+    EXPECT_EQ(NodeIn(witness_.report(), "b").promotable, meant == kOne);
   }
 }
 

@@ -9,14 +9,14 @@ namespace vigil::simulation {
 namespace {
 
 // What SENTINEL CKQUORUM makes of a witness' report (MasterView::WhyNoSuccessor).
-bool ExpectsFailover(const sentinel::Witness::Report& report, bool available,
-                     int members) {
+bool ExpectsFailover(const WitnessReport& report, bool available, int members) {
   int survivors = 0;
   bool has_successor = false;
-  for (const auto& [name, node] : report.nodes) {
-    if (name == report.master || node.down) continue;
-    survivors += node.votes;
-    has_successor |= node.promotable && (node.votes || available);
+  for (const WitnessReport::Node& node : report.nodes) {
+    if (node.name == report.master || node.down) continue;
+    const bool votes = node.kind == MemberKind::kMember;
+    survivors += votes;
+    has_successor |= node.promotable && (votes || available);
   }
   return has_successor &&
          (available || survivors >= (members == 2 ? 1 : members / 2 + 1));

@@ -20,7 +20,7 @@ class VirtualWitness {
   void InjectFault();
   void ForceFailover();
   void Lose(int machine) { world_.network.Cut(machine_, machine); }
-  sentinel::Witness::Report report() const { return core_->report(); }
+  WitnessReport report() const { return core_->report(); }
   std::string master() const { return core_->report().master; }
 
  private:

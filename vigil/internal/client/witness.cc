@@ -39,24 +39,13 @@ absl::StatusOr<replication::Security> SecurityOfWitness(
   return SecurityOf(as_client);
 }
 
-WitnessReport PublicReportOf(const sentinel::Witness::Report& from) {
-  WitnessReport to{.master = from.master, .epoch = from.epoch};
-  for (const auto& [name, node] : from.nodes) {
-    const MemberKind kind = node.votes      ? MemberKind::kMember
-                            : node.recorded ? MemberKind::kReadReplica
-                                            : MemberKind::kNewcomer;
-    to.nodes.push_back({name, node.address, kind, node.down, node.promotable});
-  }
-  return to;
-}
-
 struct WitnessParts {
   WitnessParts(const WitnessOptions& options, replication::Security security)
       : given(options),
         credentials(std::move(security)),
         loop(CoreOptionsOf(options), *transport, clock,
-             [this](const sentinel::Witness::Report& report) {
-               if (given.on_report) given.on_report(PublicReportOf(report));
+             [this](const WitnessReport& report) {
+               if (given.on_report) given.on_report(report);
              }) {}
 
   // Ends all use of gRPC.

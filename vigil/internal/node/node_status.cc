@@ -69,30 +69,15 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   }
 }
 
-std::vector<Candidate> ToCandidates(
-    const std::vector<sentinel::Candidate>& from) {
-  std::vector<Candidate> to;
-  for (const sentinel::Candidate& c : from)
-    to.push_back({c.name, c.epoch, c.index, c.priority, c.obstacle});
-  return to;
-}
-
 void ReportFailover(const sentinel::Status& from, WallTime now,
                     NodeStatus& to) {
   to.odown = from.odown;
   to.tilt = from.tilt;
-  to.candidates = ToCandidates(from.candidates);
+  to.candidates = from.candidates;
   if (!from.last_failover.has_value()) return;
-  const sentinel::FailoverReport& report = *from.last_failover;
-  to.last_failover = {.epoch = report.epoch,
-                      .leader = report.leader,
-                      .old_master = report.old_master,
-                      .new_master = report.new_master,
-                      .ended = absl::FromUnixMillis(now.ms) - report.age,
-                      .took = report.took,
-                      .cause = report.cause,
-                      .candidates = ToCandidates(report.candidates),
-                      .steps = report.steps};
+  to.last_failover = from.last_failover->report;
+  to.last_failover->ended =
+      absl::FromUnixMillis(now.ms) - from.last_failover->age;
 }
 
 void ReportProfiles(const sentinel::Status& from, const Options& options,
