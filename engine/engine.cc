@@ -145,7 +145,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
     vigil::LogMessage(
-        logger, LogLevel::kNotice,
+        logger, LogSeverity::kNotice,
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
                      ", checkpoint at ", storage->checkpoint()));
   }

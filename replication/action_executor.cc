@@ -59,7 +59,7 @@ bool ActionExecutor::Check(const absl::Status& status, LinkId link) {
 
 bool ActionExecutor::CheckBarrier(const absl::Status& status) {
   if (status.ok()) return true;
-  LogMessage(logger_, LogLevel::kWarning, std::string(status.message()));
+  LogMessage(logger_, LogSeverity::kWarning, std::string(status.message()));
   outcomes_.push_back(StorageFailed{});
   return false;
 }
@@ -271,9 +271,9 @@ bool ActionExecutor::Execute(AnswerChange& action) {
 bool ActionExecutor::Execute(Report& action) {
   if (log_limiter_.ShouldLog(action.line, clock_.Mono())) {
     LogMessage(logger_,
-               action.step      ? LogLevel::kDebug
-               : action.warning ? LogLevel::kWarning
-                                : LogLevel::kNotice,
+               action.step      ? LogSeverity::kDebug
+               : action.warning ? LogSeverity::kWarning
+                                : LogSeverity::kNotice,
                action.line);
   }
   if (action.about_role) publisher_.set_role_reason(std::move(action.line));

@@ -52,7 +52,7 @@ CoreDriver::CoreDriver(const Options& options, MemberState state,
 bool CoreDriver::ReportProgress() {
   const LogProgressed log = log_.Read();
   if (!engine_.storage_health().ok() && !std::exchange(storage_failed_, true)) {
-    LogMessage(logger_, LogLevel::kWarning,
+    LogMessage(logger_, LogSeverity::kWarning,
                std::string(engine_.storage_health().message()));
   }
   if (!engine_.health().ok()) Step(StorageFailed{});

@@ -123,7 +123,7 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
     hangs = locks_.hangs();
   }
   if (!found.empty()) {
-    LogMessage(logger_, LogLevel::kWarning,
+    LogMessage(logger_, LogSeverity::kWarning,
                "a transaction or a script does not end, and keeps keys locked. "
                "This node counts as down until it ends; if it never does, "
                "restart the process");

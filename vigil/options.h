@@ -83,8 +83,6 @@ struct Event {
   uint64_t missed = 0;
 };
 
-enum class LogSeverity { kDebug, kNotice, kWarning };
-
 // Without `group`, `node_id` and `members`, a node is a *private store*: it has
 // no network and no sentinel. Its data_dir can later be opened with these three,
 // as the only member, and the group can then grow (`join`).

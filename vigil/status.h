@@ -18,6 +18,9 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
+// Of a line for Options::logger. Redis' levels, without "verbose".
+enum class LogSeverity { kDebug, kNotice, kWarning };
+
 enum class NodeRole {
   kReplica,  // follows `master`, or waits for one if that is empty
   kMaster,   // has caught up and accepts writes

@@ -55,7 +55,7 @@ class ExceptionBarrier {
  private:
   void Report(const char* name, const char* what) const {
     ++*caught_;
-    LogMessage(logger_, LogLevel::kWarning,
+    LogMessage(logger_, LogSeverity::kWarning,
                absl::StrCat("the application's callback for ", name,
                             " threw an exception, which was ignored: ", what));
   }

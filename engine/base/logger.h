@@ -7,19 +7,15 @@
 #include <functional>
 #include <string_view>
 
-namespace vigil {
+#include "vigil/status.h"
 
-enum class LogLevel {
-  kDebug,
-  kNotice,
-  kWarning
-};  // Redis' levels, without "verbose"
+namespace vigil {
 
 // Called from any thread of the node, one line at a time without its newline.
 // Must be thread-safe and must not call the node. Empty: nothing is logged.
-using Logger = std::function<void(LogLevel, std::string_view)>;
+using Logger = std::function<void(LogSeverity, std::string_view)>;
 
-inline void LogMessage(const Logger& logger, LogLevel level,
+inline void LogMessage(const Logger& logger, LogSeverity level,
                        std::string_view line) {
   if (logger) logger(level, line);
 }

@@ -361,7 +361,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
                       /*read_only=*/false);
     if (opened.status.ok()) {
       vigil::LogMessage(
-          options.logger, LogLevel::kWarning,
+          options.logger, LogSeverity::kWarning,
           absl::StrCat("data_dir '", dir,
                        "': the end of the log was torn by a crash, and is cut "
                        "off; as far as is known, it was never synced (",

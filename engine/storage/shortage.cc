@@ -54,9 +54,9 @@ void Shortage::SetLow(std::string why) {
 
 void Shortage::Report() const {
   if (const absl::Status now = status(); !now.ok()) {
-    LogMessage(logger_, LogLevel::kWarning, std::string(now.message()));
+    LogMessage(logger_, LogSeverity::kWarning, std::string(now.message()));
   } else if (!ended_) {
-    LogMessage(logger_, LogLevel::kNotice, "the disk takes writes again");
+    LogMessage(logger_, LogSeverity::kNotice, "the disk takes writes again");
   }
 }
 

@@ -72,7 +72,7 @@ absl::Status DroppedFiles::SaveNames() {
 
 void DroppedFiles::Warn(const absl::Status& s) const {
   if (s.ok()) return;
-  LogMessage(logger_, LogLevel::kWarning,
+  LogMessage(logger_, LogSeverity::kWarning,
              absl::StrCat("dropped writes: ", std::string(s.message())));
 }
 
@@ -325,7 +325,7 @@ void DroppedFiles::Report(const Item& item, const Losses& losses) {
   const DroppedSource source = SourceOf(item);
   counters_.dropped_file = source.path;
   LogMessage(
-      logger_, LogLevel::kWarning,
+      logger_, LogSeverity::kWarning,
       absl::StrCat(losses.writes,
                    " writes of this node are not in its group and were dropped",
                    losses.lost.unread > 0

@@ -122,7 +122,7 @@ void Acceptor::Admit(int listener, int descriptor, const std::string& peer) {
 
 void Acceptor::Warn(const std::string& what, const std::string& why) {
   if (log_limiter_.ShouldLog(why, SystemClock().Mono()))
-    LogMessage(logger_, LogLevel::kWarning, absl::StrCat(what, ": ", why));
+    LogMessage(logger_, LogSeverity::kWarning, absl::StrCat(what, ": ", why));
 }
 
 }  // namespace vigil::replication

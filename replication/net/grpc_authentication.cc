@@ -155,7 +155,7 @@ class GrpcAuthenticator final : public Authenticator {
       MutexLock lock(mu_);
       logs = log_limiter_.ShouldLog(line, clock_.Mono());
     }
-    if (logs) LogMessage(logger_, LogLevel::kWarning, line);
+    if (logs) LogMessage(logger_, LogSeverity::kWarning, line);
     return engine::WithReason(engine::ReasonIn(why),
                               absl::UnauthenticatedError(why.message()));
   }

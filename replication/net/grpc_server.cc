@@ -104,7 +104,7 @@ absl::Status GrpcServer::Listen(const std::string& address,
   if (sockets_ && !credentials.now()->security.requires_authentication() &&
       absl::c_any_of(sockets_->descriptors(), IsReachableFromOtherMachines)) {
     LogMessage(
-        logger, LogLevel::kWarning,
+        logger, LogSeverity::kWarning,
         "listens on " + address +
             " without authentication: anyone who reaches it can read and "
             "change all data. Set security.secrets or security.tls");

@@ -156,7 +156,7 @@ TEST(RocksDbDamage, ATornEndIsLogged) {
     std::string reported;
     const auto storage = OpenRocksDbStorage(
         copy.path(),
-        [&](LogLevel, std::string_view line) { reported += line; });
+        [&](LogSeverity, std::string_view line) { reported += line; });
     ASSERT_TRUE(storage.ok()) << storage.status();
     if (torn == 0) {
       EXPECT_EQ(reported, "");

@@ -54,7 +54,7 @@ class CountingAcceptor final : public LinkAcceptor {
 class LogLines {
  public:
   Logger logger() {
-    return [this](LogLevel, std::string_view line) {
+    return [this](LogSeverity, std::string_view line) {
       MutexLock lock(mu_);
       lines_ += std::string(line) + "\n";
     };

@@ -54,10 +54,10 @@ class ReporterTest : public testing::Test {
 TEST_F(ReporterTest, ASlowLoggerLosesTheOldestLinesAndIsToldWhenItCatchesUp) {
   const Reporter reporter(options_);
   const Logger log = reporter.logger();
-  log(LogLevel::kNotice, "block");
+  log(LogSeverity::kNotice, "block");
   turnstile_.AwaitEntry();
   for (size_t i = 0; i < Reporter::kLinesMax + 7; ++i)
-    log(LogLevel::kNotice, std::to_string(i));
+    log(LogSeverity::kNotice, std::to_string(i));
   EXPECT_EQ(reporter.dropped_lines(), 7u);
   turnstile_.Open();
   reporter.Close(absl::InfiniteDuration());
@@ -69,9 +69,9 @@ TEST_F(ReporterTest, ASlowLoggerLosesTheOldestLinesAndIsToldWhenItCatchesUp) {
 
 TEST_F(ReporterTest, ALineForWhichTheLoggerThrowsCountsAsDropped) {
   const Reporter reporter(options_);
-  reporter.logger()(LogLevel::kNotice, "throw");
+  reporter.logger()(LogSeverity::kNotice, "throw");
   reporter.Flush(absl::InfiniteDuration());
-  reporter.logger()(LogLevel::kNotice, "next");
+  reporter.logger()(LogSeverity::kNotice, "next");
   reporter.Close(absl::InfiniteDuration());
   EXPECT_THAT(lines_,
               testing::ElementsAre(testing::StartsWith("dropped 1 "), "next"));
@@ -80,11 +80,11 @@ TEST_F(ReporterTest, ALineForWhichTheLoggerThrowsCountsAsDropped) {
 
 TEST_F(ReporterTest, ALoggerThatBlocksIsLeftBehindAndGetsNothingMore) {
   const Reporter reporter(options_);
-  reporter.logger()(LogLevel::kNotice, "block");
-  reporter.logger()(LogLevel::kNotice, "waiting");
+  reporter.logger()(LogSeverity::kNotice, "block");
+  reporter.logger()(LogSeverity::kNotice, "waiting");
   turnstile_.AwaitEntry();
   reporter.Close(absl::ZeroDuration());
-  reporter.logger()(LogLevel::kNotice, "late");
+  reporter.logger()(LogSeverity::kNotice, "late");
   turnstile_.Open();
   reporter.Flush(absl::InfiniteDuration());
   EXPECT_THAT(lines_, testing::ElementsAre("block"));
@@ -94,7 +94,7 @@ TEST_F(ReporterTest, LinesWaitWhileTheSystemRefusesAThread) {
   const Reporter reporter(options_);
   {
     const NoNewThreads limit;
-    reporter.logger()(LogLevel::kNotice, "kept");
+    reporter.logger()(LogSeverity::kNotice, "kept");
     reporter.Flush(absl::InfiniteDuration());
     EXPECT_TRUE(lines_.empty());
   }
@@ -123,8 +123,8 @@ TEST(Reporter, WithoutALoggerWarningsGoToStandardError) {
   options.node_id = "a";
   const Reporter reporter(options);
   testing::internal::CaptureStderr();
-  reporter.logger()(LogLevel::kNotice, "all is well");
-  reporter.logger()(LogLevel::kWarning, "the disk is full");
+  reporter.logger()(LogSeverity::kNotice, "all is well");
+  reporter.logger()(LogSeverity::kWarning, "the disk is full");
   reporter.Close(absl::InfiniteDuration());
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             "vigil a: warning: the disk is full\n");

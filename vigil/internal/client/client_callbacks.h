@@ -42,7 +42,7 @@ class ClientCallbacks {
     if (!muted_) executor_.exceptions().Run(name, call);
   }
   void Warn(const std::string& text) const {
-    LogMessage(reporter_.logger(), LogLevel::kWarning, text);
+    LogMessage(reporter_.logger(), LogSeverity::kWarning, text);
   }
 
   Subscription OnClose(std::function<void()> listener) {

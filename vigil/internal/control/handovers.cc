@@ -18,10 +18,11 @@ absl::Status Handovers::Failover(const std::string& target,
 
 void Handovers::SetHealth(const absl::Status& health) {
   if (!replicator_.SetApplicationHealthy(health.ok())) return;
-  LogMessage(logger_, health.ok() ? LogLevel::kNotice : LogLevel::kWarning,
-             health.ok() ? "the application is healthy again"
-                         : absl::StrCat("the application is unhealthy: ",
-                                        health.ToString()));
+  LogMessage(
+      logger_, health.ok() ? LogSeverity::kNotice : LogSeverity::kWarning,
+      health.ok()
+          ? "the application is healthy again"
+          : absl::StrCat("the application is unhealthy: ", health.ToString()));
   monitor_.MemberChanged();
 }
 
@@ -29,7 +30,7 @@ void Handovers::Leave(absl::Duration timeout) {
   if (replicator_.view().configuration.voters().size() < 2) return;
   const absl::Status left = Await({}, timeout, /*leaving=*/true, {});
   if (left.ok()) return;
-  LogMessage(logger_, LogLevel::kNotice,
+  LogMessage(logger_, LogSeverity::kNotice,
              absl::StrCat("closing without a handover: ", left.message()));
 }
 

@@ -53,7 +53,7 @@ void LiveLimit::Advance() {
     peers_ = std::move(peers);
     Publish();
   }
-  if (!news.empty()) LogMessage(ports_.logger, LogLevel::kWarning, news);
+  if (!news.empty()) LogMessage(ports_.logger, LogSeverity::kWarning, news);
 }
 
 bool LiveLimit::Change(const Options& options, const OptionChanges& changes) {
@@ -137,7 +137,7 @@ void LiveLimit::Tick() {
   Report(status);
   if (std::exchange(logged_, status.warning) != status.warning &&
       !logged_.empty())
-    LogMessage(ports_.logger, LogLevel::kWarning, logged_);
+    LogMessage(ports_.logger, LogSeverity::kWarning, logged_);
 }
 
 void LiveLimit::Report(MemoryStatus& status) const {

@@ -34,7 +34,7 @@ absl::StatusOr<bool> LiveOptions::Set(const OptionChanges& changes,
   const OptionTexts old = FormatOptions(*before);
   for (const auto& [name, text] : FormatOptions(*after)) {
     if (text == old.at(name)) continue;
-    LogMessage(logger_, LogLevel::kNotice,
+    LogMessage(logger_, LogSeverity::kNotice,
                absl::StrCat("option ", name, " is '", text, "'; it was '",
                             old.at(name), "'"));
   }

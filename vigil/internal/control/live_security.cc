@@ -116,7 +116,7 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
   if (!material.ok()) {
     const std::string complaint(material.status().message());
     if (complaint != std::exchange(complaint_, complaint)) {
-      LogMessage(logger_, LogLevel::kWarning,
+      LogMessage(logger_, LogSeverity::kWarning,
                  absl::StrCat("kept the old certificates: ", complaint));
     }
     return;
@@ -129,7 +129,7 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
     return;
   }
   credentials_.Replace(*material);
-  LogMessage(logger_, LogLevel::kNotice, "read new certificates");
+  LogMessage(logger_, LogSeverity::kNotice, "read new certificates");
 }
 
 }  // namespace vigil

@@ -35,7 +35,7 @@ void EndWithin(absl::Duration timeout, const Logger& logger,
                           });
   const absl::Status ended = task->Await();
   if (absl::IsResourceExhausted(ended)) return end();  // there was no thread
-  if (!ended.ok()) LogMessage(logger, LogLevel::kWarning, ended.ToString());
+  if (!ended.ok()) LogMessage(logger, LogSeverity::kWarning, ended.ToString());
 }
 
 // A start that was given up may still be in RocksDB, whose static objects exit() destroys.

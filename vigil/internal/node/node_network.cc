@@ -34,8 +34,8 @@ void LogEndpoints(const std::vector<std::string>& endpoints,
                                                &MemberAddress::address) &&
                            std::ranges::all_of(options.join, IsLocalOnly);
   if (local_group || !std::ranges::all_of(endpoints, IsLocalOnly))
-    return LogMessage(logger, LogLevel::kNotice, line);
-  LogMessage(logger, LogLevel::kWarning,
+    return LogMessage(logger, LogSeverity::kNotice, line);
+  LogMessage(logger, LogSeverity::kWarning,
              absl::StrCat(line,
                           ", which is loopback only: nodes on other machines "
                           "cannot reach this one at ",

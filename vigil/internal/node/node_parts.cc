@@ -250,7 +250,7 @@ absl::Status NodeParts::StopOnce() {
   const absl::Status clean =
       SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
   if (!clean.ok()) {
-    LogMessage(callbacks.logger, LogLevel::kWarning,
+    LogMessage(callbacks.logger, LogSeverity::kWarning,
                absl::StrCat("not closed cleanly: ", clean.ToString()));
   }
   return clean;
@@ -306,14 +306,14 @@ absl::Status NodeParts::OpenReplicator() {
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
   if (!state.ok()) return state.status();
   if (state->old_copy) {
-    LogMessage(callbacks.logger, LogLevel::kWarning,
+    LogMessage(callbacks.logger, LogSeverity::kWarning,
                replication::kOldCopyAdvice);
   }
   restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone) {
     LogMessage(
-        callbacks.logger, LogLevel::kWarning,
+        callbacks.logger, LogSeverity::kWarning,
         "join is ignored: this node has a group of its own, with no other "
         "members. To have it join another group, give it an empty data_dir");
   }
@@ -405,8 +405,8 @@ absl::Status NodeParts::OpenMonitor() {
   const auto announce = [this](const sentinel::SentinelEvent& event) {
     LogMessage(callbacks.logger,
                sentinel::event_names::IsStep(event.name, event.text)
-                   ? LogLevel::kDebug
-                   : LogLevel::kNotice,
+                   ? LogSeverity::kDebug
+                   : LogSeverity::kNotice,
                absl::StrCat(event.name, " ", event.text));
     const Event published{.name = event.name,
                           .text = event.text,

@@ -38,10 +38,10 @@ Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
 }
 
 Logger Reporter::logger() const {
-  return [lines = lines_, all = !warnings_only_](LogLevel level,
+  return [lines = lines_, all = !warnings_only_](LogSeverity level,
                                                  std::string_view line) {
-    if (all || level == LogLevel::kWarning)
-      lines->Put({static_cast<LogSeverity>(level), std::string(line)});
+    if (all || level == LogSeverity::kWarning)
+      lines->Put({level, std::string(line)});
   };
 }
 
