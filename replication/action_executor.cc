@@ -22,16 +22,16 @@ ActionExecutor::ActionExecutor(const Ports& ports, ReplicationCore& core,
       message_bytes_(message_bytes) {}
 
 std::vector<Event> ActionExecutor::Run(Actions& actions) {
-  bool succeeded = true;
+  failed_ = false;
   for (Action& action : actions) {
-    if (succeeded && observer_ != nullptr) observer_->BeforeAction(action);
+    if (!failed_ && observer_ != nullptr) observer_->BeforeAction(action);
     if (crashed()) break;
-    if (!succeeded) {
+    if (failed_) {
       Skip(action);
       continue;
     }
-    succeeded = std::visit([&](auto& a) { return Execute(a); }, action);
-    if (observer_ != nullptr) observer_->AfterAction(action, succeeded);
+    std::visit([&](auto& a) { Execute(a); }, action);
+    if (observer_ != nullptr) observer_->AfterAction(action, !failed_);
   }
   return std::exchange(outcomes_, {});
 }
@@ -49,6 +49,7 @@ void ActionExecutor::Skip(Action& action) {
 // from the peer end only the link.
 bool ActionExecutor::Check(const absl::Status& status, LinkId link) {
   if (status.ok()) return true;
+  failed_ = true;
   if (engine_.storage_health().ok()) {
     outcomes_.push_back(ApplyFailed{link, std::string(status.message())});
   } else {
@@ -59,6 +60,7 @@ bool ActionExecutor::Check(const absl::Status& status, LinkId link) {
 
 bool ActionExecutor::CheckBarrier(const absl::Status& status) {
   if (status.ok()) return true;
+  failed_ = true;
   LogMessage(logger_, LogSeverity::kWarning, std::string(status.message()));
   outcomes_.push_back(StorageFailed{});
   return false;
@@ -66,18 +68,16 @@ bool ActionExecutor::CheckBarrier(const absl::Status& status) {
 
 // --- The log and the member state
 
-bool ActionExecutor::Execute(Persist& action) {
-  if (!CheckBarrier(SaveMemberState(engine_, action.state))) return false;
+void ActionExecutor::Execute(Persist& action) {
+  if (!CheckBarrier(SaveMemberState(engine_, action.state))) return;
   if (action.state.formed) publisher_.snapshot().NoteCaughtUp();
-  return true;
 }
 
-bool ActionExecutor::Execute(CloseGate&) {
+void ActionExecutor::Execute(CloseGate&) {
   core_.Step(GateClosed{engine_.CloseGate()}, clock_.Mono());
-  return true;
 }
 
-bool ActionExecutor::Execute(OpenGate& action) {
+void ActionExecutor::Execute(OpenGate& action) {
   std::vector<engine::Engine::Marker> markers = {
       {engine::RecordType::kEpoch, action.epoch_record}};
   if (!action.configuration_record.empty()) {
@@ -88,72 +88,63 @@ bool ActionExecutor::Execute(OpenGate& action) {
   // epoch.
   publisher_.snapshot().SetHistory(core_.state().history);
   engine_.OpenGate(markers);
-  return true;
 }
 
-bool ActionExecutor::Execute(ReopenGate&) {
-  engine_.OpenGate({});
-  return true;
-}
+void ActionExecutor::Execute(ReopenGate&) { engine_.OpenGate({}); }
 
-bool ActionExecutor::Execute(ReplicateDurably&) {
+void ActionExecutor::Execute(ReplicateDurably&) {
   const uint64_t last = engine_.last_index();
   publisher_.waiters().WantDurable(last);
   links_.SendLogNow();
   outcomes_.push_back(ReplicationBegun{last});
-  return true;
 }
 
-bool ActionExecutor::Execute(AppendConfiguration& action) {
+void ActionExecutor::Execute(AppendConfiguration& action) {
   const uint64_t index = engine_.AppendMarker(
       {engine::RecordType::kConfiguration, std::move(action.record)});
   outcomes_.push_back(ConfigurationAppended{index});
-  return true;
 }
 
-bool ActionExecutor::Execute(RequestSync& action) {
+void ActionExecutor::Execute(RequestSync& action) {
   engine_.RequestSync(action.index);
-  return true;
 }
 
-bool ActionExecutor::Execute(SyncLog&) { return CheckBarrier(engine_.Sync()); }
+void ActionExecutor::Execute(SyncLog&) { CheckBarrier(engine_.Sync()); }
 
-bool ActionExecutor::Execute(Apply& action) {
-  if (!Check(engine_.Apply(action.records), action.link)) return false;
+void ActionExecutor::Execute(Apply& action) {
+  if (!Check(engine_.Apply(action.records), action.link)) return;
   // The master's commit index may have been ahead of this log.
   publisher_.NotifyLog();
-  return true;
 }
 
 // --- Full sync and rewind
 
-bool ActionExecutor::Execute(KeepDropped& action) {
-  return Check(dropped_.Keep(action.after, action.history), action.link);
+void ActionExecutor::Execute(KeepDropped& action) {
+  Check(dropped_.Keep(action.after, action.history), action.link);
 }
 
-bool ActionExecutor::Execute(BeginRewind& action) {
+void ActionExecutor::Execute(BeginRewind& action) {
   auto keys = engine_.BeginRewind(action.common, message_bytes_);
-  if (!Check(keys.status(), action.link)) return false;
+  if (!Check(keys.status(), action.link)) return;
   outcomes_.push_back(TailRead{action.link, *std::move(keys)});
-  return true;
 }
 
-bool ActionExecutor::Execute(BeginStaging& action) {
-  return Check(engine_.BeginStaging(action.begin_index, action.keys_estimate,
-                                    action.hash_seed),
-               action.link);
+void ActionExecutor::Execute(BeginStaging& action) {
+  Check(engine_.BeginStaging(action.begin_index, action.keys_estimate,
+                             action.hash_seed),
+        action.link);
 }
 
-bool ActionExecutor::Execute(StageEntries& action) {
-  return Check(engine_.StageEntries(std::move(action.records), action.floor),
-               action.link);
+void ActionExecutor::Execute(StageEntries& action) {
+  Check(engine_.StageEntries(std::move(action.records), action.floor),
+        action.link);
 }
 
-bool ActionExecutor::Execute(StageLog& action) {
-  return Check(engine_.StageLog(action.records), action.link);
+void ActionExecutor::Execute(StageLog& action) {
+  Check(engine_.StageLog(action.records), action.link);
 }
 
-bool ActionExecutor::Execute(CommitStaging& action) {
+void ActionExecutor::Execute(CommitStaging& action) {
   engine::MetaMap meta = dropped_.MetaOfSwitch();
   meta.merge(MemberMeta(action.state));
   publisher_.snapshot().CountSwitch();
@@ -163,62 +154,47 @@ bool ActionExecutor::Execute(CommitStaging& action) {
     publisher_.snapshot().NoteCaughtUp();
   }
   publisher_.snapshot().CountSwitch();
-  if (!CheckBarrier(switched)) return false;
+  if (!CheckBarrier(switched)) return;
   dropped_.Switched();
-  return true;
 }
 
-bool ActionExecutor::Execute(DropStaging&) {
+void ActionExecutor::Execute(DropStaging&) {
   engine_.DropStaging();
   dropped_.Abandon();
-  return true;
 }
 
-bool ActionExecutor::Execute(SettleDropped& action) {
+void ActionExecutor::Execute(SettleDropped& action) {
   dropped_.Settle(action.history);
-  return true;
 }
 
 // --- Links
 
-bool ActionExecutor::Execute(Dial& action) {
+void ActionExecutor::Execute(Dial& action) {
   links_.Dial(action.link, action.address, std::move(action.hello));
-  return true;
 }
 
-bool ActionExecutor::Execute(CloseLink& action) {
-  links_.Close(action.link);
-  return true;
-}
+void ActionExecutor::Execute(CloseLink& action) { links_.Close(action.link); }
 
-bool ActionExecutor::Execute(Feed& action) {
-  links_.Feed(std::move(action));
-  return true;
-}
+void ActionExecutor::Execute(Feed& action) { links_.Feed(std::move(action)); }
 
-bool ActionExecutor::Execute(FeedKeys& action) {
+void ActionExecutor::Execute(FeedKeys& action) {
   links_.FeedKeys(action.link, std::move(action.keys));
-  return true;
 }
 
-bool ActionExecutor::Execute(SendKeys& action) {
+void ActionExecutor::Execute(SendKeys& action) {
   links_.SendKeys(action.link, std::move(action.keys));
-  return true;
 }
 
-bool ActionExecutor::Execute(SendAck& action) {
+void ActionExecutor::Execute(SendAck& action) {
   links_.SendAck(action.link, action.ack);
-  return true;
 }
 
-bool ActionExecutor::Execute(AskRound& action) {
+void ActionExecutor::Execute(AskRound& action) {
   publisher_.PublishRound(action.round);
-  return true;
 }
 
-bool ActionExecutor::Execute(TellRead& action) {
+void ActionExecutor::Execute(TellRead& action) {
   links_.TellRead(action.link, action.read, action.index);
-  return true;
 }
 
 // --- Answers
@@ -229,14 +205,13 @@ MemberView ActionExecutor::view() const {
   return view;
 }
 
-bool ActionExecutor::Execute(AnswerFence& action) {
+void ActionExecutor::Execute(AnswerFence& action) {
   if (auto answer = requests_.Take(action.token).fence) {
     answer({.promised = action.promised, .view = view()});
   }
-  return true;
 }
 
-bool ActionExecutor::Execute(AnswerPromote& action) {
+void ActionExecutor::Execute(AnswerPromote& action) {
   // A caller who learns of the promotion may write at once.
   publisher_.PublishCommit(core_);
   publisher_.PublishStatus(core_, dropped_.counters());
@@ -245,30 +220,26 @@ bool ActionExecutor::Execute(AnswerPromote& action) {
             .refusal = std::move(action.refusal),
             .view = view()});
   }
-  return true;
 }
 
-bool ActionExecutor::Execute(AnswerReplicaOf& action) {
+void ActionExecutor::Execute(AnswerReplicaOf& action) {
   if (auto answer = requests_.Take(action.token).replica_of) {
     answer({.accepted = action.accepted, .view = view()});
   }
-  return true;
 }
 
-bool ActionExecutor::Execute(AnswerRead& action) {
+void ActionExecutor::Execute(AnswerRead& action) {
   if (action.outcome == ReadOutcome::kConfirmed)
     publisher_.snapshot().RaiseFreshness(action.asked);
   if (auto answer = requests_.Take(action.token).read)
     answer({action.outcome, action.epoch});
-  return true;
 }
 
-bool ActionExecutor::Execute(AnswerChange& action) {
+void ActionExecutor::Execute(AnswerChange& action) {
   if (auto answer = requests_.Take(action.token).change) answer(action.status);
-  return true;
 }
 
-bool ActionExecutor::Execute(Report& action) {
+void ActionExecutor::Execute(Report& action) {
   if (log_limiter_.ShouldLog(action.line, clock_.Mono())) {
     LogMessage(logger_,
                action.step      ? LogSeverity::kDebug
@@ -277,7 +248,6 @@ bool ActionExecutor::Execute(Report& action) {
                action.line);
   }
   if (action.about_role) publisher_.set_role_reason(std::move(action.line));
-  return true;
 }
 
 }  // namespace vigil::replication

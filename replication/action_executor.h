@@ -59,39 +59,39 @@ class ActionExecutor {
   bool crashed() const { return observer_ != nullptr && observer_->crashed(); }
 
  private:
-  // False: the action failed.
-  bool Execute(Persist& action);
-  bool Execute(CloseGate& action);
-  bool Execute(OpenGate& action);
-  bool Execute(ReopenGate& action);
-  bool Execute(ReplicateDurably& action);
-  bool Execute(AppendConfiguration& action);
-  bool Execute(RequestSync& action);
-  bool Execute(SyncLog& action);
-  bool Execute(Apply& action);
-  bool Execute(KeepDropped& action);
-  bool Execute(BeginRewind& action);
-  bool Execute(BeginStaging& action);
-  bool Execute(StageEntries& action);
-  bool Execute(StageLog& action);
-  bool Execute(CommitStaging& action);
-  bool Execute(DropStaging& action);
-  bool Execute(SettleDropped& action);
-  bool Execute(Dial& action);
-  bool Execute(CloseLink& action);
-  bool Execute(Feed& action);
-  bool Execute(FeedKeys& action);
-  bool Execute(SendKeys& action);
-  bool Execute(SendAck& action);
-  bool Execute(AskRound& action);
-  bool Execute(TellRead& action);
-  bool Execute(AnswerFence& action);
-  bool Execute(AnswerPromote& action);
-  bool Execute(AnswerReplicaOf& action);
-  bool Execute(AnswerRead& action);
-  bool Execute(AnswerChange& action);
-  bool Execute(Report& action);
+  void Execute(Persist& action);
+  void Execute(CloseGate& action);
+  void Execute(OpenGate& action);
+  void Execute(ReopenGate& action);
+  void Execute(ReplicateDurably& action);
+  void Execute(AppendConfiguration& action);
+  void Execute(RequestSync& action);
+  void Execute(SyncLog& action);
+  void Execute(Apply& action);
+  void Execute(KeepDropped& action);
+  void Execute(BeginRewind& action);
+  void Execute(BeginStaging& action);
+  void Execute(StageEntries& action);
+  void Execute(StageLog& action);
+  void Execute(CommitStaging& action);
+  void Execute(DropStaging& action);
+  void Execute(SettleDropped& action);
+  void Execute(Dial& action);
+  void Execute(CloseLink& action);
+  void Execute(Feed& action);
+  void Execute(FeedKeys& action);
+  void Execute(SendKeys& action);
+  void Execute(SendAck& action);
+  void Execute(AskRound& action);
+  void Execute(TellRead& action);
+  void Execute(AnswerFence& action);
+  void Execute(AnswerPromote& action);
+  void Execute(AnswerReplicaOf& action);
+  void Execute(AnswerRead& action);
+  void Execute(AnswerChange& action);
+  void Execute(Report& action);
   void Skip(Action& action);
+  // False: the action has failed, and the rest of the step is skipped.
   bool Check(const absl::Status& status, LinkId link);
   bool CheckBarrier(const absl::Status& status);
   MemberView view() const;
@@ -108,6 +108,7 @@ class ActionExecutor {
   const size_t message_bytes_;
   LogRateLimiter log_limiter_;
   std::vector<Event> outcomes_;  // of the current step
+  bool failed_ = false;          // likewise
 };
 
 }  // namespace vigil::replication
