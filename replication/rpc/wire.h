@@ -4,54 +4,72 @@
 #ifndef VIGIL_REPLICATION_RPC_WIRE_H_
 #define VIGIL_REPLICATION_RPC_WIRE_H_
 
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "proto/replication.pb.h"
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/message.h"
+#include "replication/rpc/proto_fields.h"
 
 namespace vigil::replication {
 
-// Names and addresses are single words. Removes everything else from one that
-// comes from outside, so that it can be stored and printed as a word.
-std::string ReadWord(const std::string& from);
-
-using RepeatedSharedOption =
-    google::protobuf::RepeatedPtrField<v1::SharedOption>;
-void ToProto(const SharedOptions& from, RepeatedSharedOption* to);
-// Reads no more than the bounds of shared_options.h.
-SharedOptions FromProto(const RepeatedSharedOption& from);
-
-void ToProto(const Epoch& from, v1::Epoch* to);
-void ToProto(const Position& from, v1::Position* to);
-void ToProto(const Configuration& from, v1::Configuration* to);
-void ToProto(const MemberView& from, v1::MemberView* to);
-void ToProto(const FenceRequest& from, v1::FenceRequest* to);
-void ToProto(const FenceReply& from, v1::FenceReply* to);
-void ToProto(const PromoteRequest& from, v1::PromoteRequest* to);
-void ToProto(const PromoteReply& from, v1::PromoteReply* to);
-void ToProto(const ReplicaOfRequest& from, v1::ReplicaOfRequest* to);
-void ToProto(const ReplicaOfReply& from, v1::ReplicaOfReply* to);
-
-Epoch FromProto(const v1::Epoch& from);
-Position FromProto(const v1::Position& from);
-Configuration FromProto(const v1::Configuration& from);
-MemberView FromProto(const v1::MemberView& from);
-FenceRequest FromProto(const v1::FenceRequest& from);
-FenceReply FromProto(const v1::FenceReply& from);
-PromoteRequest FromProto(const v1::PromoteRequest& from);
-PromoteReply FromProto(const v1::PromoteReply& from);
-ReplicaOfRequest FromProto(const v1::ReplicaOfRequest& from);
-ReplicaOfReply FromProto(const v1::ReplicaOfReply& from);
-
 // False: a message of this kind is not sent in this direction.
+// REQUIRES: `to` is empty.
 bool ToProto(const Message& from, v1::FromReplica* to);
 bool ToProto(Message from, v1::FromMaster* to);  // moves the bytes
 // kInvalidArgument: the message has no known kind. kDataLoss: its checksum
 // shows that it is damaged. Moves the bytes.
 absl::StatusOr<Message> FromProto(v1::FromReplica&& from);
 absl::StatusOr<Message> FromProto(v1::FromMaster&& from);
+
+// --- What other services send, too
+
+// Names and addresses are single words. Removes everything else from one that
+// comes from outside, so that it can be stored and printed as a word.
+std::string ReadWord(const std::string& from);
+// For a text that goes into logs and events.
+std::string ReadSentence(std::string_view from);
+// Reads no more than the bounds of shared_options.h.
+SharedOptions ReadSharedOptions(
+    const google::protobuf::RepeatedPtrField<v1::SharedOption>& from);
+Role ReadRole(v1::Role from);
+v1::Role WriteRole(Role from);
+
+#define F VIGIL_PROTO_FIELD
+#define AS VIGIL_PROTO_FIELD_AS
+
+VIGIL_PROTO_FIELDS(v1::Epoch, F(number), F(leader))
+VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
+VIGIL_PROTO_FIELDS(v1::SharedOption, AS(name, first), AS(value, second))
+VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
+VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before),
+                   F(readers), F(recovery), F(protocol))
+VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord),
+                   F(id), F(lineage), F(role, ReadRole, WriteRole), F(epoch),
+                   F(master, ReadWord), F(linked), F(promise), F(position),
+                   F(commit), F(formed), F(exact), F(healthy), F(old_copy),
+                   F(nonce), F(priority), F(configuration), F(history_epoch),
+                   AS(application_unhealthy, application_healthy,
+                      std::logical_not<bool>(), std::logical_not<bool>()),
+                   F(interim), F(memory_only), F(lacks_configuration),
+                   F(possible_loss, ReadSentence), F(listed), F(takeover))
+
+VIGIL_PROTO_FIELDS(v1::FenceRequest, F(epoch), F(wiped))
+VIGIL_PROTO_FIELDS(v1::FenceReply, F(promised), F(view))
+VIGIL_PROTO_FIELDS(v1::PromoteRequest, F(epoch), F(position), F(nonce),
+                   F(all_members), F(configuration), F(interim),
+                   F(next_configuration), F(possible_loss, ReadSentence),
+                   F(takeover))
+VIGIL_PROTO_FIELDS(v1::PromoteReply, F(promoted), F(refusal), F(view))
+VIGIL_PROTO_FIELDS(v1::ReplicaOfRequest, F(epoch), F(master_name, ReadWord),
+                   F(master_address, ReadWord), F(master_id))
+VIGIL_PROTO_FIELDS(v1::ReplicaOfReply, F(accepted), F(view))
+
+#undef AS
+#undef F
 
 }  // namespace vigil::replication
 

@@ -11,6 +11,7 @@
 
 namespace vigil::sentinel {
 
+// REQUIRES: `to` is empty.
 void ToProto(const Question& from, v1::Question* to);
 void ToProto(const Answer& from, v1::Answer* to);
 

@@ -159,7 +159,7 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_session_low(from.session.low);
   to->set_slot(from.slot);
   to->set_sequence(from.sequence);
-  replication::ToProto(from.epoch, to->mutable_epoch());
+  replication::WriteProto(from.epoch, *to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
   to->set_time_left(ToNanoseconds(from.time_left));
   ToProto(*from.command, to->mutable_command());
@@ -176,7 +176,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   to.session = {from.session_high(), from.session_low()};
   to.slot = from.slot();
   to.sequence = from.sequence();
-  to.epoch = replication::FromProto(from.epoch());
+  replication::ReadProto(from.epoch(), to.epoch);
   to.in_doubt = from.in_doubt();
   to.time_left = FromNanoseconds(from.time_left());
   to.command = std::move(command);
