@@ -37,12 +37,9 @@ DurableFile::DurableFile(const std::string& path) : path_(path) {
     Keep("its directory cannot be created", errno);
     return;
   }
-  fd_ = open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
-  if (fd_ < 0) Keep("cannot be created", errno);
-}
-
-DurableFile::~DurableFile() {
-  if (fd_ >= 0) close(fd_);
+  fd_ = Descriptor(
+      open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600));
+  if (fd_.get() < 0) Keep("cannot be created", errno);
 }
 
 void DurableFile::Keep(std::string_view what, int error) {
@@ -51,7 +48,7 @@ void DurableFile::Keep(std::string_view what, int error) {
 
 void DurableFile::Append(std::string_view bytes) {
   while (status_.ok() && !bytes.empty()) {
-    const ssize_t written = write(fd_, bytes.data(), bytes.size());
+    const ssize_t written = write(fd_.get(), bytes.data(), bytes.size());
     if (written >= 0) {
       bytes.remove_prefix(static_cast<size_t>(written));
     } else if (errno != EINTR) {
@@ -61,19 +58,17 @@ void DurableFile::Append(std::string_view bytes) {
 }
 
 absl::Status DurableFile::Finish() {
-  if (status_.ok() && fsync(fd_) != 0) Keep("cannot be synced", errno);
+  if (status_.ok() && fsync(fd_.get()) != 0) Keep("cannot be synced", errno);
   if (status_.ok()) status_ = SyncNameOf(path_);
   return status_;
 }
 
 absl::Status SyncDirectory(const std::string& dir) {
-  const int fd = open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return FileError(dir, "cannot be opened", errno);
-  const int error = fsync(fd) == 0 ? 0 : errno;
-  close(fd);
+  const Descriptor fd(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (fd.get() < 0) return FileError(dir, "cannot be opened", errno);
   // Some file systems cannot sync directories, and return EINVAL.
-  if (error == 0 || error == EINVAL) return absl::OkStatus();
-  return FileError(dir, "cannot be synced", error);
+  if (fsync(fd.get()) == 0 || errno == EINVAL) return absl::OkStatus();
+  return FileError(dir, "cannot be synced", errno);
 }
 
 absl::Status SyncNameOf(const std::string& path) {

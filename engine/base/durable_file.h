@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "engine/base/descriptor.h"
 
 namespace vigil {
 
@@ -16,10 +17,6 @@ class DurableFile {
  public:
   // Replaces a file of this name. Creates its directory, but not the parents.
   explicit DurableFile(const std::string& path);
-  // Closes the file, finished or not.
-  ~DurableFile();
-  DurableFile(const DurableFile&) = delete;
-  DurableFile& operator=(const DurableFile&) = delete;
 
   // Finish() returns the first error.
   void Append(std::string_view bytes);
@@ -30,7 +27,7 @@ class DurableFile {
   void Keep(std::string_view what, int error);
 
   const std::string path_;
-  int fd_ = -1;
+  Descriptor fd_{-1};
   absl::Status status_;
 };
 

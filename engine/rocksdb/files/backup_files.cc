@@ -75,24 +75,24 @@ class File {
   std::string path_;
 };
 
-// Computes the size and the checksum of the bytes that are added.
-class Measure {
- public:
-  Measure() : state_(XXH3_createState(), XXH3_freeState) {
-    XXH3_64bits_reset(state_.get());
-  }
-  void Add(std::string_view bytes) {
-    XXH3_64bits_update(state_.get(), bytes.data(), bytes.size());
-    bytes_ += bytes.size();
-  }
-  BackupFile Finish(const std::string& name) const {
-    return {name, bytes_, XXH3_64bits_digest(state_.get())};
-  }
-
- private:
-  const std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state_;
-  uint64_t bytes_ = 0;
-};
+// Reads `file` for its size and checksum. Copies it to `copy`, unless that is null.
+absl::StatusOr<BackupFile> Measure(const std::string& name, File& file,
+                                   File* copy, const Limit& limit,
+                                   TaskRegistry::Task& task) {
+  const std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state(
+      XXH3_createState(), XXH3_freeState);
+  XXH3_64bits_reset(state.get());
+  uint64_t bytes = 0;
+  const absl::Status read = file.Read([&](std::string_view block) {
+    XXH3_64bits_update(state.get(), block.data(), block.size());
+    bytes += block.size();
+    task.AddFileBytes(block.size());
+    const absl::Status within = limit.Check();
+    return within.ok() && copy != nullptr ? copy->Write(block) : within;
+  });
+  if (!read.ok()) return read;
+  return BackupFile{name, bytes, XXH3_64bits_digest(state.get())};
+}
 
 std::string PathOf(const std::string& dir, const std::string& name) {
   return absl::StrCat(dir, "/", name);
@@ -106,15 +106,10 @@ absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
                                        TaskRegistry::Task& task) {
   absl::StatusOr<File> file = File::Open(PathOf(dir, name), O_RDONLY);
   if (!file.ok()) return file.status();
-  Measure measure;
-  absl::Status s = file->Read([&](std::string_view block) {
-    measure.Add(block);
-    task.AddFileBytes(block.size());
-    return limit.Check();
-  });
-  if (s.ok() && sync) s = file->Sync();
-  if (!s.ok()) return s;
-  return measure.Finish(name);
+  auto measured = Measure(name, *file, /*copy=*/nullptr, limit, task);
+  if (!measured.ok() || !sync) return measured;
+  if (absl::Status s = file->Sync(); !s.ok()) return s;
+  return measured;
 }
 
 absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
@@ -126,16 +121,10 @@ absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
   absl::StatusOr<File> to =
       File::Open(PathOf(to_dir, name), O_WRONLY | O_CREAT | O_EXCL);
   if (!to.ok()) return to.status();
-  Measure measure;
-  absl::Status s = from->Read([&](std::string_view block) {
-    measure.Add(block);
-    task.AddFileBytes(block.size());
-    const absl::Status within = limit.Check();
-    return within.ok() ? to->Write(block) : within;
-  });
-  if (s.ok()) s = to->Sync();
-  if (!s.ok()) return s;
-  return measure.Finish(name);
+  auto measured = Measure(name, *from, &*to, limit, task);
+  if (!measured.ok()) return measured;
+  if (absl::Status s = to->Sync(); !s.ok()) return s;
+  return measured;
 }
 
 absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,

@@ -23,11 +23,10 @@ std::string PathIn(const std::string& dir) {
 }  // namespace
 
 std::optional<uint64_t> SyncedMark::Read(const std::string& dir) {
-  const int fd = open(PathIn(dir).c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return std::nullopt;
+  const Descriptor fd(open(PathIn(dir).c_str(), O_RDONLY | O_CLOEXEC));
+  if (fd.get() < 0) return std::nullopt;
   Content content;
-  const ssize_t got = pread(fd, &content, sizeof(content), 0);
-  close(fd);
+  const ssize_t got = pread(fd.get(), &content, sizeof(content), 0);
   if (got != static_cast<ssize_t>(sizeof(content)) ||
       content.inverted != ~content.number) {
     return std::nullopt;
@@ -46,10 +45,6 @@ SyncedMark::SyncedMark(const std::string& dir)
     : fd_(open(PathIn(dir).c_str(), O_WRONLY | O_CLOEXEC)),
       number_(Read(dir).value_or(0)) {}
 
-SyncedMark::~SyncedMark() {
-  if (fd_ >= 0) close(fd_);
-}
-
 void SyncedMark::Advance(uint64_t number) {
   uint64_t before = number_;
   do {
@@ -59,7 +54,7 @@ void SyncedMark::Advance(uint64_t number) {
   // which does no harm.
   const Content content{number, ~number};
   [[maybe_unused]] const ssize_t ignored =
-      pwrite(fd_, &content, sizeof(content), 0);
+      pwrite(fd_.get(), &content, sizeof(content), 0);
   SyncNowAndThen();
 }
 
@@ -68,7 +63,7 @@ void SyncedMark::SyncNowAndThen() {
   const int64_t now = SystemClock().Mono().ns;
   int64_t before = synced_ns_;
   if (before != 0 && now - before < kPeriodNs) return;
-  if (synced_ns_.compare_exchange_strong(before, now)) fdatasync(fd_);
+  if (synced_ns_.compare_exchange_strong(before, now)) fdatasync(fd_.get());
 }
 
 }  // namespace vigil::engine

@@ -20,6 +20,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "engine/base/descriptor.h"
 
 namespace vigil::engine {
 
@@ -35,9 +36,6 @@ class SyncedMark {
 
   // REQUIRES: there is a mark in `dir`.
   explicit SyncedMark(const std::string& dir);
-  ~SyncedMark();
-  SyncedMark(const SyncedMark&) = delete;
-  SyncedMark& operator=(const SyncedMark&) = delete;
 
   // Records that everything up to `number` is synced. A smaller number than
   // before is ignored.
@@ -47,7 +45,7 @@ class SyncedMark {
  private:
   void SyncNowAndThen();
 
-  const int fd_;
+  const Descriptor fd_;
   std::atomic<uint64_t> number_;
   std::atomic<int64_t> synced_ns_{0};  // when the file was synced
 };
