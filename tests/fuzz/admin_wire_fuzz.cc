@@ -7,7 +7,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/rpc/wire.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::admin_wire_fuzz {
 
 void TryOne(std::string_view bytes) {
   static const std::vector<admin::Request> all = admin::AllRequests();
@@ -37,4 +37,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"admin_wire", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::admin_wire_fuzz

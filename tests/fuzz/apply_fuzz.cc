@@ -6,7 +6,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::apply_fuzz {
 namespace {
 
 using engine::Engine;
@@ -121,4 +121,6 @@ std::vector<std::string> Seeds() {
           std::string("\1\0\1x\102\3\1\1\0\1z\101\5\0", 15)};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"apply", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::apply_fuzz

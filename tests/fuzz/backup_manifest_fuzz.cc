@@ -7,7 +7,7 @@
 #define XXH_NO_INLINE_HINTS 1  // they do not compile with -Og
 #include "xxhash.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::backup_manifest_fuzz {
 namespace {
 
 // `lines` with the last line that they need, so that more than a checksum is tried.
@@ -45,4 +45,6 @@ std::vector<std::string> Seeds() {
           engine::EncodeBackupManifest({})};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"backup_manifest", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::backup_manifest_fuzz

@@ -6,7 +6,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::cell_fuzz {
 namespace {
 
 using engine::Cell;
@@ -79,4 +79,6 @@ std::vector<std::string> Seeds() {
           std::string(300, '\0')};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"cell", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::cell_fuzz

@@ -12,10 +12,11 @@
 
 namespace vigil::fuzz {
 
-// Ends the process if there is no file `path`, or if a line is not base64.
-inline std::vector<std::string> Corpus(const std::string& path) {
+// Ends the process if the target has no such file, or if a line is not base64.
+inline std::vector<std::string> Corpus(const Target& target) {
   std::vector<std::string> inputs;
-  std::ifstream file(path);
+  std::ifstream file(VIGIL_SOURCE_DIR "/tests/fuzz/corpus/" + target.name +
+                     ".txt");
   Require(file.is_open(), "there is a corpus of the target");
   for (std::string line; std::getline(file, line);) {
     Require(absl::Base64Unescape(line, &inputs.emplace_back()),

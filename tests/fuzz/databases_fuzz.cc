@@ -6,7 +6,7 @@
 #include "engine/record/databases.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::databases_fuzz {
 namespace {
 
 bool IsPermutation(std::string_view map) {
@@ -39,4 +39,6 @@ std::vector<std::string> Seeds() {
           engine::FlushKey(200), std::string(300, '\7')};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"databases", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::databases_fuzz

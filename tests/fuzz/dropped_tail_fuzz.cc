@@ -6,7 +6,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::dropped_tail_fuzz {
 namespace {
 
 using replication::DroppedTail;
@@ -72,4 +72,6 @@ std::vector<std::string> Seeds() {
   return {file, head.substr(8), head.substr(head.find("vigil-dropped"))};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"dropped_tail", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::dropped_tail_fuzz

@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/server/port/first_bytes.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::first_bytes_fuzz {
 
 void TryOne(std::string_view bytes) {
   using enum redis::WireProtocol;
@@ -24,4 +24,6 @@ std::vector<std::string> Seeds() {
               "\0\x09\0\x10\0\5\0\3\2h2"s};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"first_bytes", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::first_bytes_fuzz

@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/forward/wire.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::forwarding_wire_fuzz {
 namespace {
 
 template <typename Proto>
@@ -83,4 +83,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"forwarding_wire", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::forwarding_wire_fuzz

@@ -5,7 +5,7 @@
 #include "engine/record/glob.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::glob_fuzz {
 namespace {
 
 unsigned char Unsigned(char c) { return static_cast<unsigned char>(c); }
@@ -76,4 +76,6 @@ std::vector<std::string> Seeds() {
           std::string(200, '*') + "b\n" + std::string(2000, 'a')};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"glob", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::glob_fuzz

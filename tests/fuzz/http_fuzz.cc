@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/dashboard/http.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::http_fuzz {
 
 void TryOne(std::string_view bytes) {
   const auto request = dashboard::ParseRequest(std::string(bytes));
@@ -18,4 +18,6 @@ std::vector<std::string> Seeds() {
           "GET /metrics HTTP/1.1\r\nhost:a\r\nAuthorization: Basic YTpi"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"http", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::http_fuzz

@@ -6,7 +6,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::log_fuzz {
 namespace {
 
 // | from u8 | bytes_max u16 | (size u8, body)* |, where the first byte of a body says
@@ -81,4 +81,6 @@ std::vector<std::string> Seeds() {
   return {bytes};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"log", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::log_fuzz

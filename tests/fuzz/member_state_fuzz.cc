@@ -2,7 +2,7 @@
 #include "replication/protocol/member_state.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::member_state_fuzz {
 
 void TryOne(std::string_view bytes) {
   const auto state = replication::DecodeMemberState(bytes);
@@ -36,4 +36,6 @@ std::vector<std::string> Seeds() {
           replication::EncodeMemberState({})};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"member_state", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::member_state_fuzz

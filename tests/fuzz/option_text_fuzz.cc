@@ -4,7 +4,7 @@
 #include "vigil/internal/control/group_limit.h"
 #include "vigil/internal/option_table.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::option_text_fuzz {
 
 void TryOne(std::string_view bytes) {
   const std::string limit = GroupLimit({}, bytes).Text();
@@ -31,4 +31,6 @@ std::vector<std::string> Seeds() {
           "labels a=1,zone=x=y",      "3 8388608 2 2097152 0 2097152 0"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"option_text", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::option_text_fuzz

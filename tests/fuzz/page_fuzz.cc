@@ -5,7 +5,7 @@
 #include "tests/engine/tree/stored_pages.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::page_fuzz {
 namespace {
 
 using engine::StoredPages;
@@ -67,4 +67,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"page", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::page_fuzz

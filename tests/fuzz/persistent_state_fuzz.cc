@@ -2,7 +2,7 @@
 #include "sentinel/protocol/persistent_state.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::persistent_state_fuzz {
 
 void TryOne(std::string_view bytes) {
   const auto state = sentinel::DecodePersistentState(bytes);
@@ -15,4 +15,6 @@ std::vector<std::string> Seeds() {
   return {sentinel::Encode({{0xa1}, 7, {7, {0xb2}}}), sentinel::Encode({})};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"persistent_state", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::persistent_state_fuzz

@@ -5,7 +5,7 @@
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/reader.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::rdb_fuzz {
 namespace {
 
 using namespace redis::rdb;
@@ -39,7 +39,7 @@ class PieceChecker final : public Visitor {
 void TryOne(std::string_view bytes) {
   for (std::string file : {"REDIS0014", "VALKEY080"}) {
     StringSource source(file.append(bytes));
-    Input in(source);
+    redis::rdb::Input in(source);
     PieceChecker checker;
     const absl::Status status = ReadFile(in, kRdbLimits, checker);
     Require(status.ok() ? in.offset() + source.rest().size() == file.size()
@@ -66,4 +66,6 @@ std::vector<std::string> Seeds() {
           key(Encoding::kString).bytes + "\xC3\5\6\1xy\x40\1"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"rdb", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::rdb_fuzz

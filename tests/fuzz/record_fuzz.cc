@@ -5,7 +5,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::record_fuzz {
 namespace {
 
 using engine::RecordType;
@@ -117,4 +117,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"record", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::record_fuzz

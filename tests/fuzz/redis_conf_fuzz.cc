@@ -9,7 +9,7 @@
 #include "vigil/server/placement/seat.h"
 #include "vigil/server/placement/server_facts.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::redis_conf_fuzz {
 
 void TryOne(std::string_view bytes) {
   using namespace redis;
@@ -61,4 +61,6 @@ std::vector<std::string> Seeds() {
           "name a\nmember a \"[::1]:1\""};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"redis_conf", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::redis_conf_fuzz

@@ -12,7 +12,7 @@
 #include "vigil/redis/replica/translation.h"
 #include "vigil/redis/resp/response_parser.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::redis_feed_fuzz {
 namespace {
 
 auto AsReplica(std::string_view bytes, size_t piece) {
@@ -92,4 +92,6 @@ std::vector<std::string> Seeds() {
       "file b seq 1 type b\nfile \"i 1\" seq 1 type i startoffset 0\n"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"redis_feed", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::redis_feed_fuzz

@@ -7,7 +7,7 @@
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/dispatch/service.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::redis_forwarding_fuzz {
 
 void TryOne(std::string_view bytes) {
   static redis::Service& service = []() -> redis::Service& {
@@ -43,4 +43,6 @@ std::vector<std::string> Seeds() {
   return {seed};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"redis_forwarding", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::redis_forwarding_fuzz

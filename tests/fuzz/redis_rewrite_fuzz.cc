@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/redis/config/rewrite.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::redis_rewrite_fuzz {
 namespace {
 
 using namespace redis;
@@ -68,4 +68,6 @@ std::vector<std::string> Seeds() {
           "sentinel monitor m a 1 2|sentinel monitor n ::1 1 2"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"redis_rewrite", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::redis_rewrite_fuzz

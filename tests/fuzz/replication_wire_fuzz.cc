@@ -3,7 +3,7 @@
 #include "replication/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::replication_wire_fuzz {
 namespace {
 
 template <typename Proto>
@@ -67,4 +67,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = fuzz::Add({"replication_wire", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::replication_wire_fuzz

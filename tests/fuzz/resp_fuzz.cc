@@ -7,7 +7,7 @@
 #include "vigil/redis/resp/request_parser.h"
 #include "vigil/redis/resp/text.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::resp_fuzz {
 namespace {
 
 using Words = std::vector<std::string>;
@@ -60,4 +60,6 @@ std::vector<std::string> Seeds() {
           "*2147483647\r\n$536870912\r\nx", "*[^a-c\\]]?\\ abc\n"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"resp", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::resp_fuzz

@@ -8,7 +8,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::rewind_fuzz {
 namespace {
 
 using engine::RecordType;
@@ -104,4 +104,6 @@ std::vector<std::string> Seeds() {
   return {bytes};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"rewind", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::rewind_fuzz

@@ -6,7 +6,7 @@
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::rocksdb_rows_fuzz {
 namespace {
 
 namespace schema = engine::schema;
@@ -66,4 +66,6 @@ std::vector<std::string> Seeds() {
           Row(state, record), Row(state, record.substr(8))};  // TryOne seals it
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"rocksdb_rows", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::rocksdb_rows_fuzz

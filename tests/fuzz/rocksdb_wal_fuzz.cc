@@ -7,7 +7,7 @@
 #include "engine/rocksdb/wal/wal_sequence.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::rocksdb_wal_fuzz {
 namespace {
 
 // A part of a record, with its head.
@@ -52,4 +52,6 @@ std::vector<std::string> Seeds() {
           Part(2, Batch(1, 1).substr(0, 5)) + Part(4, Batch(1, 1).substr(5))};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"rocksdb_wal", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::rocksdb_wal_fuzz

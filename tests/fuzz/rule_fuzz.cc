@@ -9,7 +9,7 @@
 #include "tests/support/collections/call_maker.h"
 #include "tests/support/collections/log_mirror.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::rule_fuzz {
 namespace {
 
 using engine::LogMirror;
@@ -141,4 +141,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"rule", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::rule_fuzz

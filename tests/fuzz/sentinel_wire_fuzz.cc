@@ -3,7 +3,7 @@
 #include "sentinel/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::sentinel_wire_fuzz {
 namespace {
 
 template <typename Proto>
@@ -59,4 +59,6 @@ std::vector<std::string> Seeds() {
   return seeds;
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"sentinel_wire", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::sentinel_wire_fuzz

@@ -4,7 +4,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/write/write_errors.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::write_errors_fuzz {
 
 void TryOne(std::string_view bytes) {
   absl::Status status = absl::UnavailableError("");
@@ -34,4 +34,6 @@ std::vector<std::string> Seeds() {
           "a 127.0.0.1:7001"};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"write_errors", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::write_errors_fuzz

@@ -4,7 +4,7 @@
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/write/outcome.h"
 
-namespace vigil::fuzz {
+namespace vigil::fuzz::write_session_fuzz {
 
 void TryOne(std::string_view bytes) {
   if (const auto entry = DecodeSessionEntry(bytes); entry.ok()) {
@@ -33,4 +33,6 @@ std::vector<std::string> Seeds() {
               {.sequence = 1, .verdict = absl::AbortedError("a condition")})};
 }
 
-}  // namespace vigil::fuzz
+const bool kAdded = Add({"write_session", TryOne, Seeds});
+
+}  // namespace vigil::fuzz::write_session_fuzz
