@@ -41,6 +41,8 @@ if(PROJECT_IS_TOP_LEVEL)
   include(CheckLinkerFlag)
   check_linker_flag(CXX -fuse-ld=lld VIGIL_HAS_LLD)
   add_link_options($<$<BOOL:${VIGIL_HAS_LLD}>:-fuse-ld=lld>)
+  # g++ spends a sixth of its time collecting its own garbage. Let it begin at 1 GiB.
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 endif()
 if(VIGIL_SANITIZE)
   add_compile_options(-fsanitize=${VIGIL_SANITIZE} -fno-sanitize-recover=all)
@@ -86,6 +88,13 @@ function(vigil_pch name)
     <mutex> <optional> <set> <string> <thread> <variant> <vector>
     <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h>
     <absl/strings/str_cat.h> <absl/strings/str_format.h> <absl/time/time.h> ${ARGN})
+  # clang also keeps the templates that these instantiate, which saves it a quarter. The price:
+  # a change to any of them compiles the whole tree again.
+  if(VIGIL_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
+    target_precompile_headers(${name} PRIVATE
+      <engine/engine.h> <replication/replicator.h> <vigil/vigil.h>)
+  endif()
 endfunction()
 vigil_pch(vigil_pch)
 
