@@ -38,7 +38,8 @@ target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit crash model simulation tidy install cluster demo smoke slow)
+foreach(label IN ITEMS unit crash model simulation tidy install cluster server seeded demo
+    package smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -112,48 +113,6 @@ function(vigil_test name labels)
   endif()
 endfunction()
 
-# vigil_seed(NAME): an object library with the bugs of this folder's bugs.txt, each a choice at
-# run time. Each folder that has a bug is copied and linked as objects: what they define is not
-# looked for in the libraries.
-function(vigil_seed name)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
-  set(script ${PROJECT_SOURCE_DIR}/tests/simulation/seed_bugs.py)
-  set(bugs ${CMAKE_CURRENT_SOURCE_DIR}/bugs.txt)
-  set(seeded ${CMAKE_CURRENT_BINARY_DIR}/seeded)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bugs})
-  file(STRINGS ${bugs} paths REGEX "^--- ")
-  list(TRANSFORM paths REPLACE "^--- " "")
-  list(REMOVE_DUPLICATES paths)
-  list(TRANSFORM paths PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
-  list(TRANSFORM paths PREPEND ${seeded}/ OUTPUT_VARIABLE copies)
-  add_custom_command(
-    OUTPUT ${seeded}/stamp
-    BYPRODUCTS ${copies} ${seeded}/seeded_bugs.cc
-    COMMAND ${Python3_EXECUTABLE} ${script} ${PROJECT_SOURCE_DIR} ${bugs} ${seeded}
-    DEPENDS ${script} ${bugs} ${originals}
-    COMMENT "Seeding bugs"
-    VERBATIM)
-  # In every build, so that a bug whose place has changed is noticed at once.
-  add_custom_target(${name}_copies ALL DEPENDS ${seeded}/stamp)
-
-  list(TRANSFORM originals REPLACE "[^/]+$" "*.cc" OUTPUT_VARIABLE folders)
-  list(REMOVE_DUPLICATES folders)
-  file(GLOB neighbours CONFIGURE_DEPENDS ${folders})
-  list(FILTER neighbours EXCLUDE REGEX "${VIGIL_GRPC_FILES}|/tests/support/")
-  list(REMOVE_ITEM neighbours ${originals})
-  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${copies} ${neighbours} ${seeded}/seeded_bugs.cc)
-  foreach(source IN LISTS copies neighbours)
-    cmake_path(GET source PARENT_PATH folder)
-    cmake_path(GET folder FILENAME folder)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
-  endforeach()
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
-  target_precompile_headers(${name} REUSE_FROM vigil_pch)
-  add_dependencies(${name} ${name}_copies)
-  target_link_libraries(${name} PRIVATE vigil_warnings)
-  target_include_directories(${name} PRIVATE ${VIGIL_XXHASH_INCLUDE})
-endfunction()
-
 foreach(folder IN ITEMS support engine replication sentinel vigil simulation benchmarks)
   add_subdirectory(${folder})
 endforeach()
@@ -171,12 +130,16 @@ if(TARGET vigil-server)
 endif()
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
   add_subdirectory(cluster)  # drives the example programs, and vigil-cli
-  if(NOT VIGIL_SANITIZE)
-    add_subdirectory(seeded)
-  endif()
+endif()
+if(VIGIL_BUILD_EXAMPLES)
+  # For a tree in which nothing else is built. It fails if a write is lost.
+  vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)
 endif()
 if(NOT VIGIL_SANITIZE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_subdirectory(tidy)
   add_subdirectory(install)
+  if(TARGET chaos)
+    add_subdirectory(seeded)
+  endif()
 endif()

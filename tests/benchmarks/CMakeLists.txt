@@ -2,7 +2,7 @@
 
 # What needs no node and no peer. Its tests are always built with the others.
 vigil_library(vigil_benchmark_harness SOURCES harness/*.cc EXCEPT "_test.cc$" LINK vigil_process)
-if(VIGIL_BUILD_TESTS AND NOT VIGIL_SANITIZE)
+if(VIGIL_BUILD_TESTS AND NOT VIGIL_SANITIZE STREQUAL "thread")
   vigil_test(benchmark_parts_test unit SOURCES harness/*_test.cc LINK vigil_benchmark_harness)
 endif()
 

@@ -9,10 +9,8 @@ vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|checker_test).cc$"
 vigil_program(chaos SOURCES chaos/main.cc LINK vigil_chaos)
 
 # The tools of these tests, not the library.
-if(NOT VIGIL_SANITIZE)
-  vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
-    LINK vigil_chaos vigil_demo)
-endif()
+vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
+  LINK vigil_chaos vigil_demo)
 
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
@@ -48,9 +46,6 @@ target_compile_definitions(process_test PRIVATE
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>"
   VIGIL_OLDER_NODE="$<TARGET_FILE:older_node>")
 
-# For a tree in which nothing else is built. It fails if a write is lost.
-vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)
-
 # vigil-server, with Redis' own clients. Debian's python3-redis is for Debian's Python.
 if(VIGIL_BUILD_REDIS)
   find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
@@ -63,11 +58,11 @@ if(VIGIL_BUILD_REDIS)
       add_dependencies(${label}_tests vigil-server vigil-cli)
     endforeach()
   endfunction()
-  server_test(vigil_server_test "cluster;smoke" vigil_server_test.py)
-  server_test(migration_test "cluster;smoke" migration_test.py Following Switch)
-  server_test(server_ports_test "cluster;smoke" server_ports_test.py)
-  server_test(dashboard_test "cluster;smoke" dashboard_test.py Page Terminal)
-  server_test(real_clients_test "cluster;smoke" real_clients_test.py DebianClients)
+  server_test(vigil_server_test "server;smoke" vigil_server_test.py)
+  server_test(migration_test "server;smoke" migration_test.py Following Switch)
+  server_test(server_ports_test "server;smoke" server_ports_test.py)
+  server_test(dashboard_test "server;smoke" dashboard_test.py Page Terminal)
+  server_test(real_clients_test "server;smoke" real_clients_test.py DebianClients)
   if(NOT VIGIL_SANITIZE)
     # The allocators of the sanitizers are not safe across a fork.
     server_test(rdb_files_test cluster rdb_files_test.py)

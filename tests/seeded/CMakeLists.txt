@@ -1,21 +1,71 @@
-# The models, the crash test and the chaos run once more, with the bugs of bugs.txt.
-vigil_seed(vigil_seeded_transactions)
-target_link_libraries(vigil_seeded_transactions PUBLIC vigil_front)
+# The simulation, the models, the crash test and the chaos run once more, with bugs in the product.
+set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
+
+# Copies of the sources with the bugs of both lists, each a choice at run time.
+set(simulation ${PROJECT_SOURCE_DIR}/tests/simulation)
+set(lists ${simulation}/bugs.txt ${CMAKE_CURRENT_SOURCE_DIR}/bugs.txt)
+set(seeded ${CMAKE_CURRENT_BINARY_DIR}/copies)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${lists})
+set(paths "")
+foreach(list IN LISTS lists)
+  file(STRINGS ${list} lines REGEX "^--- ")
+  list(APPEND paths ${lines})
+endforeach()
+list(TRANSFORM paths REPLACE "^--- " "")
+list(REMOVE_DUPLICATES paths)
+list(TRANSFORM paths PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE originals)
+list(TRANSFORM paths PREPEND ${seeded}/ OUTPUT_VARIABLE copies)
+add_custom_command(
+  OUTPUT ${seeded}/stamp
+  BYPRODUCTS ${copies} ${seeded}/seeded_bugs.cc
+  COMMAND ${Python3_EXECUTABLE} ${simulation}/seed_bugs.py ${PROJECT_SOURCE_DIR} ${seeded} ${lists}
+  DEPENDS ${simulation}/seed_bugs.py ${lists} ${originals}
+  COMMENT "Seeding bugs"
+  VERBATIM)
+add_custom_target(seeded_copies DEPENDS ${seeded}/stamp)
+# So that a bug whose place has changed is noticed without compiling the copies.
+add_dependencies(tidy_tests seeded_copies)
+
+# Each folder that has a bug is linked as objects: what they define is not looked for in the
+# libraries.
+list(TRANSFORM originals REPLACE "[^/]+$" "*.cc" OUTPUT_VARIABLE folders)
+list(REMOVE_DUPLICATES folders)
+file(GLOB neighbours CONFIGURE_DEPENDS ${folders})
+list(FILTER neighbours EXCLUDE REGEX "${VIGIL_GRPC_FILES}|/tests/support/")
+list(REMOVE_ITEM neighbours ${originals})
+add_library(vigil_seeded OBJECT ${copies} ${neighbours} ${seeded}/seeded_bugs.cc)
+foreach(source IN LISTS copies neighbours)
+  cmake_path(GET source PARENT_PATH folder)
+  cmake_path(GET folder FILENAME folder)
+  set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+endforeach()
+set_target_properties(vigil_seeded PROPERTIES UNITY_BUILD_MODE GROUP)
+target_precompile_headers(vigil_seeded REUSE_FROM vigil_pch)
+add_dependencies(vigil_seeded seeded_copies)
+target_link_libraries(vigil_seeded PUBLIC vigil_front PRIVATE vigil_warnings)
+target_include_directories(vigil_seeded PRIVATE ${VIGIL_XXHASH_INCLUDE})
+
+vigil_program(simulation_seeded SOURCES ${simulation}/simulation_main.cc
+  LINK vigil_seeded vigil_simulation)
+vigil_test(simulation_seeded_test seeded SOURCES ${simulation}/simulation_seeded_test.cc
+  LINK vigil_seeded vigil_simulation)
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+set_tests_properties(simulation_seeded_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
 
 vigil_program(models_seeded PCH vigil_test_pch
   SOURCES chosen_bug.cc ../engine/engine_patch_test.cc ../engine/engine_power_cut_test.cc
     ../engine/model/collection_run.cc ../engine/model/model_replica.cc
     ../engine/model/model_run.cc ../engine/model/model_test.cc
     ../cluster/node/model_test.cc ../cluster/node/node_model.cc
-  LINK vigil_seeded_transactions vigil_engine_model vigil_memory_storage vigil_live
+  LINK vigil_seeded vigil_engine_model vigil_memory_storage vigil_live
     GTest::gtest_main)
 vigil_program(chaos_seeded SOURCES chosen_bug.cc ../cluster/chaos/main.cc
-  LINK vigil_seeded_transactions vigil_chaos)
+  LINK vigil_seeded vigil_chaos)
 
 # must_find(NET bugs...): with each of the bugs, the command ${NET} prints ${NET}_complaint.
 function(must_find net)
   foreach(bug IN LISTS ARGN)
-    vigil_run(seeded.${net}.${bug} cluster ${${net}})
+    vigil_run(seeded.${net}.${bug} seeded ${${net}})
     string(COMPARE EQUAL ${net} chaos in_real_time)
     set_tests_properties(seeded.${net}.${bug} PROPERTIES RUN_SERIAL ${in_real_time}
       ENVIRONMENT VIGIL_BUG=${bug} PASS_REGULAR_EXPRESSION "${${net}_complaint}")
@@ -55,5 +105,5 @@ set(chaos_complaint "WRONG (a transaction is torn|node . heard the total)")
 must_find(chaos proposal_is_not_checked proposal_publishes_twice)
 
 # The copies by themselves are not what is found.
-vigil_run(seeded.none cluster models_seeded
+vigil_run(seeded.none seeded models_seeded
   --gtest_filter=*/OnDisk:*RecoversExactlyAPrefix/*:*OnAReplica:EnginePatch.*:CollectionModel.*)

@@ -35,13 +35,3 @@ add_test(NAME simulation_repeats COMMAND bash -c
 set_tests_properties(simulation_repeats PROPERTIES LABELS simulation TIMEOUT 600
   PROCESSORS ${cores})
 add_dependencies(simulation_tests simulation_run)
-
-# The same with the bugs of bugs.txt.
-vigil_seed(vigil_seeded)
-target_link_libraries(vigil_seeded PUBLIC vigil_simulation)
-add_dependencies(simulation_tests vigil_seeded_copies)
-
-vigil_program(simulation_seeded SOURCES simulation_main.cc LINK vigil_seeded)
-vigil_test(simulation_seeded_test simulation SOURCES simulation_seeded_test.cc LINK vigil_seeded)
-set_tests_properties(simulation_seeded_test PROPERTIES PROCESSORS ${cores})
-set_target_properties(simulation_seeded simulation_seeded_test PROPERTIES EXCLUDE_FROM_ALL ON)

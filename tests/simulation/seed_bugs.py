@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Makes copies of the product's sources that have the bugs of bugs.txt in them.
 
-    seed_bugs.py ROOT BUGS OUT
+    seed_bugs.py ROOT OUT BUGS...
 
 Each bug is a choice at run time (seeded.h), so one program has them all. Writes to OUT
-the copies, under the paths that they have in ROOT, and seeded_bugs.cc, the list.
+the copies, under the paths that they have in ROOT, and seeded_bugs.cc, which lists the
+bugs of the first file: those that the simulation must find.
 
 A bug whose text is not found exactly once is an error: who changes the sources looks at
 the bug, too. Blanks count for nothing, so clang-format may break lines as it likes.
@@ -114,10 +115,9 @@ def write(path, text):
 
 
 def main():
-    root, source, out = (pathlib.Path(argument) for argument in sys.argv[1:])
-    bugs = parse(source)
+    root, out, *sources = (pathlib.Path(argument) for argument in sys.argv[1:])
     by_path = {}
-    for bug in bugs:
+    for source, bug in [(source, bug) for source in sources for bug in parse(source)]:
         bug.is_chosen = f'::vigil::seeded::Is({quoted(bug.name)})'
         for what in ('pitfall', 'what', 'changes'):
             if not getattr(bug, what):
@@ -126,7 +126,7 @@ def main():
             by_path.setdefault(change.path, []).append((bug, change))
     for path, changes in by_path.items():
         write(out / path, seed((root / path).read_text(), changes))
-    write(out / 'seeded_bugs.cc', listing(bugs))
+    write(out / 'seeded_bugs.cc', listing(parse(sources[0])))
     (out / 'stamp').touch()
 
 

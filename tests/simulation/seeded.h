@@ -1,7 +1,7 @@
 // Seeded bugs: likely mistakes, each of which the simulation must find.
 //
 // bugs.txt lists them. seed_bugs.py copies the sources concerned and makes each
-// bug selectable at run time. Only the programs of this folder link the copies;
+// bug selectable at run time. Only the programs of tests/seeded link the copies;
 // the sources themselves do not know about the bugs.
 #ifndef VIGIL_TESTS_SIMULATION_SEEDED_H_
 #define VIGIL_TESTS_SIMULATION_SEEDED_H_
@@ -20,7 +20,7 @@ struct Bug {
   std::vector<std::string> faults;
 };
 
-// The bugs that are compiled in.
+// The bugs that are compiled in for the simulation.
 const std::vector<Bug>& Bugs();
 
 // The bug of the current run; empty: none.
