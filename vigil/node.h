@@ -267,7 +267,8 @@ class Node : public Store {
   [[nodiscard]] virtual Subscription OnEvent(
       std::function<void(const Event&)> listener) = 0;
 
- protected:
+ private:
+  friend class HookedNode;  // every node is one (internal/hooks.h)
   Node() = default;
 };
 
