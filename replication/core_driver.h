@@ -5,7 +5,7 @@
 //               ▲              │
 //               └── outcomes ──┘
 //
-// Thread-compatible. It has no thread: EventLoop calls it in the product, the
+// Thread-compatible. It has no thread: CoreLoop calls it in the product, the
 // scheduler in the simulation.
 // Lifetime: what `ports` refers to must outlive it.
 #ifndef VIGIL_REPLICATION_CORE_DRIVER_H_

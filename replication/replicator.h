@@ -1,12 +1,12 @@
 // Replicator: the shell around ReplicationCore, and the node's one entry to
 // replication. It connects these parts:
 //
-//   callers ─▶ PendingRequests ─▶ Inbox ─▶ EventLoop ─▶ CoreDriver
+//   callers ─▶ PendingRequests ─▶ Inbox ─▶ CoreLoop ─▶ CoreDriver
 //   links ───────────────────────▶                         │
 //      ▲                                                   ▼
 //      └──── LinkTable ◀──── ActionExecutor, StatusPublisher ─▶ role, commit
 //
-// A "turn" is the time in which one thread runs the core (event_loop.h).
+// A "turn" is the time in which one thread runs the core (core_loop.h).
 //
 // Time: from `clock`. Thread-safety: all public methods may be called from any
 // thread.
@@ -33,8 +33,8 @@
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
 #include "replication/core_driver.h"
+#include "replication/core_loop.h"
 #include "replication/dropped/dropped_files.h"
-#include "replication/event_loop.h"
 #include "replication/inbox.h"
 #include "replication/lock_watchdog.h"
 #include "replication/pending_requests.h"
@@ -209,7 +209,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   LinkTable links_;
   StatusPublisher publisher_;
   CoreDriver driver_;
-  EventLoop loop_;
+  CoreLoop loop_;
 };
 
 }  // namespace vigil::replication

@@ -79,7 +79,7 @@ Status Monitor::status() const {
   MutexLock lock(mu_);
   Status status = status_;
   const absl::Duration since = ports_.clock.Mono() - status_at_;
-  for (PeerStatus& peer : status.peers) peer.last_seen += since;
+  for (PeerReport& peer : status.peers) peer.last_seen += since;
   if (status.last_failover) status.last_failover->age += since;
   return status;
 }
@@ -182,7 +182,7 @@ void Monitor::Execute(Ask& action) {
   }
 }
 
-void Monitor::Execute(Reply& action) {
+void Monitor::Execute(SendReply& action) {
   if (action.answer.ok() && std::holds_alternative<Pong>(*action.answer)) {
     MutexLock lock(mu_);
     std::get<Pong>(*action.answer).profile.memory_limit = memory_limit_;
@@ -209,7 +209,7 @@ void Monitor::Execute(sentinel::Announce& action) {
 // After a failed SaveState no action is executed, but callers get an error.
 void Monitor::Abandon(const Action& action) {
   const absl::Status why = absl::InternalError(save_failure_);
-  if (const auto* reply = std::get_if<Reply>(&action)) {
+  if (const auto* reply = std::get_if<SendReply>(&action)) {
     pending_->Answer(reply->token, why);
   } else if (const auto* pass = std::get_if<PassToMember>(&action)) {
     pending_->Answer(pass->token, why);

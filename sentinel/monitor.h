@@ -91,7 +91,7 @@ class Monitor final : public Answerer {
   void StepAndExecute(const Event& event);
   // One overload for each action.
   void Execute(Ask& action);
-  void Execute(Reply& action);
+  void Execute(SendReply& action);
   void Execute(PassToMember& action);
   void Execute(SaveState& action);
   void Execute(sentinel::Announce& action);

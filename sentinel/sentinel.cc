@@ -107,13 +107,13 @@ void Sentinel::Handle(const OptionsChanged& changed, MonoTime now) {
 
 void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
   if (absl::Status allowed = filter_.Check(asked.question); !allowed.ok())
-    return outbox_.Add(Reply{asked.token, std::move(allowed)});
+    return outbox_.Add(SendReply{asked.token, std::move(allowed)});
   switch (TopicOf(asked.question.body)) {
     case Topic::kPing:
       gossip_.OnPing(asked.question, now);
       HearHandoverRequest(asked.question, now);
       HearWitness(asked.question, now);
-      return outbox_.Add(Reply{
+      return outbox_.Add(SendReply{
           asked.token,
           Answer(Pong{*topology_.own().view, election_.voter().epoch(),
                       health_.opinion(topology_), options_.profile,

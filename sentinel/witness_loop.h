@@ -16,7 +16,7 @@
 #include "engine/base/thread.h"
 #include "sentinel/event_queue.h"
 #include "sentinel/protocol/transport.h"
-#include "sentinel/witness/witness.h"
+#include "sentinel/witness/witness_core.h"
 
 namespace vigil::sentinel {
 
@@ -48,7 +48,7 @@ class WitnessLoop {
   const std::function<void(const WitnessReport&)> on_report_;
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
   mutable Mutex mu_;
-  Witness core_ ABSL_GUARDED_BY(mu_);
+  WitnessCore core_ ABSL_GUARDED_BY(mu_);
   Thread thread_;
 };
 

@@ -24,7 +24,7 @@ void BigKeyScanner::Step(Version version) {
                        cell.value().size() + PageBytesOf(cell));
       });
     });
-    if (position_ < Table::kPositionEnd) continue;
+    if (position_ < HashTable::kPositionEnd) continue;
     position_ = 0;
     if (++shard_id_ < data_.shards()) continue;
     shard_id_ = 0;

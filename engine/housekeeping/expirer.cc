@@ -29,7 +29,7 @@ bool Expirer::RunUntil(MonoTime deadline) {
     } else if (!DeleteSome(now) && !freed) {
       return true;  // not possible now: the next round tries again
     }
-    if (position_ == Table::kPositionEnd) {
+    if (position_ == HashTable::kPositionEnd) {
       ++shard_id_;
       position_ = 0;
     }
@@ -59,13 +59,13 @@ bool Expirer::DeleteSome(WallTime now) {
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     if (data_.is_mirror()) return false;
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
-      position_ = Table::kPositionEnd;
+      position_ = HashTable::kPositionEnd;
     bool open = true;
     // Stop after one segment whose keys had to be checked, whether or not any
     // had expired.
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
-      if (position_ >= Table::kPositionEnd) break;
+      if (position_ >= HashTable::kPositionEnd) break;
       looked = shard.VisitExpired(
           position_, now, kExpiredPerLock, [&](const Cell& cell) {
             if (SpansShards(cell)) {

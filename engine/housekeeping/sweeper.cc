@@ -26,19 +26,20 @@ void Sweeper::Step(Shard& shard) {
   switch (work_) {
     case Work::kNone:
       work_ = Needed(shard);
-      position_ = work_ == Work::kNone ? Table::kPositionEnd : 0;
+      position_ = work_ == Work::kNone ? HashTable::kPositionEnd : 0;
       return;
     case Work::kErase:
       shard.EraseSomeFlushed();
-      if (shard.flushed_cells() == 0) position_ = Table::kPositionEnd;
+      if (shard.flushed_cells() == 0) position_ = HashTable::kPositionEnd;
       return;
     case Work::kPurge:
       shard.Purge();
-      if (!shard.needs_purge()) position_ = Table::kPositionEnd;
+      if (!shard.needs_purge()) position_ = HashTable::kPositionEnd;
       return;
     case Work::kCompact:
       compactors_[shard_id_].Step(shard);
-      if (!compactors_[shard_id_].running()) position_ = Table::kPositionEnd;
+      if (!compactors_[shard_id_].running())
+        position_ = HashTable::kPositionEnd;
       return;
   }
 }
@@ -51,7 +52,7 @@ bool Sweeper::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
   while (shard_id_ < data_.shards()) {
     data_.WriteLowPriority(shard_id_, [this](Shard& shard) { Step(shard); });
-    if (position_ == Table::kPositionEnd) {
+    if (position_ == HashTable::kPositionEnd) {
       // After the other kinds of work, the shard may be worth a compaction.
       const bool again = work_ == Work::kErase || work_ == Work::kPurge;
       work_ = Work::kNone;

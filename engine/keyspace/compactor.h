@@ -21,11 +21,11 @@ class Compactor {
   bool Needed(Shard& shard);
   // Compacts one segment, or a part of it. REQUIRES: running().
   void Step(Shard& shard);
-  bool running() const { return position_ < Table::kPositionEnd; }
+  bool running() const { return position_ < HashTable::kPositionEnd; }
 
  private:
   size_t empty_percent_;
-  uint64_t position_ = Table::kPositionEnd;
+  uint64_t position_ = HashTable::kPositionEnd;
   size_t left_empty_ = 0;  // bytes that the last pass could not free
   size_t cells_at_begin_ = 0;
   size_t empty_at_begin_ = 0;

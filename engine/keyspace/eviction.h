@@ -19,7 +19,7 @@
 
 #include "absl/time/time.h"
 #include "engine/keyspace/cell.h"
-#include "engine/keyspace/table.h"
+#include "engine/keyspace/hash_table.h"
 #include "engine/memory/page_source.h"
 #include "vigil/policies.h"
 
@@ -47,13 +47,13 @@ class Evictor {
   // `cell` was just inserted into the table. `loaded`: it comes from disk or
   // from a full sync, so its age is unknown.
   virtual void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                        const Table& table) = 0;
+                        const HashTable& table) = 0;
   virtual void Accessed(Cell& cell) = 0;
   // `cell` is about to be erased. `evicted`: because this policy has chosen it.
   virtual void Erased(uint64_t hash, const Cell& cell, bool evicted) = 0;
   // Returns the cell to evict next. nullptr: no key may be evicted, or none was
   // found in a bounded number of steps.
-  virtual const Cell* Victim(const Table& table) = 0;
+  virtual const Cell* Victim(const HashTable& table) = 0;
   // Compares keys of different shards: the one with the higher rank should be
   // evicted first. Changes nothing.
   virtual double Rank(const Cell& cell) const = 0;
@@ -65,7 +65,7 @@ class Evictor {
   // Whether the policy still remembers many deleted keys. Purge forgets some of
   // them, which takes about ten microseconds. REQUIRES: needs_purge().
   virtual bool needs_purge() const { return false; }
-  virtual void Purge(const Table& table) { (void)table; }
+  virtual void Purge(const HashTable& table) { (void)table; }
   virtual size_t bytes() const = 0;
 
   void SetTick(uint32_t tick) { tick_ = tick; }

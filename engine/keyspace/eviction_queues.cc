@@ -49,7 +49,7 @@ void HashQueue::Push(uint64_t hash, Cell& cell, uint32_t reads) {
       .WriteTo(cell);
 }
 
-Cell* HashQueue::At(size_t i, const Table& table) const {
+Cell* HashQueue::At(size_t i, const HashTable& table) const {
   const auto position =
       static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
   return table.FindByHash(hashes_[i], [&](const Cell& cell) {
@@ -75,7 +75,7 @@ bool HashQueue::needs_purge() const {
   return read_ > 0 || (size() > 64 && size() > 2 * live());
 }
 
-size_t HashQueue::Purge(const Table& table, size_t count, size_t follow) {
+size_t HashQueue::Purge(const HashTable& table, size_t count, size_t follow) {
   if (!needs_purge()) return follow;
   // `follow` is in the part that is empty: follow what comes after that.
   if (follow >= write_) follow = std::max(follow, read_);
@@ -113,7 +113,7 @@ bool Ghost::Take(uint64_t hash) {
 // --- S3-FIFO
 
 void S3Fifo::Inserted(uint64_t hash, Cell& cell, bool loaded,
-                      const Table& table) {
+                      const HashTable& table) {
   HashQueue& queue = loaded || ghost_.Take(hash) ? main_ : small_;
   queue.Push(hash, cell, 0);
   queue.Purge(table, kPurgedAtInsert);
@@ -141,12 +141,12 @@ void S3Fifo::Erased(uint64_t hash, const Cell& cell, bool evicted) {
   ghost_.Add(hash);
 }
 
-void S3Fifo::Purge(const Table& table) {
+void S3Fifo::Purge(const HashTable& table) {
   small_.Purge(table, kPurgedAtOnce);
   main_.Purge(table, kPurgedAtOnce);
 }
 
-const Cell* S3Fifo::Victim(const Table& table) {
+const Cell* S3Fifo::Victim(const HashTable& table) {
   skipped_ = 0;
   const size_t keys = small_.live() + main_.live();
   const bool small_is_full = small_.live() * kSmallShare >= keys;
@@ -159,7 +159,7 @@ const Cell* S3Fifo::Victim(const Table& table) {
   return searching() ? nullptr : FromMain(table);
 }
 
-const Cell* S3Fifo::FromSmall(const Table& table) {
+const Cell* S3Fifo::FromSmall(const HashTable& table) {
   size_t second_chances = 0;
   while (small_.size() > 0 && second_chances < kSecondChancesMax &&
          !searching()) {
@@ -178,7 +178,7 @@ const Cell* S3Fifo::FromSmall(const Table& table) {
   return nullptr;
 }
 
-const Cell* S3Fifo::FromMain(const Table& table) {
+const Cell* S3Fifo::FromMain(const HashTable& table) {
   size_t second_chances = 0;
   while (main_.size() > 0 && !searching()) {
     Cell* const cell = main_.At(0, table);
@@ -200,7 +200,7 @@ const Cell* S3Fifo::FromMain(const Table& table) {
 
 // --- SIEVE
 
-void Sieve::Inserted(uint64_t hash, Cell& cell, bool, const Table& table) {
+void Sieve::Inserted(uint64_t hash, Cell& cell, bool, const HashTable& table) {
   queue_.Push(hash, cell, 0);
   hand_ = queue_.Purge(table, kPurgedAtInsert, hand_);
 }
@@ -216,11 +216,11 @@ double Sieve::Rank(const Cell& cell) const { return RankInQueue(cell); }
 
 void Sieve::Erased(uint64_t, const Cell&, bool) { queue_.Left(); }
 
-void Sieve::Purge(const Table& table) {
+void Sieve::Purge(const HashTable& table) {
   hand_ = queue_.Purge(table, kPurgedAtOnce, hand_);
 }
 
-const Cell* Sieve::Victim(const Table& table) {
+const Cell* Sieve::Victim(const HashTable& table) {
   size_t second_chances = 0;
   skipped_ = 0;
   // At most two rounds: in the first one every key may get a second chance.

@@ -62,7 +62,7 @@ class HashQueue {
   void Push(uint64_t hash, Cell& cell, uint32_t reads);
   // The cell at position `i`, the oldest being 0; nullptr if it is no longer
   // there.
-  Cell* At(size_t i, const Table& table) const;
+  Cell* At(size_t i, const HashTable& table) const;
   uint64_t hash(size_t i) const { return hashes_[i]; }
   void PopOldest();
   // Whether most positions belong to deleted keys, or Purge is removing them.
@@ -70,7 +70,7 @@ class HashQueue {
   // If needs_purge(), checks up to `count` more positions and removes those of
   // deleted keys; the other cells get new positions. Returns the new position
   // of what was at `follow`, or else of what came after it.
-  size_t Purge(const Table& table, size_t count, size_t follow = 0);
+  size_t Purge(const HashTable& table, size_t count, size_t follow = 0);
 
   size_t size() const { return hashes_.size(); }
   size_t live() const { return live_; }
@@ -111,16 +111,16 @@ class S3Fifo final : public Evictor {
   explicit S3Fifo(PageSource& pool) : blocks_(pool) {}
 
   void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                const Table& table) override;
+                const HashTable& table) override;
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
-  const Cell* Victim(const Table& table) override;
+  const Cell* Victim(const HashTable& table) override;
   double Rank(const Cell& cell) const override;
   bool searching() const override { return skipped_ >= kSkippedMax; }
   bool needs_purge() const override {
     return small_.needs_purge() || main_.needs_purge();
   }
-  void Purge(const Table& table) override;
+  void Purge(const HashTable& table) override;
   size_t bytes() const override {
     return blocks_.used_bytes() + ghost_.bytes();
   }
@@ -128,9 +128,9 @@ class S3Fifo final : public Evictor {
  private:
   // nullptr: small_ is empty, or searching(), or all keys that were checked had
   // been read and are in main_ now.
-  const Cell* FromSmall(const Table& table);
+  const Cell* FromSmall(const HashTable& table);
   // nullptr: main_ is empty, or searching().
-  const Cell* FromMain(const Table& table);
+  const Cell* FromMain(const HashTable& table);
 
   DequeBlocks blocks_;
   HashQueue small_{false, blocks_};
@@ -145,14 +145,14 @@ class Sieve final : public Evictor {
   explicit Sieve(PageSource& pool) : blocks_(pool) {}
 
   void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                const Table& table) override;
+                const HashTable& table) override;
   void Accessed(Cell& cell) override;
   void Erased(uint64_t hash, const Cell& cell, bool evicted) override;
-  const Cell* Victim(const Table& table) override;
+  const Cell* Victim(const HashTable& table) override;
   double Rank(const Cell& cell) const override;
   bool searching() const override { return skipped_ >= kSkippedMax; }
   bool needs_purge() const override { return queue_.needs_purge(); }
-  void Purge(const Table& table) override;
+  void Purge(const HashTable& table) override;
   size_t bytes() const override { return blocks_.used_bytes(); }
 
  private:

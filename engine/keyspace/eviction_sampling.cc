@@ -25,7 +25,7 @@ SamplingEvictor::SamplingEvictor(Eviction policy, uint64_t seed)
       lfu_(policy == Eviction::kAllkeysLfu || policy == Eviction::kVolatileLfu),
       random_(seed) {}
 
-void SamplingEvictor::Inserted(uint64_t, Cell& cell, bool, const Table&) {
+void SamplingEvictor::Inserted(uint64_t, Cell& cell, bool, const HashTable&) {
   cell.set_access(lfu_ ? Minute() << 8 | kLfuInit : Recency(false));
 }
 
@@ -79,7 +79,7 @@ Usage SamplingEvictor::UsageOf(const Cell& cell) const {
   return {.idle = ticks * absl::Milliseconds(100)};
 }
 
-const Cell* SamplingEvictor::Victim(const Table& table) {
+const Cell* SamplingEvictor::Victim(const HashTable& table) {
   const Cell* worst = nullptr;
   double badness = 0;
   size_t seen = 0;
@@ -94,14 +94,14 @@ const Cell* SamplingEvictor::Victim(const Table& table) {
     return true;
   };
   for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax; ++tries) {
-    const uint64_t position = random_.Uniform(Table::kPositionEnd);
+    const uint64_t position = random_.Uniform(HashTable::kPositionEnd);
     table.Sample(position, random_.Next(), kSamples - seen, volatile_only_,
                  rank);
   }
   // The candidates are rare among pages, or among keys that do not expire. One that was
   // found by chance must not lose for want of rivals.
-  for (uint64_t at = 0; seen < kSamples && at < Table::kPositionEnd;) {
-    Table::Group group = const_cast<Table&>(table).Step(at);
+  for (uint64_t at = 0; seen < kSamples && at < HashTable::kPositionEnd;) {
+    HashTable::Group group = const_cast<HashTable&>(table).Step(at);
     if (!volatile_only_) {
       group.ForEach(rank);
     } else if (group.summary().earliest_expiry_ms != INT64_MAX) {

@@ -19,10 +19,10 @@ class SamplingEvictor final : public Evictor {
   SamplingEvictor(Eviction policy, uint64_t seed);
 
   void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                const Table& table) override;
+                const HashTable& table) override;
   void Accessed(Cell& cell) override;
   void Erased(uint64_t, const Cell&, bool) override {}
-  const Cell* Victim(const Table& table) override;
+  const Cell* Victim(const HashTable& table) override;
   double Rank(const Cell& cell) const override;
   Usage UsageOf(const Cell& cell) const override;
   size_t bytes() const override { return 0; }

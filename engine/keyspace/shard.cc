@@ -50,7 +50,7 @@ Shard::Shard(Shard&&) noexcept = default;
 Shard::~Shard() {
   // Cells in the slab are freed with their pages.
   if (!heap_.has_large()) return;
-  for (uint64_t at = 0; at < Table::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       if (!IsInSlab(*cell)) heap_.Free(cell);
       return cell;
@@ -261,7 +261,7 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   size_t keys = 0;
   size_t expiring = 0;
   if (database.keys > 0 && newest_ >= floor) {
-    for (uint64_t at = 0; at < Table::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
       table_.Step(at).ForEach([&](const Cell& cell) {
         if (cell.database() != number || cell.version() < floor) return;
         ++keys;
@@ -280,7 +280,7 @@ void Shard::SetEviction(Eviction policy) {
   evictable_bytes_ = 0;
   if (evictor_ == nullptr) return;
   evictor_->SetTick(tick_);
-  for (uint64_t at = 0; at < Table::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       evictable_bytes_ += EvictableBytes(*cell);
       if (PolicyKnows(*cell))
@@ -309,7 +309,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
   Ranking ranking;
   if (evictable_bytes_ == 0) return ranking;
   size_t seen = 0;
-  for (uint64_t at = 0; at < Table::kPositionEnd && seen < keys_max;) {
+  for (uint64_t at = 0; at < HashTable::kPositionEnd && seen < keys_max;) {
     VisitSome(at, [&](const Cell& cell) {
       ++seen;
       if (!MayEvict(cell)) return;
@@ -324,7 +324,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
 const Cell* Shard::AnyVictimExcept(
     absl::FunctionRef<bool(const Cell&)> stays) const {
   const Cell* found = nullptr;
-  for (uint64_t at = 0; at < Table::kPositionEnd && found == nullptr;) {
+  for (uint64_t at = 0; at < HashTable::kPositionEnd && found == nullptr;) {
     VisitSome(at, [&](const Cell& cell) {
       if (found == nullptr && MayEvict(cell) && !stays(cell)) found = &cell;
     });
@@ -336,14 +336,14 @@ const Cell* Shard::AnyVictimExcept(
 
 void Shard::VisitSome(uint64_t& position,
                       absl::FunctionRef<void(const Cell&)> visit) const {
-  const_cast<Table&>(table_).Step(position).ForEach([&](const Cell& cell) {
+  const_cast<HashTable&>(table_).Step(position).ForEach([&](const Cell& cell) {
     if (!IsFlushed(cell)) visit(cell);
   });
 }
 
 void Shard::VisitDirty(uint64_t& position,
                        absl::FunctionRef<void(const Cell&)> visit) {
-  Table::Group group = table_.Step(position);
+  HashTable::Group group = table_.Step(position);
   if (!group.summary().dirty) return;
   group.summary().dirty = false;
   group.Update([&](Cell* cell) {
@@ -361,7 +361,7 @@ void Shard::VisitDirty(uint64_t& position,
 bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
                          absl::FunctionRef<bool(const Cell&)> expire) {
   uint64_t behind = position;
-  Table::Group group = table_.Step(behind);
+  HashTable::Group group = table_.Step(behind);
   if (group.summary().earliest_expiry_ms > now.ms) {
     position = behind;
     return false;
@@ -378,7 +378,7 @@ bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
     return true;
   });
   // Deleting does not move the segment, so its summary stays valid.
-  Table::Summary& summary = group.summary();
+  HashTable::Summary& summary = group.summary();
   for (const Cell* cell : due) {
     if (!expire(*cell)) return true;
   }
@@ -395,7 +395,7 @@ void Shard::EraseSomeFlushed() {
     if (IsFlushed(*cell)) flushed.push_back(cell);
     return cell;
   });
-  if (flushed_at_ == Table::kPositionEnd) flushed_at_ = 0;
+  if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
   for (Cell* cell : flushed) Remove(HashOf(*cell), *cell, /*evicted=*/false);
 }
 

@@ -6,7 +6,7 @@
 // some of it.
 //
 // Work on many keys (expiry, checkpoint, snapshot, scan) goes segment by
-// segment, a few hundred keys at a time, along positions of the Table.
+// segment, a few hundred keys at a time, along positions of the HashTable.
 //
 // Time: an argument of reads; applying an effect never looks at a clock.
 // Thread-safety: thread-compatible.
@@ -30,9 +30,9 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/eviction.h"
+#include "engine/keyspace/hash_table.h"
 #include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/key_watches.h"
-#include "engine/keyspace/table.h"
 #include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
 #include "engine/mutation/mutation.h"
@@ -153,7 +153,7 @@ class Shard {
   Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key,
                    Cell* likely) const {
-    if (!Table::IsThere(likely, database, key))
+    if (!HashTable::IsThere(likely, database, key))
       return FindStored(hash, database, key);
     return IsFlushed(*likely) ? nullptr : likely;
   }
@@ -179,7 +179,7 @@ class Shard {
   static CellDraft Draft(const RecordView& effect,
                          const std::shared_ptr<LargeMemory>& large_memory);
   const ShardOptions& options() const { return options_; }
-  // So many keys are going to be loaded (Table::Expect).
+  // So many keys are going to be loaded (HashTable::Expect).
   void Expect(size_t keys) { table_.Expect(keys); }
   // Inserts an entry of the stored state. Does not count as a change, because
   // the disk has the entry.
@@ -201,7 +201,7 @@ class Shard {
   }
 
   // --- Segment by segment. Each call handles one segment and moves `position`
-  // behind it. Begin at 0, end at Table::kPositionEnd.
+  // behind it. Begin at 0, end at HashTable::kPositionEnd.
   // Calls visit(cell) for each cell, including expired ones.
   void VisitSome(uint64_t& position,
                  absl::FunctionRef<void(const Cell&)> visit) const;
@@ -322,7 +322,7 @@ class Shard {
 
   ShardOptions options_;
   CellHeap heap_;
-  Table table_;
+  HashTable table_;
   std::unique_ptr<Evictor> evictor_;
   std::vector<Database> databases_;
   uint64_t newest_ = 0;      // highest version of an application's key

@@ -39,7 +39,7 @@ absl::Status ConditionFailed() {
 
 }  // namespace
 
-KeyState Batch::Change::StateAt(WallTime now) const {
+KeyState MutationBatch::Change::StateAt(WallTime now) const {
   if (!ExistsAt(now)) return {};
   if (unpatched) {
     value.reserve(size());
@@ -53,12 +53,12 @@ KeyState Batch::Change::StateAt(WallTime now) const {
           .type = type};
 }
 
-size_t Batch::Change::size() const {
+size_t MutationBatch::Change::size() const {
   return unpatched ? Patch(patch).SizeAfter(unpatched->size()) : value.size();
 }
 
-absl::Status Batch::Decide(const Mutation& mutation, Lookup lookup,
-                           WallTime now, const MutationLimits& limits) {
+absl::Status MutationBatch::Decide(const Mutation& mutation, Lookup lookup,
+                                   WallTime now, const MutationLimits& limits) {
   const size_t nth = results_.size();
   const bool conditional =
       mutation.kind != Mutation::Kind::kRename &&
@@ -81,7 +81,7 @@ absl::Status Batch::Decide(const Mutation& mutation, Lookup lookup,
 
 // A few bytes of mutations can ask for gigabytes, so this cannot wait for the
 // size of the record. Twice that, because later ones may shrink values.
-absl::Status Batch::CheckSize(const MutationLimits& limits) const {
+absl::Status MutationBatch::CheckSize(const MutationLimits& limits) const {
   const size_t bytes = change_bytes_ + messages_.size() + reports_.size();
   if (bytes <= 2 * limits.batch_bytes_max()) return absl::OkStatus();
   return TooLargeError(
@@ -89,8 +89,9 @@ absl::Status Batch::CheckSize(const MutationLimits& limits) const {
                    " bytes so far; allowed: ", limits.batch_bytes_max()));
 }
 
-absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
-                        const MutationLimits& limits, MutationResult& result) {
+absl::Status MutationBatch::Add(const Mutation& mutation, Lookup lookup,
+                                WallTime now, const MutationLimits& limits,
+                                MutationResult& result) {
   if (mutation.kind == Mutation::Kind::kRename)
     return Rename(mutation, lookup, now, result);
   if (mutation.kind == Mutation::Kind::kPublish) {
@@ -135,9 +136,9 @@ absl::Status Batch::Add(const Mutation& mutation, Lookup lookup, WallTime now,
   return absl::OkStatus();
 }
 
-void Batch::Edit(uint8_t database, std::string_view key,
-                 const KeyState& present, std::string patch,
-                 const MutationLimits& limits) {
+void MutationBatch::Edit(uint8_t database, std::string_view key,
+                         const KeyState& present, std::string patch,
+                         const MutationLimits& limits) {
   if (present.value.size() > std::max(limits.patch_above_bytes, patch.size()))
     return PutPatch(database, key, present, std::move(patch));
   Change change{.database = database,
@@ -149,8 +150,8 @@ void Batch::Edit(uint8_t database, std::string_view key,
   Put(std::move(change));
 }
 
-absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
-                           WallTime now, MutationResult& result) {
+absl::Status MutationBatch::Rename(const Mutation& mutation, Lookup lookup,
+                                   WallTime now, MutationResult& result) {
   const KeyState source = Look(lookup, mutation.database, mutation.key, now);
   const KeyState target = Look(lookup, mutation.database, mutation.value, now);
   if (!source.exists) return absl::NotFoundError("there is no such key");
@@ -176,7 +177,7 @@ absl::Status Batch::Rename(const Mutation& mutation, Lookup lookup,
 
 // --- Collections
 
-void Batch::Rewrite(Change&& change, const KeyState& present) {
+void MutationBatch::Rewrite(Change&& change, const KeyState& present) {
   tree_growth_ += std::ssize(change.value) - std::ssize(present.value);
   Change* const earlier = FindToChange(change.database, change.key);
   if (present.exists && change.exists &&
@@ -189,20 +190,20 @@ void Batch::Rewrite(Change&& change, const KeyState& present) {
   Put(std::move(change));
 }
 
-void Batch::PatchPage(uint8_t database, std::string_view key,
-                      std::string_view present, std::string patch) {
+void MutationBatch::PatchPage(uint8_t database, std::string_view key,
+                              std::string_view present, std::string patch) {
   tree_growth_ += static_cast<int64_t>(Patch(patch).SizeAfter(present.size()) -
                                        present.size());
   PutPatch(database, key, {.value = present}, std::move(patch));
 }
 
-void Batch::Delete(uint8_t database, std::string_view key,
-                   const KeyState& present) {
+void MutationBatch::Delete(uint8_t database, std::string_view key,
+                           const KeyState& present) {
   Orphan(database, present);
   Put({.database = database, .key = std::string(key)});
 }
 
-void Batch::Orphan(uint8_t database, const KeyState& present) {
+void MutationBatch::Orphan(uint8_t database, const KeyState& present) {
   if (present.type == ValueType::kString) return;
   const Head head = Head::Decode(present.value);
   if (head.id == 0) return;
@@ -212,7 +213,8 @@ void Batch::Orphan(uint8_t database, const KeyState& present) {
        .value = head.Orphan()});
 }
 
-void Batch::SetTimer(uint8_t database, std::string_view key, const Head& head) {
+void MutationBatch::SetTimer(uint8_t database, std::string_view key,
+                             const Head& head) {
   const bool exists = head.due != WallTime{};
   Put({.database = PageDatabaseOf(database),
        .key = PageKey(head.id, 0),
@@ -221,8 +223,8 @@ void Batch::SetTimer(uint8_t database, std::string_view key, const Head& head) {
        .expires_at = head.due});
 }
 
-void Batch::Report(const Change& head, ElementChange::Kind kind,
-                   std::string_view name) {
+void MutationBatch::Report(const Change& head, ElementChange::Kind kind,
+                           std::string_view name) {
   AppendElementEffect({.expires_at = head.expires_at,
                        .key = head.key,
                        .database = head.database,
@@ -230,13 +232,14 @@ void Batch::Report(const Change& head, ElementChange::Kind kind,
                       {kind, name}, reports_);
 }
 
-void Batch::AddReports(std::string effects) {
+void MutationBatch::AddReports(std::string effects) {
   reports_.empty() ? reports_ = std::move(effects) : reports_ += effects;
 }
 
 // --- The changes
 
-const Batch::Change* Batch::Find(uint8_t database, std::string_view key) const {
+const MutationBatch::Change* MutationBatch::Find(uint8_t database,
+                                                 std::string_view key) const {
   if (places_.empty()) {
     for (const Change& change : changes_) {
       if (change.database == database && change.key == key) return &change;
@@ -247,17 +250,18 @@ const Batch::Change* Batch::Find(uint8_t database, std::string_view key) const {
   return it == places_.end() ? nullptr : &changes_[it->second];
 }
 
-KeyState Batch::Look(Lookup lookup, uint8_t database, std::string_view key,
-                     WallTime now) const {
+KeyState MutationBatch::Look(Lookup lookup, uint8_t database,
+                             std::string_view key, WallTime now) const {
   const Change* const change = Find(database, key);
   return change == nullptr ? lookup(database, key) : change->StateAt(now);
 }
 
-Batch::Change* Batch::FindToChange(uint8_t database, std::string_view key) {
+MutationBatch::Change* MutationBatch::FindToChange(uint8_t database,
+                                                   std::string_view key) {
   return const_cast<Change*>(Find(database, key));
 }
 
-void Batch::Count(const Change& change, bool comes) {
+void MutationBatch::Count(const Change& change, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
   const bool patched = !change.patch.empty();
   change_bytes_ += one * (change.key.size() +
@@ -265,7 +269,7 @@ void Batch::Count(const Change& change, bool comes) {
   if (patched) patched_bytes_ += one * change.size();
 }
 
-void Batch::Put(Change&& change) {
+void MutationBatch::Put(Change&& change) {
   Count(change, true);
   copied_bytes_ += change.size();
   if (Change* const earlier = FindToChange(change.database, change.key)) {
@@ -279,8 +283,8 @@ void Batch::Put(Change&& change) {
   IndexChanges();
 }
 
-void Batch::PutPatch(uint8_t database, std::string_view key,
-                     const KeyState& present, std::string encoded) {
+void MutationBatch::PutPatch(uint8_t database, std::string_view key,
+                             const KeyState& present, std::string encoded) {
   const Patch patch(encoded);
   Change* const earlier = FindToChange(database, key);
   if (earlier != nullptr) {  // `present` is its value
@@ -310,13 +314,13 @@ void Batch::PutPatch(uint8_t database, std::string_view key,
   Put(std::move(change));
 }
 
-int64_t Batch::tree_growth() const {
+int64_t MutationBatch::tree_growth() const {
   const size_t overhead =
       MemoryNeed::Of({}, kCollectionIdBytes + kVarintBytesMax);
   return tree_growth_ + static_cast<int64_t>(changes_.size() * overhead);
 }
 
-bool Batch::adds() const {
+bool MutationBatch::adds() const {
   return !messages_.empty() || tree_growth_ > 0 ||
          std::ranges::any_of(changes_, [](const Change& change) {
            return change.exists && change.type == ValueType::kString &&
@@ -324,26 +328,26 @@ bool Batch::adds() const {
          });
 }
 
-size_t Batch::value_bytes() const {
+size_t MutationBatch::value_bytes() const {
   size_t bytes = 0;
   for (const Change& change : changes_) bytes += change.value.size();
   return bytes;
 }
 
-void Batch::IndexChanges() {
+void MutationBatch::IndexChanges() {
   if (changes_.size() <= kUnindexedMax) return;
   for (size_t i = places_.size(); i < changes_.size(); ++i)
     places_.emplace(Key(changes_[i].database, changes_[i].key), i);
 }
 
-void Batch::TakeEffectsOf(Batch& later) {
+void MutationBatch::TakeEffectsOf(MutationBatch& later) {
   for (Change& change : later.changes_) Put(std::move(change));
   messages_ += later.messages_;
   reports_ += later.reports_;
   later.Become(std::move(later.results_));
 }
 
-void Batch::DropChangesOf(uint8_t database) {
+void MutationBatch::DropChangesOf(uint8_t database) {
   const auto dropped = [&](const Change& change) {
     if (change.database != database &&
         change.database != PageDatabaseOf(database))
@@ -363,7 +367,7 @@ void Batch::DropChangesOf(uint8_t database) {
                         });
 }
 
-MemoryNeed Batch::Need(Lookup lookup) const {
+MemoryNeed MutationBatch::Need(Lookup lookup) const {
   MemoryNeed need;
   for (const Change& change : changes_) {
     // Deleting a collection must not need memory first.
@@ -375,7 +379,7 @@ MemoryNeed Batch::Need(Lookup lookup) const {
   return need;
 }
 
-void Batch::SetIndex(uint64_t index) {
+void MutationBatch::SetIndex(uint64_t index) {
   for (MutationResult& result : results_) {
     result.index = index;
     if (result.previous && result.previous->version == kVersionNotKnownYet)
@@ -383,7 +387,7 @@ void Batch::SetIndex(uint64_t index) {
   }
 }
 
-void Batch::ForEachEffect(
+void MutationBatch::ForEachEffect(
     absl::FunctionRef<void(const RecordView&)> visit) const {
   engine::ForEachEffect({.type = RecordType::kBatch, .value = reports_}, visit);
   for (const Change& change : changes_) {
@@ -401,7 +405,7 @@ void Batch::ForEachEffect(
                         visit);
 }
 
-std::string Batch::Encode() const {
+std::string MutationBatch::Encode() const {
   const size_t bytes_max = changes_.size() * EncodedSizeMax(0, 0) +
                            change_bytes_ + reports_.size() + messages_.size();
   std::string bytes;

@@ -1,4 +1,4 @@
-// Batch: decides several mutations together, and holds their combined effect.
+// MutationBatch: decides several mutations together, and holds their combined effect.
 //
 // The mutations are decided in order, and each sees what those before it have
 // done. If one fails, or its condition does not hold, none has an effect.
@@ -32,7 +32,7 @@
 
 namespace vigil::engine {
 
-class Batch {
+class MutationBatch {
  public:
   using Lookup =
       absl::FunctionRef<KeyState(uint8_t database, std::string_view key)>;
@@ -75,7 +75,7 @@ class Batch {
   void Edit(uint8_t database, std::string_view key, const KeyState& present,
             std::string patch, const MutationLimits& limits);
   // Adds the effects of a batch that was decided on top of this one.
-  void TakeEffectsOf(Batch& later);
+  void TakeEffectsOf(MutationBatch& later);
   void DropChangesOf(uint8_t database);
 
   // --- For collections (tree/head.h). `present` is the key with the changes so far.
@@ -111,7 +111,7 @@ class Batch {
   std::vector<MutationResult>& results() { return results_; }
   // Drops all effects; the results are `results`.
   void Become(std::vector<MutationResult> results) {
-    *this = Batch();
+    *this = MutationBatch();
     results_ = std::move(results);
   }
   bool empty() const { return changes_.empty() && messages_.empty(); }

@@ -178,7 +178,7 @@ absl::Status Checkpointer::WriteDirty(size_t shard_id) {
     EncodeRecord(RecordOf(cell), change.record);
     pending_bytes_ += sizeof(change) + change.key.size() + change.record.size();
   };
-  for (uint64_t position = 0; position < Table::kPositionEnd;) {
+  for (uint64_t position = 0; position < HashTable::kPositionEnd;) {
     std::vector<CellPin> large;
     data_.WriteLowPriority(shard_id, [&](Shard& shard) {
       shard.VisitDirty(position, [&](const Cell& cell) {
@@ -196,7 +196,8 @@ absl::Status Checkpointer::WriteDirty(size_t shard_id) {
       pin = {};
       if (absl::Status s = WriteIfFull(); !s.ok()) return s;
     }
-    const double of_shard = static_cast<double>(position) / Table::kPositionEnd;
+    const double of_shard =
+        static_cast<double>(position) / HashTable::kPositionEnd;
     budget_.OnProgress((static_cast<double>(shard_id) + of_shard) /
                        static_cast<double>(data_.shards()));
   }

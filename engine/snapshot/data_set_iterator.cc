@@ -42,7 +42,7 @@ DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
     // begins at the beginning and covers everything.
     const auto is_valid = [&](const SnapshotCursor& point) {
       return point.shard < data.shards() &&
-             point.position < Table::kPositionEnd;
+             point.position < HashTable::kPositionEnd;
     };
     const bool good = is_valid(resume->begin) && is_valid(resume->at);
     begin_ = good ? resume->begin : SnapshotCursor{};
@@ -82,7 +82,7 @@ int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
   out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
-    if (next_.position >= Table::kPositionEnd) {
+    if (next_.position >= HashTable::kPositionEnd) {
       next_ = {.shard = (next_.shard + 1) % data_.shards()};
       if (next_.shard == 0) ++wraps;
     }

@@ -12,7 +12,7 @@
 #include "engine/base/out_of_memory.h"
 #include "engine/base/thread.h"
 #include "engine/record/record.h"
-#include "engine/snapshot/replayer.h"
+#include "engine/snapshot/log_replayer.h"
 
 namespace vigil::engine {
 namespace {
@@ -126,7 +126,8 @@ class Loader {
 
   absl::Status LoadLog(TaskRegistry& tasks, const Limit& limit) {
     TaskRegistry::Task task(tasks, "replay", 0, storage_.size().log_bytes);
-    Replayer replayer(shard_set_, static_cast<size_t>(LoadersFor(shard_set_)));
+    LogReplayer replayer(shard_set_,
+                         static_cast<size_t>(LoadersFor(shard_set_)));
     absl::Status read = storage_.LoadLog([&](const LogSlice& slice) {
       task.Add(slice.last - slice.first + 1, slice.records.size());
       const absl::Status within = limit.Check();
@@ -149,7 +150,7 @@ class Loader {
   }
 
  private:
-  absl::Status AddLog(const LogSlice& slice, Replayer& replayer) {
+  absl::Status AddLog(const LogSlice& slice, LogReplayer& replayer) {
     if (!ring_.has_value()) {
       if (slice.first > checkpoint_ + 1) {
         return absl::DataLossError(
@@ -159,7 +160,7 @@ class Loader {
       ring_.emplace(slice.first - 1);
       ring_->AllocateFrom(shard_set_[0].options().large_memory);
     }
-    auto run = std::make_shared<Replayer::Run>();
+    auto run = std::make_shared<LogReplayer::Run>();
     run->bytes = slice.records;
     auto decoded = DecodeRun(run->bytes, ring_->last_index() + 1);
     if (!decoded.ok()) {

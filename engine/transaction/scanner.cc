@@ -68,13 +68,13 @@ uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit,
                  bool low_priority = false) {
   const size_t shard_id = cursor >> kShardShift;
   if (shard_id >= data.shards()) return 0;  // not a cursor of this engine
-  uint64_t position = cursor & (Table::kPositionEnd - 1);
+  uint64_t position = cursor & (HashTable::kPositionEnd - 1);
   const auto read = [&](const Shard& shard) {
     shard.VisitSome(position, visit);
   };
   low_priority ? data.ReadLowPriority(shard_id, read)
                : data.Read(shard_id, read);
-  if (position < Table::kPositionEnd)
+  if (position < HashTable::kPositionEnd)
     return uint64_t{shard_id} << kShardShift | position;
   return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift
                                       : 0;
@@ -86,7 +86,7 @@ template <typename Data>
 std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
                                        uint8_t physical, WallTime now,
                                        Random& random) {
-  const uint64_t middle = random.Uniform(Table::kPositionEnd);
+  const uint64_t middle = random.Uniform(HashTable::kPositionEnd);
   std::string chosen;
   uint64_t seen = 0;
   const auto choose = [&](const Cell& cell) {
@@ -94,7 +94,7 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
     // Each of n with probability 1/n (reservoir sampling).
     if (random.Uniform(++seen) == 0) chosen = cell.key();
   };
-  for (const auto& [from, to] : {std::pair(middle, Table::kPositionEnd),
+  for (const auto& [from, to] : {std::pair(middle, HashTable::kPositionEnd),
                                  std::pair(uint64_t{0}, middle)}) {
     for (uint64_t position = from; position < to;) {
       data.Read(shard_id,

@@ -88,7 +88,7 @@ void Transaction::Touch(const Stored& stored) {
 }
 
 KeyState Transaction::Find(uint8_t physical, std::string_view key) {
-  if (const Batch::Change* const change = batch_.Find(physical, key))
+  if (const MutationBatch::Change* const change = batch_.Find(physical, key))
     return change->StateAt(expiry_cutoff());
   // The version of a head stands for its pages.
   if (IsHidden(physical)) return StateOf(Locate(physical, key).cell);
@@ -119,7 +119,7 @@ void Transaction::DependOn(uint8_t physical, std::string_view key,
 }
 
 bool Transaction::Exists(uint8_t physical, std::string_view key) {
-  const Batch::Change* const change = batch_.Find(physical, key);
+  const MutationBatch::Change* const change = batch_.Find(physical, key);
   return change != nullptr ? change->ExistsAt(expiry_cutoff())
                            : Read(physical, key).cell != nullptr;
 }
@@ -198,7 +198,7 @@ std::optional<EntryView> Transaction::Look(std::string_view key, int database,
                        static_cast<uint8_t>(database), key);
   const uint8_t physical = Physical(database);
   KeyState state;
-  if (const Batch::Change* const change = batch_.Find(physical, key)) {
+  if (const MutationBatch::Change* const change = batch_.Find(physical, key)) {
     state = change->StateAt(expiry_cutoff());
     if (state.exists && lasting) {
       const auto copy = Keep(physical, key, state.value);
@@ -221,7 +221,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
                        static_cast<uint8_t>(database), key);
   const uint8_t physical = Physical(database);
   std::optional<KeyInfo> info;
-  if (const Batch::Change* const change = batch_.Find(physical, key)) {
+  if (const MutationBatch::Change* const change = batch_.Find(physical, key)) {
     if (const KeyState state = change->StateAt(expiry_cutoff()); state.exists) {
       info = InfoOf(state, MemoryNeed::Of(key, state.value));
     }
@@ -248,14 +248,14 @@ ScanPage Transaction::Scan(const ScanOptions& request) {
     return key.exists && request.type.value_or(key.type) == key.type;
   };
   std::erase_if(page.keys, [&](const std::string& key) {
-    const Batch::Change* const change = batch_.Find(physical, key);
+    const MutationBatch::Change* const change = batch_.Find(physical, key);
     return change != nullptr && !wanted(change->StateAt(expiry_cutoff()));
   });
   if (request.cursor != 0) return page;
   // New keys have no place in the table yet. They go into the first page, so that
   // a scan that continues after the commit cannot miss them.
   KeyPattern pattern(request);
-  for (const Batch::Change& change : batch_.changes()) {
+  for (const MutationBatch::Change& change : batch_.changes()) {
     if (change.database == physical &&
         wanted(change.StateAt(expiry_cutoff())) &&
         !wanted(StateOf(Read(physical, change.key).cell)) &&
@@ -292,7 +292,7 @@ uint64_t Transaction::KeyCount(int database) {
   uint64_t keys = 0;
   for (size_t i = 0; i < context_.data.shards() && !flushed; ++i)
     keys += context_.at(i).keys(physical);
-  for (const Batch::Change& change : batch_.changes()) {
+  for (const MutationBatch::Change& change : batch_.changes()) {
     if (change.database != physical) continue;
     // An expired key counts until it is deleted.
     const Stored stored = Locate(physical, change.key);
@@ -452,11 +452,11 @@ absl::StatusOr<std::vector<MutationResult>> Transaction::MutateMany(
     mutation.database = Physical(mutation.database);
   }
   const auto lookup = [&](uint8_t database, std::string_view key) {
-    const Batch::Change* const change = batch_.Find(database, key);
+    const MutationBatch::Change* const change = batch_.Find(database, key);
     return change != nullptr ? change->StateAt(expiry_cutoff())
                              : StateOf(Read(database, key).cell);
   };
-  Batch inner;
+  MutationBatch inner;
   for (const Mutation& mutation : physical) {
     const absl::Status decided =
         inner.Decide(mutation, lookup, expiry_cutoff(), context_.limits);

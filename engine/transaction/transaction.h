@@ -1,6 +1,6 @@
 // Transaction: reads and writes on shards that are locked (WritePath::Transact).
 //
-//   writes ─▶ Batch, flushed databases, mapping ─▶ one record, at the commit
+//   writes ─▶ MutationBatch, flushed databases, mapping ─▶ one record, at the commit
 //   reads  ─▶ those, and behind them the shards
 //
 // The shards do not change before the commit, so there is nothing to undo.
@@ -33,7 +33,7 @@
 #include "engine/transaction/scanner.h"
 #include "engine/transaction/write_path.h"
 #include "engine/types/rule.h"
-#include "engine/types/store.h"
+#include "engine/types/rule_store.h"
 
 namespace vigil::engine {
 
@@ -46,7 +46,7 @@ struct KeyWatch {
   KeyWatches::Token token = {};
 };
 
-class Transaction final : private Store {
+class Transaction final : private RuleStore {
  public:
   struct Context {
     const DataSet& data;
@@ -121,7 +121,7 @@ class Transaction final : private Store {
   void Seal();
   // Takes all writes back.
   void Discard();
-  Batch& batch() { return batch_; }
+  MutationBatch& batch() { return batch_; }
   bool changes_databases() const {
     return flushed_.any() || !map_.empty() || mirror_;
   }
@@ -186,7 +186,7 @@ class Transaction final : private Store {
   bool popped_ = false;
   size_t drain_bytes_ = 0;  // what Rule::kDrains have added
   absl::Status status_;
-  Batch batch_;
+  MutationBatch batch_;
   std::bitset<kDatabasesMax> flushed_;  // by physical number
   std::string map_;                     // empty: nothing was swapped
   std::optional<Mirror> mirror_;        // if it was set

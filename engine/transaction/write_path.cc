@@ -266,7 +266,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
                                           const LockPlan& locks, At at,
                                           Write& write) {
   DedupEntry* const dedup = write.dedup;
-  Batch& batch = transaction.batch();
+  MutationBatch& batch = transaction.batch();
   RecordView record{.type = RecordType::kBatch};
   std::string effects;
   transaction.Seal();
@@ -297,7 +297,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
   if (!memory_.Fits(write.need) ||
       (write.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
     const DatabaseNumbers numbers(at.MapBytes());
-    for (const Batch::Change& change : batch.changes()) {
+    for (const MutationBatch::Change& change : batch.changes()) {
       if (!IsHidden(change.database))
         write.written.emplace_back(numbers.Logical(change.database),
                                    change.key);

@@ -6,7 +6,7 @@
 
 namespace vigil::engine {
 
-Collection::Collection(Store& store, const Origin& origin,
+Collection::Collection(RuleStore& store, const Origin& origin,
                        const KeyState& state, const MutationLimits& limits,
                        uint64_t random)
     : store_(store),
@@ -61,7 +61,7 @@ void Collection::Seal() {
   sealed_ = sealed.Encode();
 }
 
-bool Collection::SaveTo(Batch& batch) {
+bool Collection::SaveTo(MutationBatch& batch) {
   const auto present = [&] {
     return store_.Find(origin_.database, origin_.key);
   };
@@ -70,12 +70,12 @@ bool Collection::SaveTo(Batch& batch) {
   if (sealed_.empty()) return deletes;
 
   SavePages(batch);
-  Batch::Change head{.database = origin_.database,
-                     .key = std::string(origin_.key),
-                     .exists = true,
-                     .value = std::move(sealed_),
-                     .expires_at = expires_at_,
-                     .type = type()};
+  MutationBatch::Change head{.database = origin_.database,
+                             .key = std::string(origin_.key),
+                             .exists = true,
+                             .value = std::move(sealed_),
+                             .expires_at = expires_at_,
+                             .type = type()};
   if (batch.report_bytes() + reports_.size() >= report_bytes_max_) {
     reports_.clear();
     batch.Report(head, ElementChange::Kind::kReplaced);
@@ -88,7 +88,7 @@ bool Collection::SaveTo(Batch& batch) {
   return true;
 }
 
-void Collection::SavePages(Batch& batch) {
+void Collection::SavePages(MutationBatch& batch) {
   const uint8_t database = PageDatabaseOf(origin_.database);
   for (auto& [number, page] : pager_.dirty()) {
     const bool is_new = page.stored.bytes.empty();

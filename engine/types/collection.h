@@ -16,7 +16,7 @@
 #include "engine/mutation/batch.h"
 #include "engine/record/element_effect.h"
 #include "engine/tree/tree.h"
-#include "engine/types/store.h"
+#include "engine/types/rule_store.h"
 
 namespace vigil::engine {
 
@@ -29,7 +29,7 @@ class Collection {
     bool
         replaces;  // it begins empty, and takes the place of whatever the key is
   };
-  Collection(Store& store, const Origin& origin, const KeyState& state,
+  Collection(RuleStore& store, const Origin& origin, const KeyState& state,
              const MutationLimits& limits, uint64_t random);
   Collection(const Collection&) = delete;
   Collection& operator=(const Collection&) = delete;
@@ -59,15 +59,15 @@ class Collection {
   const absl::Status& status() const { return pager_.status(); }
   void Seal();
   // Returns whether anything has changed.
-  bool SaveTo(Batch& batch);
+  bool SaveTo(MutationBatch& batch);
 
  private:
   bool is_empty() const {
     return pager_.head.roots[0].count == 0 && type() != ValueType::kStream;
   }
-  void SavePages(Batch& batch);
+  void SavePages(MutationBatch& batch);
 
-  Store& store_;
+  RuleStore& store_;
   const Origin origin_;
   const bool existed_;
   WallTime expires_at_;

@@ -34,8 +34,8 @@ class StringEditor;
 class Invocation {
  public:
   struct Context {
-    Store& store;
-    Batch& batch;  // `store` shows its changes
+    RuleStore& store;
+    MutationBatch& batch;  // `store` shows its changes
     const MutationLimits& limits;
     uint64_t seed;
     size_t result_bytes_max;

@@ -1,6 +1,6 @@
 // Rule: what one operation on a typed value does, written once for every way to call it.
 //
-//   handle (vigil/types/hash.h) ─▶ Mutation::kRule ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Batch
+//   handle (vigil/types/hash.h) ─▶ Mutation::kRule ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ MutationBatch
 //
 // The mutation names the first key. Its value is a tuple: the name of the rule; a list of
 // the other keys, each with its database; and the arguments. So a new rule needs no code

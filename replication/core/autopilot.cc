@@ -5,9 +5,9 @@
 
 namespace vigil::replication {
 
-std::vector<Change> Autopilot::Propose(const Configuration& members,
-                                       MonoTime now) {
-  std::vector<Change> changes;
+std::vector<ConfigurationChange> Autopilot::Propose(
+    const Configuration& members, MonoTime now) {
+  std::vector<ConfigurationChange> changes;
   const auto propose = [&](const ChangeRequest& request, const Member& node) {
     if (auto change = Decide(request, members, {node}); change.ok())
       changes.push_back(*std::move(change));
@@ -62,7 +62,7 @@ std::optional<ChangeRequest> Autopilot::Reinstatement(
 }
 
 // All in one record, because members may have swapped their addresses.
-std::optional<Change> Autopilot::NewAddresses(
+std::optional<ConfigurationChange> Autopilot::NewAddresses(
     const Configuration& members) const {
   Configuration next = members;
   for (std::vector<Member>* list : {&next.members, &next.readers}) {
@@ -76,7 +76,7 @@ std::optional<Change> Autopilot::NewAddresses(
   }
   if (next == members) return std::nullopt;
   ++next.version;
-  return Change{.target = std::move(next), .newcomer = {}};
+  return ConfigurationChange{.target = std::move(next), .newcomer = {}};
 }
 
 // Names are unique, so a namesake is the only member that `node` can replace.

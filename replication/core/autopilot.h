@@ -39,7 +39,8 @@ class Autopilot {
       : options_(options), self_(self), master_(master), links_(links) {}
 
   // The changes that are due, the most urgent first. REQUIRES: `members` is in force, and not joint.
-  std::vector<Change> Propose(const Configuration& members, MonoTime now);
+  std::vector<ConfigurationChange> Propose(const Configuration& members,
+                                           MonoTime now);
 
   void OnWatched() { watched_ = true; }
 
@@ -50,7 +51,8 @@ class Autopilot {
     uint64_t commit = 0;
   };
 
-  std::optional<Change> NewAddresses(const Configuration& members) const;
+  std::optional<ConfigurationChange> NewAddresses(
+      const Configuration& members) const;
   std::optional<ChangeRequest> Reinstatement(const Configuration& members,
                                              const Follower& node) const;
   ChangeRequest Promotion(const Configuration& members, const Follower& node,

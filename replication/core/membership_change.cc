@@ -105,7 +105,7 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
     return Answer(std::move(allowed), actions);
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);
-  absl::StatusOr<Change> change =
+  absl::StatusOr<ConfigurationChange> change =
       Decide(pending_->asked.request, current(), replicas);
   // The newcomer may not follow yet.
   if (absl::IsUnavailable(change.status())) {
@@ -122,7 +122,7 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
 // Why the change cannot begin yet; empty: it can. A newcomer must have caught
 // up (protocol.md). And the members in reach must be able to commit the change:
 // until it is committed, nothing else can be.
-std::string MembershipChange::Obstacle(const Change& change,
+std::string MembershipChange::Obstacle(const ConfigurationChange& change,
                                        uint64_t catch_up_to,
                                        uint64_t last) const {
   const auto holds = [&replicas = master_.replicas()](NodeId id,
@@ -170,7 +170,7 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
                    next->protocol)});
     return Append(*std::move(next), last, actions);
   }
-  for (Change& change : autopilot_.Propose(current(), now)) {
+  for (ConfigurationChange& change : autopilot_.Propose(current(), now)) {
     const uint64_t catch_up_to =
         change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at
                         : 0;

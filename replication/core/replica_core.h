@@ -7,7 +7,7 @@
 //    │                     Welcome(full or rewind)
 //    └── from every phase: closed, refused, silent
 //
-// Upstream chooses whom to dial and when. Resync tracks a full sync or a
+// Upstream chooses whom to dial and when. ResyncProgress tracks a full sync or a
 // rewind; if a rewind fails, a full sync follows.
 //
 // The staged data of a full sync survive a broken stream. The next stream
@@ -36,7 +36,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
-#include "replication/core/resync.h"
+#include "replication/core/resync_progress.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
@@ -154,7 +154,7 @@ class ReplicaCore {
   Phase phase_ = Phase::kIdle;
   Stream stream_;
   // While resyncing, and between the streams of a full sync.
-  std::optional<Resync> resync_;
+  std::optional<ResyncProgress> resync_;
   bool rewind_failed_ = false;  // with this master
   MonoTime acked_;
   std::string refusal_;

@@ -49,8 +49,9 @@ absl::StatusOr<Member> Newcomer(const std::string& name,
 }
 
 // `newcomer`, if any, gets a vote and is no longer a read replica.
-absl::StatusOr<Change> Joint(const Configuration& from, Members members,
-                             std::optional<Member> newcomer) {
+absl::StatusOr<ConfigurationChange> Joint(const Configuration& from,
+                                          Members members,
+                                          std::optional<Member> newcomer) {
   if (members.size() > kMembersMax) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the group has ", from.size(), " members; range: 1 to ", kMembersMax));
@@ -58,7 +59,7 @@ absl::StatusOr<Change> Joint(const Configuration& from, Members members,
   if (members.empty()) {
     return absl::InvalidArgumentError("the last member cannot be removed");
   }
-  Change change{.target = from, .newcomer = {}};
+  ConfigurationChange change{.target = from, .newcomer = {}};
   ++change.target.version;
   change.target.before = std::exchange(change.target.members, members);
   if (newcomer.has_value()) {
@@ -68,9 +69,9 @@ absl::StatusOr<Change> Joint(const Configuration& from, Members members,
   return change;
 }
 
-absl::StatusOr<Change> AddMember(const std::string& name,
-                                 const Configuration& from,
-                                 const Members& replicas) {
+absl::StatusOr<ConfigurationChange> AddMember(const std::string& name,
+                                              const Configuration& from,
+                                              const Members& replicas) {
   if (HasName(from.members, name)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", name, "' is a member already"));
@@ -84,13 +85,14 @@ absl::StatusOr<Change> AddMember(const std::string& name,
 
 // Read replicas have no vote, so they change in one step. `newcomer` takes the
 // place of the read replica `name`, if there is one.
-absl::StatusOr<Change> WithReader(const Configuration& from,
-                                  const std::string& name, Member newcomer) {
+absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from,
+                                               const std::string& name,
+                                               Member newcomer) {
   if (Names(from.readers, newcomer.id)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", newcomer.name, "' is a read replica already"));
   }
-  Change change{.target = from, .newcomer = newcomer.id};
+  ConfigurationChange change{.target = from, .newcomer = newcomer.id};
   ++change.target.version;
   Members& readers = change.target.readers;
   Erase(readers, name);
@@ -103,9 +105,9 @@ absl::StatusOr<Change> WithReader(const Configuration& from,
   return change;
 }
 
-absl::StatusOr<Change> AddReader(const std::string& name,
-                                 const Configuration& from,
-                                 const Members& replicas) {
+absl::StatusOr<ConfigurationChange> AddReader(const std::string& name,
+                                              const Configuration& from,
+                                              const Members& replicas) {
   if (HasName(from.members, name)) {
     return absl::AlreadyExistsError(absl::StrCat(
         "'", name,
@@ -116,21 +118,21 @@ absl::StatusOr<Change> AddReader(const std::string& name,
   return WithReader(from, name, *std::move(newcomer));
 }
 
-absl::StatusOr<Change> Remove(const std::string& name,
-                              const Configuration& from) {
+absl::StatusOr<ConfigurationChange> Remove(const std::string& name,
+                                           const Configuration& from) {
   Members members = from.members;
   if (Erase(members, name)) return Joint(from, std::move(members), {});
-  Change change{.target = from, .newcomer = {}};
+  ConfigurationChange change{.target = from, .newcomer = {}};
   ++change.target.version;
   if (Erase(change.target.readers, name)) return change;
   return absl::NotFoundError(
       absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
-absl::StatusOr<Change> ReplaceReader(const std::string& name,
-                                     const std::string& by,
-                                     const Configuration& from,
-                                     const Members& replicas) {
+absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name,
+                                                  const std::string& by,
+                                                  const Configuration& from,
+                                                  const Members& replicas) {
   // The old one may still run, under the same name.
   Members others = replicas;
   std::erase_if(others,
@@ -141,9 +143,10 @@ absl::StatusOr<Change> ReplaceReader(const std::string& name,
   return WithReader(from, name, *std::move(newcomer));
 }
 
-absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
-                               const Configuration& from,
-                               const Members& replicas) {
+absl::StatusOr<ConfigurationChange> Replace(const std::string& name,
+                                            const std::string& by,
+                                            const Configuration& from,
+                                            const Members& replicas) {
   Members members = from.members;
   const auto place =
       std::find_if(members.begin(), members.end(),
@@ -169,9 +172,10 @@ absl::StatusOr<Change> Replace(const std::string& name, const std::string& by,
 }
 
 // The identities stay, and so do all quorums: one record is enough.
-absl::StatusOr<Change> Move(const std::string& name, const std::string& address,
-                            const Configuration& from) {
-  Change change{.target = from, .newcomer = {}};
+absl::StatusOr<ConfigurationChange> Move(const std::string& name,
+                                         const std::string& address,
+                                         const Configuration& from) {
+  ConfigurationChange change{.target = from, .newcomer = {}};
   ++change.target.version;
   bool found = false;
   for (Members* list : {&change.target.members, &change.target.readers}) {
@@ -213,9 +217,9 @@ const Member* MustBeInformedOf(const Configuration& list,
 
 }  // namespace
 
-absl::StatusOr<Change> Decide(const ChangeRequest& request,
-                              const Configuration& from,
-                              const std::vector<Member>& replicas) {
+absl::StatusOr<ConfigurationChange> Decide(
+    const ChangeRequest& request, const Configuration& from,
+    const std::vector<Member>& replicas) {
   switch (request.kind) {
     case ChangeRequest::Kind::kAddMember:
       return AddMember(request.name, from, replicas);

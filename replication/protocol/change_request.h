@@ -26,7 +26,7 @@ struct ChangeRequest {
   std::string address = {};
 };
 
-struct Change {
+struct ConfigurationChange {
   Configuration target;  // joint if the voters change
   // The node that must have caught up before the change begins; zero: none.
   NodeId newcomer;
@@ -38,9 +38,9 @@ struct Change {
 //   kAlreadyExists       the node has this role already; the address is taken
 //   kNotFound            no member or read replica has this name
 //   kUnavailable         no node of this name follows the master, or two do
-absl::StatusOr<Change> Decide(const ChangeRequest& request,
-                              const Configuration& from,
-                              const std::vector<Member>& replicas);
+absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request,
+                                           const Configuration& from,
+                                           const std::vector<Member>& replicas);
 
 // A member that has to learn of the change `joint` before it is complete; nullptr: it is
 // enough that the nodes `informed` know of it.

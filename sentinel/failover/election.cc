@@ -37,7 +37,7 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation,
     outbox_.Announce(event_names::kVoteForLeader,
                      absl::StrCat(asked.question.from, " ", request.number));
   }
-  outbox_.Add(Reply{asked.token, Answer(verdict.reply)});
+  outbox_.Add(SendReply{asked.token, Answer(verdict.reply)});
   if (!verdict.reply.granted) return;
   if (request.pre) {
     if (phase_ == Phase::kPreVote || phase_ == Phase::kDelay) Idle();

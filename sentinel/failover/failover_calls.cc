@@ -22,7 +22,7 @@ void FailoverCalls::Advance(MonoTime now) {
       ++call;
       continue;
     }
-    Reply reply{call->asked.token, Answer()};
+    SendReply reply{call->asked.token, Answer()};
     if (!end->ok()) reply.answer = *std::move(end);
     outbox_.Add(std::move(reply));
     call = calls_.erase(call);

@@ -15,7 +15,7 @@
 
 namespace vigil::sentinel {
 
-struct PeerStatus {
+struct PeerReport {
   std::string name;
   std::string address;
   bool sdown = false;
@@ -41,7 +41,7 @@ struct Status {
   absl::StatusOr<RecoveryPlan> recovery = absl::UnavailableError("");
   // The last forced recovery, once every member has it and there is a master.
   Epoch recovered = {};
-  std::vector<PeerStatus> peers;
+  std::vector<PeerReport> peers;
   std::string obstacle;  // why no master can commit writes; empty: one can
   std::optional<PastFailover> last_failover = {};  // wherever it was led
   std::vector<Candidate> candidates = {};

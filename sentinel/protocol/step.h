@@ -116,7 +116,7 @@ struct Ask {
 };
 
 // The answer to the QuestionAsked with this token.
-struct Reply {
+struct SendReply {
   uint64_t token = 0;
   absl::StatusOr<Answer> answer;
 };
@@ -142,8 +142,8 @@ struct DrainMember {
   replication::DrainRequest request;
 };
 
-using Action =
-    std::variant<Ask, Reply, PassToMember, SaveState, Announce, DrainMember>;
+using Action = std::variant<Ask, SendReply, PassToMember, SaveState, Announce,
+                            DrainMember>;
 
 }  // namespace vigil::sentinel
 

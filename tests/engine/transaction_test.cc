@@ -287,7 +287,7 @@ TEST_F(EngineTransactionMemory, CopiesOfItsOwnWritesCountUntilTheyAreReleased) {
 }
 
 TEST_F(EngineTransactionMemory, ShortKeysCountWithTheirOverhead) {
-  ExpectRefused(sizeof(Batch::Change), Mode::kWrite,
+  ExpectRefused(sizeof(MutationBatch::Change), Mode::kWrite,
                 [](Transaction& t, const std::string& key) {
                   t.Mutate({.key = key}).IgnoreError();
                 });

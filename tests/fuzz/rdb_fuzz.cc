@@ -10,7 +10,7 @@ namespace {
 
 using namespace redis::rdb;
 
-constexpr Limits kRdbLimits{
+constexpr SizeLimits kRdbLimits{
     .databases = 4, .key_bytes_max = 20, .value_bytes_max = 100};
 
 class PieceChecker final : public Visitor {
@@ -22,7 +22,7 @@ class PieceChecker final : public Visitor {
                 std::holds_alternative<std::string>(piece),
             "the piece fits the type");
     if (const auto* elements = std::get_if<Elements>(&piece)) {
-      for (const Element& each : *elements) {
+      for (const PieceElement& each : *elements) {
         Require(each.name.size() + each.value.size() <=
                         kRdbLimits.value_bytes_max &&
                     !std::isnan(each.score),

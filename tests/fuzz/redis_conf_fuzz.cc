@@ -37,7 +37,7 @@ void TryOne(std::string_view bytes) {
                                  {.all_channels = true});
     Require(saved.ok() && saved->at(name)->Line() == user->Line(),
             "ACL LOAD reads what ACL SAVE wrote");
-    const acl::Request get{
+    const acl::AccessRequest get{
         "get", acl::CategoryNamed("read"), name, {{name, acl::kRead}}};
     Require(!user->Check(get) == !saved->at(name)->Check(get),
             "and it means the same");

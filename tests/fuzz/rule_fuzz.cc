@@ -23,7 +23,7 @@ constexpr engine::MutationLimits kLimits{
 constexpr uint64_t kFillingCalls = 300;
 
 // The write of record `index`. Each record takes 2 ms, so some fields have expired.
-class OneWrite final : private engine::Store {
+class OneWrite final : private engine::RuleStore {
  public:
   OneWrite(const LogMirror& data, uint64_t index)
       : cells_(data.cells()), index_(index), id_(index << 32) {}
@@ -65,7 +65,7 @@ class OneWrite final : private engine::Store {
   const engine::RawCells& cells_;
   const uint64_t index_;
   uint64_t id_;
-  engine::Batch batch_;
+  engine::MutationBatch batch_;
 };
 
 void Commit(std::string_view effects, uint64_t index, LogMirror& data) {

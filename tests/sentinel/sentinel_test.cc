@@ -102,7 +102,7 @@ TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
 TEST_F(SentinelTest, RefusesAMemberAtAnotherAddressUntilItIsDownAtItsOwn) {
   const auto is_answered = [&](int64_t ms) {
     const Question ping = From("b", Ping{.address = "elsewhere:1"});
-    return Only<Reply>(Receive(ping, ms)).at(0).answer.ok();
+    return Only<SendReply>(Receive(ping, ms)).at(0).answer.ok();
   };
   Pass(0);
   ReceivePong(Formed("b", {kOne, 5}), 1);
@@ -145,7 +145,7 @@ TEST_F(SentinelTest, PingsAMissedPeerBackOnlyOnceAPeriod) {
 }
 
 TEST_F(SentinelTest, AnswersAPingWithItsMember) {
-  const auto replies = Only<Reply>(Receive(From("b", Ping{})));
+  const auto replies = Only<SendReply>(Receive(From("b", Ping{})));
   ASSERT_THAT(replies, SizeIs(1));
   ASSERT_TRUE(replies[0].answer.ok());
   EXPECT_EQ(std::get<Pong>(*replies[0].answer).view.position, own_.position);
@@ -157,14 +157,14 @@ TEST_F(SentinelTest, AnswersAPingWithItsMember) {
 TEST_F(SentinelTest, WhoIsNoMemberIsAnsweredAndNotHeard) {
   const auto actions =
       Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
-  const auto replies = Only<Reply>(actions);
+  const auto replies = Only<SendReply>(actions);
   ASSERT_THAT(replies, SizeIs(1));
   ASSERT_TRUE(replies[0].answer.ok());
   EXPECT_EQ(
       std::get<Pong>(*replies[0].answer).view.configuration.members.size(), 3u);
   EXPECT_LT(sentinel_.status(At(1)).epoch, 77u);
   EXPECT_TRUE(absl::IsPermissionDenied(
-      Only<Reply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0]
+      Only<SendReply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0]
           .answer.status()));
 }
 
@@ -259,7 +259,7 @@ TEST_F(SentinelTest, ThereIsAnObstacleUntilAMasterHasAQuorumInReach) {
 TEST_F(SentinelTest, AnOldCopyGivesNoVote) {
   own_.old_copy = true;
   const auto replies =
-      Only<Reply>(Receive(From("b", VoteRequest{.number = 2})));
+      Only<SendReply>(Receive(From("b", VoteRequest{.number = 2})));
   ASSERT_THAT(replies, SizeIs(1));
   EXPECT_THAT(std::get<VoteReply>(*replies[0].answer).refusal,
               HasSubstr("old copy"));
@@ -309,7 +309,7 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
   };
   for (const StrangerRow& row : rows) {
     const auto actions = Receive(row.question);
-    const auto replies = Only<Reply>(actions);
+    const auto replies = Only<SendReply>(actions);
     ASSERT_THAT(replies, SizeIs(1)) << row.why;
     EXPECT_TRUE(absl::IsPermissionDenied(replies[0].answer.status()))
         << row.why;
@@ -346,7 +346,7 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
     }
   }
   EXPECT_EQ(told, 1);
-  const PeerStatus b = sentinel_.status(At(252)).peers[0];
+  const PeerReport b = sentinel_.status(At(252)).peers[0];
   EXPECT_EQ(b.refusal, "b:1 refused this node: no");
   EXPECT_FALSE(b.sdown) << "it is there";
   Pass(375);
@@ -362,8 +362,9 @@ TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
   const auto asked = Addressees(Step(TimePassed{}, 2));
   EXPECT_THAT(asked, Contains("d"));
   EXPECT_THAT(asked, Not(Contains("c")));
-  EXPECT_TRUE(Only<Reply>(Receive(From("d", VoteRequest{.number = 2}), 3))[0]
-                  .answer.ok());
+  EXPECT_TRUE(
+      Only<SendReply>(Receive(From("d", VoteRequest{.number = 2}), 3))[0]
+          .answer.ok());
 }
 
 // A backup of this data set was restored, while the original group continues.
@@ -422,7 +423,7 @@ TEST_F(SentinelTest, AVoteIsSavedBeforeItIsAnswered) {
   size_t replied = 0;
   for (size_t i = 0; i < actions.size(); ++i) {
     if (std::holds_alternative<SaveState>(actions[i])) saved = i;
-    if (std::holds_alternative<Reply>(actions[i])) replied = i;
+    if (std::holds_alternative<SendReply>(actions[i])) replied = i;
   }
   EXPECT_LT(saved, replied);
 }
@@ -430,8 +431,8 @@ TEST_F(SentinelTest, AVoteIsSavedBeforeItIsAnswered) {
 TEST_F(SentinelTest, AfterAFailedSaveNoVoteIsGiven) {
   EXPECT_THAT(Lines(Step(SaveFailed{"disk full"}, 1)),
               Contains("-state-not-saved a votes no more: disk full"));
-  const auto replies =
-      Only<Reply>(Receive(From("b", VoteRequest{.pre = false, .number = 2})));
+  const auto replies = Only<SendReply>(
+      Receive(From("b", VoteRequest{.pre = false, .number = 2})));
   EXPECT_FALSE(std::get<VoteReply>(*replies.at(0).answer).granted);
 }
 
@@ -527,9 +528,9 @@ TEST_F(SentinelTest, SameInputsSameActions) {
 TEST_F(SentinelTest, AnswersTheNextVersionButNotTheOneAfter) {
   Question ping = From("b", Ping{});
   ping.protocol = replication::kProtocol + 1;
-  EXPECT_TRUE(Only<Reply>(Receive(ping))[0].answer.ok());
+  EXPECT_TRUE(Only<SendReply>(Receive(ping))[0].answer.ok());
   ++ping.protocol;
-  EXPECT_THAT(Only<Reply>(Receive(ping))[0].answer.status().ToString(),
+  EXPECT_THAT(Only<SendReply>(Receive(ping))[0].answer.status().ToString(),
               HasSubstr("cannot be mixed"));
 }
 

@@ -221,7 +221,7 @@ bool SimCluster::Execute(Node& caller, const Ask& ask) {
   return true;
 }
 
-bool SimCluster::Execute(Node& replier, const Reply& reply) {
+bool SimCluster::Execute(Node& replier, const SendReply& reply) {
   if (failover_calls_.erase(reply.token) > 0)
     AddLine(replier.name, "(failover) " + reply.answer.status().ToString());
   const auto call = calls_.find(reply.token);
@@ -243,7 +243,7 @@ bool SimCluster::Execute(Node& replier, const Reply& reply) {
 
 bool SimCluster::Execute(Node& passing, const PassToMember& pass) {
   return Execute(passing,
-                 Reply{pass.token, AskMember(passing, pass.question.body)});
+                 SendReply{pass.token, AskMember(passing, pass.question.body)});
 }
 
 bool SimCluster::Execute(Node& saver, const SaveState& save) {

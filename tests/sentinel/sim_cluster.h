@@ -144,7 +144,7 @@ class SimCluster {
   void ScheduleWake(Node& node);
   // Each returns false if the remaining actions must be skipped.
   bool Execute(Node& node, const Ask& ask);
-  bool Execute(Node& node, const Reply& reply);
+  bool Execute(Node& node, const SendReply& reply);
   bool Execute(Node& node, const PassToMember& pass);
   bool Execute(Node& node, const SaveState& save);
   bool Execute(Node& node, const Announce& announce);

@@ -61,7 +61,8 @@ class Migration {
 
   absl::StatusOr<RespClient> Open(const Endpoint& server,
                                   bool is_sentinel = false) const {
-    redis::Credentials credentials{.user = is_sentinel ? "" : arguments_.user};
+    redis::ServerCredentials credentials{.user = is_sentinel ? ""
+                                                             : arguments_.user};
     if (const char* password =
             std::getenv(is_sentinel ? "SENTINEL_AUTH" : "REDISCLI_AUTH"))
       credentials.password = password;

@@ -51,12 +51,12 @@ absl::StatusOr<uint64_t> Contender::AwaitHolder() {
   for (uint64_t seen = wake_.Seen(); !cancelled_; seen = wake_.Seen()) {
     const auto heartbeat = keys_.ReadHeartbeat();
     if (!heartbeat.ok()) return heartbeat.status();
-    const Takeover::Action action = takeover_.OnRead(*heartbeat, clock_.Mono());
-    if (action == Takeover::Action::kTake) return heartbeat->version;
-    if (action == Takeover::Action::kGiveUp)
+    const LockWaiter::Action action = waiter_.OnRead(*heartbeat, clock_.Mono());
+    if (action == LockWaiter::Action::kTake) return heartbeat->version;
+    if (action == LockWaiter::Action::kGiveUp)
       return absl::AbortedError("somebody else holds the lock");
     if (heartbeats_) {
-      wake_.WaitPast(seen, takeover_.wake_at());
+      wake_.WaitPast(seen, waiter_.wake_at());
       continue;
     }
     // It reads again before it waits: the release may have come just now.

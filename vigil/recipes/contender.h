@@ -26,7 +26,7 @@ class Contender {
   explicit Contender(const LockKeys& keys)
       : keys_(keys),
         deadline_(clock_.Mono() + keys.options().wait),
-        takeover_(deadline_) {}
+        waiter_(deadline_) {}
 
   absl::StatusOr<Grant> Run();
 
@@ -38,7 +38,7 @@ class Contender {
   const LockKeys& keys_;
   const SystemClock clock_{};
   const MonoTime deadline_;
-  Takeover takeover_;
+  LockWaiter waiter_;
   Signal wake_;
   std::atomic<bool> cancelled_ = false;
   std::optional<Subscription> heartbeats_;

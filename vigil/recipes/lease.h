@@ -1,4 +1,4 @@
-// The timing of a lock, for its holder (Lease) and for a waiter (Takeover). Pure.
+// The timing of a lock, for its holder (Lease) and for a waiter (LockWaiter). Pure.
 //
 //   holder   sends heartbeat 7 ├── 4/5 of the ttl ──┤ lost
 //   master                       applies it
@@ -49,7 +49,7 @@ class Lease {
   MonoTime ends_at_;
 };
 
-class Takeover {
+class LockWaiter {
  public:
   struct Heartbeat {
     uint64_t version = 0;     // 0: the lock is free
@@ -58,7 +58,7 @@ class Takeover {
   };
   enum class Action { kTake, kWait, kGiveUp };
 
-  explicit Takeover(MonoTime deadline) : deadline_(deadline) {}
+  explicit LockWaiter(MonoTime deadline) : deadline_(deadline) {}
 
   // `now` is after the read.
   Action OnRead(const Heartbeat& heartbeat, MonoTime now) {

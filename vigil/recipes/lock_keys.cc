@@ -25,12 +25,12 @@ std::string LockKeys::NewHeartbeat() const {
                       absl::ToUnixMillis(absl::Now()), " ", caller_);
 }
 
-absl::StatusOr<Takeover::Heartbeat> LockKeys::ReadHeartbeat() const {
+absl::StatusOr<LockWaiter::Heartbeat> LockKeys::ReadHeartbeat() const {
   const auto value =
       store_.Get(beat_, Freshness::Linearizable(), {kProtectedDatabase});
-  if (absl::IsNotFound(value.status())) return Takeover::Heartbeat{};
+  if (absl::IsNotFound(value.status())) return LockWaiter::Heartbeat{};
   if (!value.ok()) return value.status();
-  Takeover::Heartbeat heartbeat{.version = value->version};
+  LockWaiter::Heartbeat heartbeat{.version = value->version};
   const std::vector<std::string> words =
       absl::StrSplit(value->data, absl::MaxSplits(' ', 2));
   int64_t written_ms = 0;

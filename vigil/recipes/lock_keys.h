@@ -26,7 +26,7 @@ class LockKeys {
  public:
   LockKeys(Store& store, std::string_view name, const LockOptions& options);
 
-  absl::StatusOr<Takeover::Heartbeat> ReadHeartbeat() const;
+  absl::StatusOr<LockWaiter::Heartbeat> ReadHeartbeat() const;
   // Returns the token.
   absl::StatusOr<uint64_t> Take(uint64_t heartbeat_version) const;
   absl::Status Renew(uint64_t token) const;

@@ -35,7 +35,7 @@ SIGTERM hands over, and exits.
 )";
 
 struct Files {
-  Host host;
+  ServerHost host;
   SentinelConfig sentinel;  // for a server, the one beside its file
 };
 
@@ -105,7 +105,7 @@ int Main(const std::string& program,
   command->sentinel |= program.find("-sentinel") != program.npos;
   auto files = ReadAllFiles(*command);
   if (!files.ok()) return Refuse(files.status());
-  Host& host = files->host;
+  ServerHost& host = files->host;
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());

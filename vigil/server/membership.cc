@@ -12,7 +12,7 @@ namespace vigil::redis {
 
 using OldData = NodeFolder::OldData;
 
-Membership::Membership(const Host& as_read, const SentinelConfig& beside,
+Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
                        const Process& process, OpenNode open)
     : process_(process),
       open_(std::move(open)),

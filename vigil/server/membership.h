@@ -30,7 +30,7 @@ namespace vigil::redis {
 class Membership {
  public:
   // `beside` is the sentinel.conf beside the server's file.
-  Membership(const Host& as_read, const SentinelConfig& beside,
+  Membership(const ServerHost& as_read, const SentinelConfig& beside,
              const Process& process, OpenNode open);
 
   // With the options of `config`, which CONFIG SET may have changed.

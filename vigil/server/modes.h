@@ -17,11 +17,11 @@ using OpenNode = std::function<decltype(OpenOnSharedPort)>;
 
 // `beside` is the sentinel.conf in the folder of the server's file.
 // kCancelled: the process was stopped while a node was being opened.
-absl::Status RunServer(Host host, const SentinelConfig& beside,
+absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
                        const Process& process,
                        const OpenNode& open = OpenOnSharedPort);
 
-absl::Status RunSentinel(Host host, const SentinelConfig& config,
+absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
                          const Process& process);
 
 // Gives a service, whose table is filled, the users and the names of `config`.

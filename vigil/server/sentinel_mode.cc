@@ -22,7 +22,7 @@
 #include "vigil/redis/net/server.h"
 #include "vigil/redis/session/session.h"
 #include "vigil/server/modes.h"
-#include "vigil/server/sentinel_port/monitor.h"
+#include "vigil/server/sentinel_port/master_monitor.h"
 #include "vigil/server/sentinel_port/scripts.h"
 #include "vigil/server/sentinel_port/sentinel_file.h"
 
@@ -47,7 +47,7 @@ absl::Status CheckScripts(const MonitorConfig& config) {
 
 class Sentinel {
  public:
-  Sentinel(const Host& host, const SentinelConfig& config,
+  Sentinel(const ServerHost& host, const SentinelConfig& config,
            const Process& process)
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
@@ -58,7 +58,7 @@ class Sentinel {
                host.run_id,
                config.announce,
                [this](MasterView& view, const auto& events) {
-                 for (const SentinelEvent& each : events) OnEvent(view, each);
+                 for (const PublishedEvent& each : events) OnEvent(view, each);
                }} {}
 
   void AddCommands(CommandTable& table);
@@ -71,7 +71,7 @@ class Sentinel {
   absl::Status Watch(const MonitorConfig& config);
   void PollScripts() {
     const MutexLock lock(events_mutex_);
-    for (const SentinelEvent& each : scripts_.Poll(absl::Now())) Publish(each);
+    for (const PublishedEvent& each : scripts_.Poll(absl::Now())) Publish(each);
   }
   std::vector<InfoField> Info();
   void SaveIfDue() {
@@ -81,18 +81,18 @@ class Sentinel {
   }
 
  private:
-  using Monitors = std::map<std::string, std::shared_ptr<Monitor>>;
+  using Monitors = std::map<std::string, std::shared_ptr<MasterMonitor>>;
 
   Monitors monitors() {
     const MutexLock lock(monitors_mutex_);
     return monitors_;
   }
   // The caller ends it, under no lock: its destructor waits.
-  std::shared_ptr<Monitor> Unwatch(const std::string& name);
+  std::shared_ptr<MasterMonitor> Unwatch(const std::string& name);
   // The one that argument 2 names. If there is none, replies with the error.
-  std::shared_ptr<Monitor> Named(Call& call);
-  void OnEvent(MasterView& view, const SentinelEvent& event);
-  void Publish(const SentinelEvent& event)
+  std::shared_ptr<MasterMonitor> Named(Call& call);
+  void OnEvent(MasterView& view, const PublishedEvent& event);
+  void Publish(const PublishedEvent& event)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
   SentinelConfig Present();
   // As SentinelFile::SaveMonitors.
@@ -110,10 +110,10 @@ class Sentinel {
   void Reset(Call& call);
   void Role(Call& call);
 
-  const Host& host_;
+  const ServerHost& host_;
   const bool deny_scripts_;
   const Addresses addresses_;
-  const Monitor::Owner owner_;
+  const MasterMonitor::Owner owner_;
   // Its lock is taken before all others.
   SentinelFile file_{{host_.rewrite, [this] { return Present(); },
                       std::bind_front(&Process::WarnOnce, &owner_.process,
@@ -132,26 +132,26 @@ absl::Status Sentinel::Watch(const MonitorConfig& config) {
   const MutexLock lock(monitors_mutex_);
   if (monitors_.contains(config.name))
     return absl::AlreadyExistsError("Duplicate master name.");
-  auto monitor = std::make_shared<Monitor>(config, owner_);
+  auto monitor = std::make_shared<MasterMonitor>(config, owner_);
   if (absl::Status s = monitor->Start(); !s.ok()) return s;
   monitors_.emplace(config.name, std::move(monitor));
   return absl::OkStatus();
 }
 
-std::shared_ptr<Monitor> Sentinel::Unwatch(const std::string& name) {
+std::shared_ptr<MasterMonitor> Sentinel::Unwatch(const std::string& name) {
   const MutexLock lock(monitors_mutex_);
   const auto removed = monitors_.extract(name);
   return removed ? removed.mapped() : nullptr;
 }
 
-void Sentinel::Publish(const SentinelEvent& event) {
+void Sentinel::Publish(const PublishedEvent& event) {
   owner_.process.Log(
       IsRoutine(event.name) ? LogSeverity::kNotice : LogSeverity::kWarning,
       event.name + " " + event.text);
   if (channels_ != nullptr) channels_->PublishLocally(event.name, event.text);
 }
 
-void Sentinel::OnEvent(MasterView& view, const SentinelEvent& event) {
+void Sentinel::OnEvent(MasterView& view, const PublishedEvent& event) {
   const MonitorConfig& config = view.config();
   const MutexLock lock(events_mutex_);
   Publish(event);
@@ -188,8 +188,8 @@ std::vector<InfoField> Sentinel::Info() {
   return fields;
 }
 
-std::shared_ptr<Monitor> Sentinel::Named(Call& call) {
-  std::shared_ptr<Monitor> monitor = monitors()[std::string(call[2])];
+std::shared_ptr<MasterMonitor> Sentinel::Named(Call& call) {
+  std::shared_ptr<MasterMonitor> monitor = monitors()[std::string(call[2])];
   if (monitor == nullptr) call.reply.Error("ERR No such master with that name");
   return monitor;
 }
@@ -242,14 +242,15 @@ void Sentinel::Masters(Call& call) {
 }
 
 void Sentinel::MasterAddress(Call& call) {
-  const std::shared_ptr<Monitor> monitor = monitors()[std::string(call[2])];
+  const std::shared_ptr<MasterMonitor> monitor =
+      monitors()[std::string(call[2])];
   if (monitor == nullptr) return call.reply.NullArray();
   monitor->WithView(
       [&](MasterView& view) { view.WriteMasterAddress(call.reply); });
 }
 
 void Sentinel::Failover(Call& call) {
-  const std::shared_ptr<Monitor> monitor = Named(call);
+  const std::shared_ptr<MasterMonitor> monitor = Named(call);
   if (monitor == nullptr) return;
   call.session().Offload(call.reply, [monitor]() -> WriteReply {
     return [done = monitor->Failover()](Reply& reply) {
@@ -276,7 +277,7 @@ void Sentinel::Add(Call& call) {
 }
 
 void Sentinel::Remove(Call& call) {
-  const std::shared_ptr<Monitor> monitor = Named(call);
+  const std::shared_ptr<MasterMonitor> monitor = Named(call);
   if (monitor == nullptr) return;
   monitor->WithView([](MasterView& view) { view.Announce("-monitor"); });
   call.session().Offload(call.reply, [this, name = std::string(call[2])] {
@@ -286,7 +287,7 @@ void Sentinel::Remove(Call& call) {
 }
 
 void Sentinel::Set(Call& call) {
-  const std::shared_ptr<Monitor> monitor = Named(call);
+  const std::shared_ptr<MasterMonitor> monitor = Named(call);
   if (monitor == nullptr) return;
   const auto set = [&](MasterView& view, size_t i) -> std::string {
     const std::string option = absl::AsciiStrToLower(std::string(call[i]));
@@ -382,7 +383,7 @@ void Sentinel::AddCommands(CommandTable& table) {
 
 }  // namespace
 
-absl::Status RunSentinel(Host host, const SentinelConfig& config,
+absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
                          const Process& process) {
   RedisServerOptions options = PortOptionsOf(host.config, process);
   if (options.threads == 0) options.threads = 1;

@@ -8,7 +8,7 @@
 
 namespace vigil::redis {
 
-ServerFiles::ServerFiles(const Host& host, const SentinelConfig& beside)
+ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
     : host_(host), addresses_(host.config), master_(host.config.replicaof()) {
   const auto is_ours = [&](const Endpoint& server) {
     return server == master_ || addresses_.IsOwn(server);

@@ -18,7 +18,7 @@ namespace vigil::redis {
 
 class ServerFiles {
  public:
-  ServerFiles(const Host& host, const SentinelConfig& beside);
+  ServerFiles(const ServerHost& host, const SentinelConfig& beside);
 
   const Addresses& addresses() const { return addresses_; }
   // The saved one, or an empty one, at the server's present address.
@@ -32,7 +32,7 @@ class ServerFiles {
   std::optional<absl::Status> Rewrite(const Seat& seat, const ServerFacts& own);
 
  private:
-  const Host& host_;
+  const ServerHost& host_;
   const Addresses addresses_;
   std::optional<MonitorConfig>
       monitor_;                     // that names this server, or its master

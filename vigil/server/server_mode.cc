@@ -66,9 +66,10 @@ struct Served {
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
-absl::StatusOr<Served> ServeNode(
-    Node& node, Host& host, Membership& membership,
-    std::shared_ptr<const ListeningSockets>& sockets, const Process& process) {
+absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
+                                 Membership& membership,
+                                 std::shared_ptr<const PortSockets>& sockets,
+                                 const Process& process) {
   const auto follower =
       RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
   if (sockets == nullptr) {
@@ -169,7 +170,7 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
 
 }  // namespace
 
-absl::Status RunServer(Host host, const SentinelConfig& beside,
+absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
                        const Process& process, const OpenNode& open) {
   KeepExistingDumpFresh(host.config);
   const Config as_read = host.config;
@@ -188,9 +189,9 @@ absl::Status RunServer(Host host, const SentinelConfig& beside,
     const MutexLock lock(file_mutex);
     return unguarded(rewriter);
   };
-  const Host at_start = host;
+  const ServerHost at_start = host;
   Membership membership(at_start, beside, process, open);
-  std::shared_ptr<const ListeningSockets> sockets;
+  std::shared_ptr<const PortSockets> sockets;
   while (!process.stopping().stop_requested()) {
     auto node = membership.Open(host.config);
     if (!node.ok()) return node.status();

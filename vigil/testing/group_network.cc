@@ -80,8 +80,8 @@ class AdminCalls final : public admin::AdminTransport {
 
   uint64_t Call(const std::string& address, admin::Request request,
                 absl::Duration timeout,
-                std::function<void(admin::CallResult)> done) override {
-    using Fate = admin::CallResult::Fate;
+                std::function<void(admin::RpcResult)> done) override {
+    using Fate = admin::RpcResult::Fate;
     const auto serve = [=](const Handlers& node, Respond respond) {
       node.admin.Serve(request, timeout,
                        [=](absl::StatusOr<admin::Reply> reply) {

@@ -45,7 +45,7 @@ class ShardWork : public ::testing::Test {
   size_t MostOfARound(Step step) {
     size_t most = 0;
     size_t all = 0;
-    for (uint64_t at = 0; at < Table::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
       size_t done = 0;
       step(at, done);
       most = std::max(most, done);

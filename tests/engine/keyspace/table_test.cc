@@ -1,5 +1,3 @@
-#include "engine/keyspace/table.h"
-
 #include <gtest/gtest.h>
 
 #include <map>
@@ -7,6 +5,7 @@
 
 #include "engine/base/random.h"
 #include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/hash_table.h"
 #include "engine/memory/page_pool.h"
 #include "engine/record/hash.h"
 
@@ -15,13 +14,13 @@ namespace {
 
 constexpr uint64_t kSeed = 42;
 
-TEST(Table, HoldsTheSameAsAMapUnderRandomChanges) {
+TEST(HashTable, HoldsTheSameAsAMapUnderRandomChanges) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
     PagePool pool;
     CellHeap heap(pool);
-    Table table(kSeed, pool);
+    HashTable table(kSeed, pool);
     std::map<std::string, std::string> model;
     for (int step = 0; step < 60'000; ++step) {
       // The number of keys rises and falls.
@@ -48,11 +47,11 @@ TEST(Table, HoldsTheSameAsAMapUnderRandomChanges) {
         heap.Free(cell);
       }
       if (random.Uniform(1000) == 0)
-        table.Compact(random.Uniform(Table::kPositionEnd));
+        table.Compact(random.Uniform(HashTable::kPositionEnd));
     }
     EXPECT_EQ(table.size(), model.size());
     std::map<std::string, std::string> visited;
-    for (uint64_t at = 0; at < Table::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
       table.Step(at).ForEach(
           [&](const Cell& cell) { visited.emplace(cell.key(), cell.value()); });
     }
@@ -60,10 +59,10 @@ TEST(Table, HoldsTheSameAsAMapUnderRandomChanges) {
   }
 }
 
-TEST(Table, SlotsAreWellFilledAtEverySize) {
+TEST(HashTable, SlotsAreWellFilledAtEverySize) {
   PagePool pool;
   CellHeap heap(pool);
-  Table table(kSeed, pool);
+  HashTable table(kSeed, pool);
   for (size_t i = 1; i <= 300'000; ++i) {
     const std::string key = "key" + std::to_string(i);
     table.Insert(HashKey(0, key, kSeed), heap.Make({.key = key}));
@@ -84,7 +83,7 @@ struct Growth {
 Growth GrowthOf(size_t keys, size_t expected) {
   PagePool pool;
   CellHeap heap(pool);
-  Table table(kSeed, pool);
+  HashTable table(kSeed, pool);
   table.Expect(expected);
   Growth growth;
   for (size_t i = 0; i < keys; ++i) {
@@ -101,7 +100,7 @@ Growth GrowthOf(size_t keys, size_t expected) {
   return growth;
 }
 
-TEST(Table, GrowsInFewerStepsIfItKnowsWhatToExpect) {
+TEST(HashTable, GrowsInFewerStepsIfItKnowsWhatToExpect) {
   for (const size_t keys : {16'000u, 24'000u, 50'000u}) {
     const Growth knowing = GrowthOf(keys, keys);
     EXPECT_LT(knowing.steps, GrowthOf(keys, 0).steps * 2 / 3) << keys;
@@ -109,7 +108,7 @@ TEST(Table, GrowsInFewerStepsIfItKnowsWhatToExpect) {
   }
 }
 
-TEST(Table, WhatAWrongExpectationCostsIsBoundedByTheKeysThatCome) {
+TEST(HashTable, WhatAWrongExpectationCostsIsBoundedByTheKeysThatCome) {
   constexpr size_t kSegmentBytes = 4096;
   for (size_t expected = 1; expected != 0; expected *= 2) {
     EXPECT_LE(GrowthOf(5000, expected).bytes_per_key, kSegmentBytes / 12)
@@ -117,18 +116,18 @@ TEST(Table, WhatAWrongExpectationCostsIsBoundedByTheKeysThatCome) {
   }
 }
 
-TEST(Table, KnowsTheEarliestExpiryOfASegment) {
+TEST(HashTable, KnowsTheEarliestExpiryOfASegment) {
   PagePool pool;
   CellHeap heap(pool);
-  Table table(kSeed, pool);
+  HashTable table(kSeed, pool);
   int64_t earliest = INT64_MAX;
   for (int64_t i = 1; i <= 1000; ++i) {
     const std::string key = "key" + std::to_string(i);
     table.Insert(HashKey(0, key, kSeed),
                  heap.Make({.key = key, .expires_at = {10'000 - i}}));
   }
-  for (uint64_t at = 0; at < Table::kPositionEnd;) {
-    Table::Group group = table.Step(at);
+  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    HashTable::Group group = table.Step(at);
     int64_t actual = INT64_MAX;
     group.ForEachExpiring([&](const Cell& cell) {
       actual = std::min(actual, cell.expires_at().ms);

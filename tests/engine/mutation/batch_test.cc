@@ -51,7 +51,7 @@ class BatchTest : public ::testing::Test {
   using Strings = std::vector<std::string>;
 
   std::map<QualifiedKey, std::string> present_;
-  Batch batch_;
+  MutationBatch batch_;
 };
 
 Mutation Set(std::string_view key, std::string_view value,

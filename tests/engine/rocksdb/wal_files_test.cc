@@ -174,7 +174,7 @@ TEST(WalReader, RecordsEndWhereAHeaderWouldBeZeros) {
 }
 
 // The header of a RocksDB batch with `count` changes.
-std::string Batch(uint64_t first, uint32_t count) {
+std::string MutationBatch(uint64_t first, uint32_t count) {
   std::string bytes(20, 'x');
   std::memcpy(bytes.data(), &first, 8);
   std::memcpy(bytes.data() + 8, &count, 4);
@@ -189,49 +189,51 @@ constexpr uint8_t kLast = 4;
 TEST(WalSequence, ALogIsReadIfItFollowsOnTheOneBefore) {
   WalSequence sequence;
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFull, Batch(7, 3)))
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(7, 3)))
       << "the first may begin anywhere";
-  EXPECT_TRUE(sequence.Add(kFull, Batch(10, 0)));
-  EXPECT_TRUE(sequence.Add(kFull, Batch(10, 5)));
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(10, 0)));
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(10, 5)));
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFull, Batch(15, 1)));
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(15, 1)));
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, Batch(17, 1))) << "16 is missing";
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(17, 1))) << "16 is missing";
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, Batch(18, 1))) << "and so for all behind it";
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(18, 1)))
+      << "and so for all behind it";
 }
 
 TEST(WalSequence, APartialHeadIsPutTogether) {
   WalSequence sequence;
   sequence.BeginLog();
-  const std::string batch = Batch(1, 300);
+  const std::string batch = MutationBatch(1, 300);
   EXPECT_TRUE(sequence.Add(kFirst, batch.substr(0, 3)));
   EXPECT_TRUE(sequence.Add(kMiddle, batch.substr(3, 7)));
   EXPECT_TRUE(sequence.Add(kLast, batch.substr(10)));
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFirst, Batch(301, 1)));
-  EXPECT_TRUE(sequence.Add(kLast, Batch(999, 1))) << "no head: it goes on";
+  EXPECT_TRUE(sequence.Add(kFirst, MutationBatch(301, 1)));
+  EXPECT_TRUE(sequence.Add(kLast, MutationBatch(999, 1)))
+      << "no head: it goes on";
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFull, Batch(302, 1)));
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(302, 1)));
 }
 
 TEST(WalSequence, ARecordWithoutItsEndDoesNotCount) {
   WalSequence sequence;
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFull, Batch(1, 1)));
-  EXPECT_TRUE(sequence.Add(kFirst, Batch(2, 5)));
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(1, 1)));
+  EXPECT_TRUE(sequence.Add(kFirst, MutationBatch(2, 5)));
   EXPECT_TRUE(sequence.Add(kMiddle, "more"));
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, Batch(7, 1)));
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(7, 1)));
 }
 
 TEST(WalSequence, AFirstLogWithoutARecordHasLostThem) {
   WalSequence sequence;
   sequence.BeginLog();
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, Batch(5, 1)));
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(5, 1)));
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, Batch(6, 1)));
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(6, 1)));
 }
 
 }  // namespace

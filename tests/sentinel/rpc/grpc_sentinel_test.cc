@@ -30,12 +30,12 @@ namespace {
 
 constexpr absl::Duration kTestTimeout = absl::Seconds(20);
 
-using Reply = std::function<void(absl::StatusOr<sentinel::Answer>)>;
+using SendReply = std::function<void(absl::StatusOr<sentinel::Answer>)>;
 
 // Answers pings, and keeps all other questions without an answer.
 class TestAnswerer final : public Answerer {
  public:
-  void Answer(Question question, Reply reply) override {
+  void Answer(Question question, SendReply reply) override {
     if (std::holds_alternative<Ping>(question.body)) {
       return reply(sentinel::Answer(Pong{Formed("b", {{1, {10}}, 5}), 9, {}}));
     }
@@ -59,19 +59,19 @@ class TestAnswerer final : public Answerer {
   }
 
   void AnswerKept() {
-    std::vector<Reply> kept;
+    std::vector<SendReply> kept;
     {
       MutexLock lock(mu_);
       kept.swap(kept_);
     }
-    for (const Reply& reply : kept)
+    for (const SendReply& reply : kept)
       reply(absl::UnavailableError("this node is closing"));
   }
 
  private:
   Mutex mu_;
   Signal arrived_;
-  std::vector<Reply> kept_ ABSL_GUARDED_BY(mu_);
+  std::vector<SendReply> kept_ ABSL_GUARDED_BY(mu_);
 };
 
 class GrpcSentinelTest : public testing::Test {

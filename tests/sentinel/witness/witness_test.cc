@@ -1,6 +1,4 @@
 // A witness, and what the nodes make of its pings.
-#include "sentinel/witness/witness.h"
-
 #include <map>
 #include <string>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/witness/arbitration.h"
 #include "sentinel/witness/takeover.h"
+#include "sentinel/witness/witness_core.h"
 #include "tests/sentinel/fixtures.h"
 
 namespace vigil::sentinel::witness_test {
@@ -157,12 +156,12 @@ class WitnessOfThree : public testing::Test {
   const MemberView c_ = Formed("c", {kTwo, 5});
   std::map<std::string, std::string> claims_;  // on whom, from which address
   MonoTime now_ = At(0);
-  Witness witness_{{.group = "g",
-                    .name = "w",
-                    .id = {1},
-                    .join = {AddressOf("a")},
-                    .quorum = 1},
-                   now_};
+  WitnessCore witness_{{.group = "g",
+                        .name = "w",
+                        .id = {1},
+                        .join = {AddressOf("a")},
+                        .quorum = 1},
+                       now_};
 };
 
 TEST_F(WitnessOfThree, AStrangerAtAReusedAddressIsLeftAlone) {

@@ -69,7 +69,7 @@ void VirtualMonitor::Step(const sentinel::Event& event) {
       return host_.Crash("between_actions");
     }
     if (!save_failure_.empty()) {
-      if (const auto* reply = std::get_if<sentinel::Reply>(&action))
+      if (const auto* reply = std::get_if<sentinel::SendReply>(&action))
         Answer(reply->token, absl::InternalError(save_failure_));
       continue;
     }
@@ -122,7 +122,7 @@ void VirtualMonitor::Execute(sentinel::Ask& action) {
              action.timeout, host_.Guarded<sentinel::AskResult>(done));
 }
 
-void VirtualMonitor::Execute(sentinel::Reply& action) {
+void VirtualMonitor::Execute(sentinel::SendReply& action) {
   Answer(action.token, std::move(action.answer));
 }
 

@@ -62,7 +62,7 @@ class VirtualMonitor final : public Callee {
   void Step(const sentinel::Event& event);
   void PlanWake();
   void Execute(sentinel::Ask& action);
-  void Execute(sentinel::Reply& action);
+  void Execute(sentinel::SendReply& action);
   void Execute(sentinel::PassToMember& action);
   void Execute(sentinel::SaveState& action);
   void Execute(sentinel::Announce& action);

@@ -1,11 +1,11 @@
-// VirtualWitness: a sentinel::Witness on a machine of its own. Now and then it restarts, and
+// VirtualWitness: a sentinel::WitnessCore on a machine of its own. Now and then it restarts, and
 // forgets everything, or loses a member.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_VIRTUAL_WITNESS_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_VIRTUAL_WITNESS_H_
 
 #include <optional>
 
-#include "sentinel/witness/witness.h"
+#include "sentinel/witness/witness_core.h"
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/world.h"
 
@@ -29,7 +29,7 @@ class VirtualWitness {
   World& world_;
   Calls& calls_;
   const int machine_;
-  std::optional<sentinel::Witness> core_;
+  std::optional<sentinel::WitnessCore> core_;
   int starts_ = 0;
   MonoTime wake_;
 };

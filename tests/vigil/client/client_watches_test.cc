@@ -19,11 +19,11 @@ class ClientWatchesTest : public ::testing::Test, admin::AdminTransport {
  protected:
   struct Poll {
     void Answer(absl::StatusOr<admin::Reply> reply) const {
-      done({admin::CallResult::Fate::kAnswered, std::move(reply)});
+      done({admin::RpcResult::Fate::kAnswered, std::move(reply)});
     }
     std::string address;
     admin::ChangesRequest request;
-    std::function<void(admin::CallResult)> done;
+    std::function<void(admin::RpcResult)> done;
   };
 
   void SetUp() override { watches_.SetMaster("a"); }
@@ -43,7 +43,7 @@ class ClientWatchesTest : public ::testing::Test, admin::AdminTransport {
  private:
   uint64_t Call(const std::string& address, admin::Request request,
                 absl::Duration,
-                std::function<void(admin::CallResult)> done) override {
+                std::function<void(admin::RpcResult)> done) override {
     MutexLock lock(mu_);
     polls_.push_back(
         {address, std::get<admin::ChangesRequest>(request), std::move(done)});

@@ -31,9 +31,11 @@ TEST_F(Bitmaps, ABadFieldChangesNothing) {
 }
 
 // One transaction, whose batch shows what is copied and logged.
-class LargeBitmap : public testing::Test, public WriteCommands, engine::Store {
+class LargeBitmap : public testing::Test,
+                    public WriteCommands,
+                    engine::RuleStore {
  protected:
-  engine::Batch batch_;
+  engine::MutationBatch batch_;
 
  private:
   absl::StatusOr<internal::Outcome> ExecuteCommand(

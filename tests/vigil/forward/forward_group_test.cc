@@ -91,8 +91,8 @@ class Forwarding : public ::testing::Test {
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
 };
 
-TEST(Leases, TheClaimOfANodeThatHasDiedRunsOut) {
-  Leases leases(1);
+TEST(LoadLeases, TheClaimOfANodeThatHasDiedRunsOut) {
+  LoadLeases leases(1);
   const Operation key{.key = "k"};
   const uint64_t lease = leases.Acquire(key, 1);
   const auto claim_at = [&](int second) {

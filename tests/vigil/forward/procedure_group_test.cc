@@ -184,7 +184,7 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
 TEST_F(Calls, RulesAndProceduresRevokeTheLeasesOfAllKeysThatTheyWrite) {
   Push("job");
   const Operation moved{.key = "moved"}, counted{.key = "n"};
-  Leases& leases = writer().leases();
+  LoadLeases& leases = writer().leases();
   const uint64_t first = leases.Acquire(moved, 1),
                  second = leases.Acquire(counted, 1);
   ASSERT_TRUE(nodes_[0]->List("q").MoveFrontTo("moved").ok());

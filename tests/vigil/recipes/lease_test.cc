@@ -11,7 +11,7 @@
 namespace vigil::recipes {
 namespace {
 
-using enum Takeover::Action;
+using enum LockWaiter::Action;
 constexpr absl::Duration kTtl = absl::Seconds(10);
 MonoTime At(double seconds) { return MonoTime{} + absl::Seconds(seconds); }
 
@@ -27,8 +27,8 @@ TEST(Lease, CountsFromTheSendingAndIsNeverRevived) {
   EXPECT_FALSE(lease.ValidAt(At(11)));
 }
 
-TEST(Takeover, NeedsOneHeartbeatToStandForItsTtl) {
-  Takeover waiter(At(100));
+TEST(LockWaiter, NeedsOneHeartbeatToStandForItsTtl) {
+  LockWaiter waiter(At(100));
   EXPECT_EQ(waiter.OnRead({7, kTtl}, At(0)), kWait);
   EXPECT_EQ(waiter.OnRead({8, kTtl}, At(10)), kWait);
   EXPECT_EQ(waiter.OnRead({8, kTtl}, At(19)), kWait);
@@ -36,13 +36,13 @@ TEST(Takeover, NeedsOneHeartbeatToStandForItsTtl) {
   EXPECT_EQ(waiter.OnRead({8, kTtl}, At(20)), kTake);
 }
 
-TEST(Takeover, OutlastsItsDeadlineOnlyForAHolderThatSeemsDead) {
-  EXPECT_EQ(Takeover(At(0)).OnRead({}, At(1)), kTake);
-  EXPECT_EQ(Takeover(At(0)).OnRead({7, kTtl}, At(1)), kGiveUp);
+TEST(LockWaiter, OutlastsItsDeadlineOnlyForAHolderThatSeemsDead) {
+  EXPECT_EQ(LockWaiter(At(0)).OnRead({}, At(1)), kTake);
+  EXPECT_EQ(LockWaiter(At(0)).OnRead({7, kTtl}, At(1)), kGiveUp);
   for (const absl::Duration age : {absl::Hours(1), absl::Hours(-1)}) {
-    Takeover waiter(At(0));
+    LockWaiter waiter(At(0));
     EXPECT_EQ(waiter.OnRead({7, kTtl, age}, At(1)), kWait);
-    EXPECT_EQ(Takeover(waiter).OnRead({7, kTtl, age}, At(11)), kTake);
+    EXPECT_EQ(LockWaiter(waiter).OnRead({7, kTtl, age}, At(11)), kTake);
     EXPECT_EQ(waiter.OnRead({8, kTtl, age}, At(2)), kGiveUp);
   }
 }
@@ -53,7 +53,7 @@ TEST(Lease, EndsBeforeAnyTakeover) {
   for (uint64_t seed = 0; seed < 300; ++seed) {
     Random random(seed);
     Lease lease(kTtl, At(0));
-    Takeover waiter(MonoTime::InfiniteFuture());
+    LockWaiter waiter(MonoTime::InfiniteFuture());
     enum { kIdle, kSent, kApplied } renewal = kIdle;
     MonoTime sent;
     uint64_t version = 1;

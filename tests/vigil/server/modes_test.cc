@@ -69,7 +69,7 @@ class Modes : public ::testing::Test {
 
   const std::filesystem::path started_in_ = std::filesystem::current_path();
   const TempDir folder_;
-  Host host_;
+  ServerHost host_;
   SentinelConfig sentinel_;
   std::unique_ptr<Process> process_;
   int rewrites_ = 0;  // the modes must take turns
@@ -81,7 +81,7 @@ TEST_F(Modes, AServerTakesOrdersClaimsAndPasswordsAtOnce) {
   RedisServerOptions any;
   any.bind = {host};
   any.port = 0;
-  const int port = ListeningSockets::Open(any).value()->all[0].port;
+  const int port = PortSockets::Open(any).value()->all[0].port;
   Configure("bind " + host + "\nport " + std::to_string(port),
             /*sentinel=*/false);
   std::promise<Options> opened;

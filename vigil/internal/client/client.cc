@@ -145,7 +145,7 @@ class ClientImpl final : public Client {
   }
 
   Topology topology() const override {
-    if (!guard_.forked()) return parts_->discovery().topology();
+    if (!guard_.forked()) return parts_->poller().topology();
     return {.obstacle = std::string(OpenedBeforeFork().message())};
   }
   uint64_t callback_exceptions() const override {
@@ -282,9 +282,9 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
 absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
     ClientNetwork network, const ClientOptions& options, absl::Duration wait) {
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
-  absl::Status started = parts->discovery().Start();
+  absl::Status started = parts->poller().Start();
   if (started.ok() && wait > absl::ZeroDuration())
-    started = parts->discovery().AwaitAnswer(SystemClock().Mono() + wait);
+    started = parts->poller().AwaitAnswer(SystemClock().Mono() + wait);
   if (!started.ok()) return started;
   return std::make_unique<ClientImpl>(std::move(parts), options.timeout);
 }

@@ -19,7 +19,7 @@
 namespace vigil {
 namespace {
 
-using Fate = admin::CallResult::Fate;
+using Fate = admin::RpcResult::Fate;
 
 constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
 constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
@@ -79,11 +79,11 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
              const std::function<void()>& then) { then(); },
           clock_),
       callbacks_(options),
-      discovery_(options, *network_.to_nodes, callbacks_,
-                 [this](std::optional<ForwardRoute> route) {
-                   watches_.SetMaster(route ? route->address : "");
-                   forwarder_.SetRoute(std::move(route));
-                 }) {}
+      poller_(options, *network_.to_nodes, callbacks_,
+              [this](std::optional<ForwardRoute> route) {
+                watches_.SetMaster(route ? route->address : "");
+                forwarder_.SetRoute(std::move(route));
+              }) {}
 
 ClientParts::~ClientParts() {
   Close();  // first: a callback may be waiting in a call
@@ -92,7 +92,7 @@ ClientParts::~ClientParts() {
 
 void ClientParts::Close() {
   callbacks_.Mute();
-  discovery_.Stop();
+  poller_.Stop();
   forwarder_.Stop();
   network_.to_nodes->Close();
   network_.to_master->Close();
@@ -154,7 +154,7 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
 absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
   if (absl::Status s = CheckTimeout(command.timeout); !s.ok()) return s;
   // A larger one would break the stream, and leave the other writes in doubt.
-  if (const uint64_t most = discovery_.command_bytes_max();
+  if (const uint64_t most = poller_.command_bytes_max();
       most != 0 && BytesOf(command) > most) {
     return absl::InvalidArgumentError(
         absl::StrCat("the write has ", BytesOf(command),
@@ -230,9 +230,9 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
       changes ? std::min(deadline, begun + timeout_) : deadline;
   for (;; absl::SleepFor(kRetryPause)) {
     const absl::StatusOr<std::string> address =
-        discovery_.AwaitAddress(target, last_try);
+        poller_.AwaitAddress(target, last_try);
     if (!address.ok()) return address.status();
-    admin::CallResult result = CallOnce(target, *address, request, deadline);
+    admin::RpcResult result = CallOnce(target, *address, request, deadline);
     if (result.reply.ok()) return std::move(result.reply);
     const Fate fate = result.fate;
     absl::Status error = result.reply.status();
@@ -258,22 +258,21 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
 
 // A frozen node keeps its connections, so only the polls can tell that a wait for
 // it is in vain.
-admin::CallResult ClientParts::CallOnce(const CallTarget& target,
-                                        const std::string& address,
-                                        const admin::Request& request,
-                                        MonoTime deadline) {
-  const auto result = std::make_shared<OneShot<admin::CallResult>>();
+admin::RpcResult ClientParts::CallOnce(const CallTarget& target,
+                                       const std::string& address,
+                                       const admin::Request& request,
+                                       MonoTime deadline) {
+  const auto result = std::make_shared<OneShot<admin::RpcResult>>();
   const uint64_t call = network_.to_nodes->Call(
       address, request, deadline - clock_.Mono(),
-      [result](admin::CallResult ended) { result->Set(std::move(ended)); });
+      [result](admin::RpcResult ended) { result->Set(std::move(ended)); });
   if (call == 0)
     return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
   // A read follows a failover. A change may be what causes it.
   const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
   while (!result->Await(Limit::In(kRetryPause))) {
-    const auto now = discovery_.AwaitAddress(target, MonoTime{});
-    if (discovery_.HasFailed(address) ||
-        (follows && now.ok() && *now != address))
+    const auto now = poller_.AwaitAddress(target, MonoTime{});
+    if (poller_.HasFailed(address) || (follows && now.ok() && *now != address))
       network_.to_nodes->Cancel(call);
   }
   return std::move(result->Get());

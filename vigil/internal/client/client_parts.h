@@ -2,7 +2,7 @@
 //
 //   writes ─▶ Forwarder ──────────────────────▶ the master's forwarding service
 //                 ▲ the route
-//             Discovery ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
+//             GroupPoller ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
 //                 ▼ the address   │
 //   the rest ─▶ Call ─────────────┤
 //   Watch ────▶ ClientWatches ────┘
@@ -24,7 +24,7 @@
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/client_network.h"
 #include "vigil/internal/client/client_watches.h"
-#include "vigil/internal/client/discovery.h"
+#include "vigil/internal/client/group_poller.h"
 #include "vigil/internal/forward/forwarder.h"
 #include "vigil/internal/rpc/admin_transport.h"
 #include "vigil/internal/write/wait_loop.h"
@@ -55,7 +55,7 @@ class ClientParts final : private ForwardHandler {
                                     const admin::Request& request,
                                     absl::Duration timeout);
 
-  Discovery& discovery() { return discovery_; }
+  GroupPoller& poller() { return poller_; }
   ClientCallbacks& callbacks() { return callbacks_; }
 
  private:
@@ -65,9 +65,9 @@ class ClientParts final : private ForwardHandler {
   absl::StatusOr<Outcome> Write(const Command& command);
   template <admin::Access kAccess>
   absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
-  admin::CallResult CallOnce(const CallTarget& target,
-                             const std::string& address,
-                             const admin::Request& request, MonoTime deadline);
+  admin::RpcResult CallOnce(const CallTarget& target,
+                            const std::string& address,
+                            const admin::Request& request, MonoTime deadline);
 
   const absl::Duration timeout_;
   const Ack default_ack_;
@@ -77,7 +77,7 @@ class ClientParts final : private ForwardHandler {
   Forwarder forwarder_;
   ClientCallbacks callbacks_;
   ClientWatches watches_{*network_.to_nodes, callbacks_};
-  Discovery discovery_;
+  GroupPoller poller_;
 };
 
 }  // namespace vigil

@@ -91,7 +91,7 @@ void ClientWatches::Begin(Poll& poll) {
   if (asked.empty()) return;
   poll.call = transport_.Call(
       master_, request, request.wait + kChangesTransferMax,
-      [this, &poll, asked](admin::CallResult result) {
+      [this, &poll, asked](admin::RpcResult result) {
         const absl::Duration pause =
             result.reply.ok() ? absl::ZeroDuration() : kChangesRetryPause;
         callbacks_.PostAfter(

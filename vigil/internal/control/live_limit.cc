@@ -33,7 +33,7 @@ void LiveLimit::Advance() {
   const sentinel::Status heard =
       ports_.monitor ? ports_.monitor->status() : sentinel::Status{};
   std::vector<GroupLimit::Peer> peers;
-  for (const sentinel::PeerStatus& peer : heard.peers) {
+  for (const sentinel::PeerReport& peer : heard.peers) {
     peers.push_back({.text = peer.profile.memory_limit,
                      .member = own.configuration.Find(peer.name) != nullptr,
                      .master = peer.name == own.master,
@@ -43,7 +43,7 @@ void LiveLimit::Advance() {
   for (const replication::Member& member : own.configuration.voters()) {
     if (member.name != own.name &&
         std::ranges::count(heard.peers, member.name,
-                           &sentinel::PeerStatus::name) == 0)
+                           &sentinel::PeerReport::name) == 0)
       peers.emplace_back();
   }
   std::string news;

@@ -31,7 +31,7 @@ enum Section {
   kForwarding,
   kErrorstats,
 };
-enum Unit {
+enum MetricUnit {
   kNumber,
   kHumanBytes,  // with a second line, as in "used_memory_human:1.50M"
   kErrors,      // "count=3"; no line for zero
@@ -41,7 +41,7 @@ enum Unit {
 struct Info {
   Section section;
   const char* name;
-  Unit unit = kNumber;
+  MetricUnit unit = kNumber;
 };
 
 // A metric, named as prometheus.io/docs/practices/naming says: base units, and _total

@@ -56,7 +56,7 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   to.failover = from.failover;
   to.obstacle = from.obstacle;
   to.possible_loss = from.possible_loss;
-  for (const sentinel::PeerStatus& peer : from.peers) {
+  for (const sentinel::PeerReport& peer : from.peers) {
     to.peers.push_back(
         {.name = peer.name,
          .address = peer.address,
@@ -84,7 +84,7 @@ void ReportProfiles(const sentinel::Status& from, const Options& options,
                     NodeStatus& to) {
   for (MemberStatus& member : to.members) {
     const auto peer =
-        std::ranges::find(from.peers, member.name, &sentinel::PeerStatus::name);
+        std::ranges::find(from.peers, member.name, &sentinel::PeerReport::name);
     if (peer != from.peers.end()) {
       member.labels = peer->profile.labels;
       member.version = peer->profile.version;

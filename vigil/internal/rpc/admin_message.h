@@ -100,13 +100,13 @@ struct GetRequest {
   std::optional<uint64_t> length = {};
 };
 
-struct Entry {
+struct FoundEntry {
   std::string key;
   Value value;
 };
 
 struct GetManyReply {
-  std::vector<Entry> found;  // each key once
+  std::vector<FoundEntry> found;  // each key once
 };
 
 struct GetManyRequest {

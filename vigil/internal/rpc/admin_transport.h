@@ -15,7 +15,7 @@
 
 namespace vigil::admin {
 
-struct CallResult {
+struct RpcResult {
   enum class Fate {
     kNotSent,
     kLost,      // the node may have got the request
@@ -36,7 +36,7 @@ class AdminTransport {
   // Close(): then `done` is not called.
   virtual uint64_t Call(const std::string& address, Request request,
                         absl::Duration timeout,
-                        std::function<void(CallResult)> done) = 0;
+                        std::function<void(RpcResult)> done) = 0;
   virtual void Cancel(uint64_t call) = 0;
   // Closes the connection to `address` when its calls have ended.
   virtual void Disconnect(const std::string& address) = 0;

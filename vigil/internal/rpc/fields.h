@@ -118,7 +118,7 @@ VIGIL_FIELDS(GetRequest, F(key), F(database), F(freshness), F(offset),
              F(length))
 VIGIL_FIELDS(GetReply, F(value), F(point))
 VIGIL_FIELDS(GetManyRequest, F(keys), F(database))
-VIGIL_FIELDS(Entry, F(key), F(value))
+VIGIL_FIELDS(FoundEntry, F(key), F(value))
 VIGIL_FIELDS(GetManyReply, F(found))
 VIGIL_FIELDS(InspectRequest, F(key), F(database))
 VIGIL_FIELDS(InspectReply, F(info), F(time_to_live))

@@ -14,7 +14,7 @@
 namespace vigil::admin {
 namespace {
 
-using Fate = CallResult::Fate;
+using Fate = RpcResult::Fate;
 using replication::GrpcConnection;
 using replication::UnaryResult;
 
@@ -44,7 +44,7 @@ class GrpcAdminTransport final : public AdminTransport {
 
   uint64_t Call(const std::string& address, Request request,
                 absl::Duration timeout,
-                std::function<void(CallResult)> done) override {
+                std::function<void(RpcResult)> done) override {
     const std::string path = PathOf(request);
     std::string bytes = EncodeRequest(request);
     return channel_.Call(
@@ -61,17 +61,17 @@ class GrpcAdminTransport final : public AdminTransport {
   void Close() override { channel_.Close(); }
 
  private:
-  CallResult Conclude(const GrpcConnection& connection, const Request& like,
-                      const UnaryResult& result) {
+  RpcResult Conclude(const GrpcConnection& connection, const Request& like,
+                     const UnaryResult& result) {
     if (result.reply.ok() || !result.refusal.ok()) {
       connection.Reached();
       return {Fate::kAnswered, result.reply.ok()
                                    ? DecodeReply(like, *result.reply)
                                    : result.refusal};
     }
-    CallResult failure{result.sent ? Fate::kLost : Fate::kNotSent,
-                       ExplainToClient(connection, result.reply.status()),
-                       /*tentative=*/connection.channel() == nullptr};
+    RpcResult failure{result.sent ? Fate::kLost : Fate::kNotSent,
+                      ExplainToClient(connection, result.reply.status()),
+                      /*tentative=*/connection.channel() == nullptr};
     if (absl::IsUnauthenticated(result.reply.status())) {
       connection.Reached();
     } else if (!result.cancelled) {

@@ -42,7 +42,7 @@ struct WriterOptions {
   // zero are not forwarded, and count.)
   bool forwards = false;
   bool refuses_when_isolated = false;  // whatever the Ack
-  uint64_t lease_seed = 0;             // see Leases
+  uint64_t lease_seed = 0;             // see LoadLeases
 };
 
 class WriteAdmission {

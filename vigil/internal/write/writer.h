@@ -27,7 +27,7 @@
 #include "engine/engine.h"
 #include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/leases.h"
+#include "vigil/internal/write/load_leases.h"
 #include "vigil/internal/write/outcome.h"
 #include "vigil/internal/write/procedures.h"
 #include "vigil/internal/write/replication_port.h"
@@ -91,7 +91,7 @@ class Writer {
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
   // A transaction must revoke the leases of its keys itself.
-  Leases& leases() { return leases_; }
+  LoadLeases& leases() { return leases_; }
   Procedures& procedures() { return procedures_; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
@@ -136,7 +136,7 @@ class Writer {
   const bool sync_all_;
   const int databases_;
   WriteAdmission admission_;
-  Leases leases_;
+  LoadLeases leases_;
   Procedures procedures_;
 };
 

@@ -34,14 +34,14 @@ constexpr std::pair<KeyAccess, std::string_view> kLesserAccess[] = {
      "blmove brpoplpush lmove rename renamenx rpoplpush smove"},
     {{kReadWrite, kRead}, "pfmerge"}};
 
-Access AccessOfSet(Arguments arguments) {
+Permission AccessOfSet(Arguments arguments) {
   for (size_t i = 3; i < arguments.size(); ++i) {
     if (Is(arguments[i], "get")) return kReadWrite;
   }
   return kWrite;
 }
 
-Access AccessOfBitField(Arguments arguments) {
+Permission AccessOfBitField(Arguments arguments) {
   size_t i = 2;
   while (i < arguments.size() &&
          (Is(arguments[i], "get") || Is(arguments[i], "overflow")))
@@ -72,7 +72,7 @@ KeyAccess KeyAccessOf(std::string_view command, Arguments arguments,
   if (command == "bitfield") return {AccessOfBitField(arguments)};
   if (const auto found = lesser->find(command); found != lesser->end())
     return found->second;
-  const Access all = writes ? kReadWrite : kRead;
+  const Permission all = writes ? kReadWrite : kRead;
   return {all, all};
 }
 

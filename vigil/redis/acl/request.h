@@ -1,4 +1,4 @@
-// Request: one call of a command, as far as rights are concerned. Pure.
+// AccessRequest: one call of a command, as far as rights are concerned. Pure.
 #ifndef VIGIL_REDIS_ACL_REQUEST_H_
 #define VIGIL_REDIS_ACL_REQUEST_H_
 
@@ -25,21 +25,21 @@ Categories CategoryNamed(std::string_view name);
 
 // What a command does to a key. kAny: it learns only its existence, type or size, which
 // each pattern allows.
-enum Access : uint8_t { kAny = 0, kRead = 1, kWrite = 2, kReadWrite = 3 };
+enum Permission : uint8_t { kAny = 0, kRead = 1, kWrite = 2, kReadWrite = 3 };
 
 struct KeyAccess {
-  Access first = kAny;
-  Access others = kAny;
+  Permission first = kAny;
+  Permission others = kAny;
 };
 // `command` is in lower case. `writes`: it is of the category @write, or may be.
 KeyAccess KeyAccessOf(std::string_view command, Arguments arguments,
                       bool writes);
 
 // It refers to the command's name and arguments.
-struct Request {
+struct AccessRequest {
   struct Key {
     std::string_view name;
-    Access access;
+    Permission access;
   };
 
   std::string_view command;  // "get", "config|set"

@@ -48,7 +48,7 @@ absl::Status CheckCommandName(std::string_view name, bool allows,
 
 }  // namespace
 
-bool Selector::CommandRule::Matches(const Request& request) const {
+bool Selector::CommandRule::Matches(const AccessRequest& request) const {
   if (category != 0) return (request.categories & category) != 0;
   const std::string_view called = request.command, named = name;
   if (called.starts_with(named))
@@ -99,18 +99,19 @@ absl::Status Selector::ApplyToKeys(std::string_view rule) {
     access |= letter == 'R' ? kRead : kWrite;
   }
   if (access == kAny) return SyntaxError();
-  Add(keys_, rule.substr(tilde + 1), static_cast<Access>(access));
+  Add(keys_, rule.substr(tilde + 1), static_cast<Permission>(access));
   return absl::OkStatus();
 }
 
-void Selector::Add(Patterns& patterns, std::string_view text, Access access) {
+void Selector::Add(Patterns& patterns, std::string_view text,
+                   Permission access) {
   auto pattern = std::ranges::find(patterns, text, &Pattern::text);
   if (pattern == patterns.end()) {
     pattern = patterns.insert(pattern, {std::string(text), access});
     if (!text.ends_with('*') || text.find_first_of("*?[\\") != text.size() - 1)
       pattern->glob.emplace(text, text.size());
   }
-  pattern->access = static_cast<Access>(pattern->access | access);
+  pattern->access = static_cast<Permission>(pattern->access | access);
   if (text == "*" && pattern->access == kReadWrite) patterns = {*pattern};
 }
 
@@ -135,7 +136,7 @@ absl::Status Selector::ApplyToCommands(std::string_view rule,
   return absl::OkStatus();
 }
 
-bool Selector::AllowsCommand(const Request& request) const {
+bool Selector::AllowsCommand(const AccessRequest& request) const {
   for (auto rule = commands_.rbegin(); rule != commands_.rend(); ++rule) {
     if (rule->Matches(request)) return rule->allows;
   }
@@ -149,11 +150,11 @@ bool Selector::AllowsChannel(std::string_view name, bool is_pattern) const {
          });
 }
 
-std::optional<Denial> Selector::Check(const Request& request) const {
+std::optional<Denial> Selector::Check(const AccessRequest& request) const {
   if (!AllowsCommand(request))
     return Denial{Denial::kCommand, 0, request.command};
   for (size_t i = 0; i < request.keys.size(); ++i) {
-    const Request::Key& key = request.keys[i];
+    const AccessRequest::Key& key = request.keys[i];
     const auto allows = [&](const Pattern& each) {
       return (key.access & ~each.access) == 0 && each.Matches(key.name);
     };

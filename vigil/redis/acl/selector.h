@@ -36,7 +36,7 @@ class Selector {
   // kInvalidArgument has Redis' words; nothing was changed.
   absl::Status Apply(std::string_view rule, const Dialect& dialect);
 
-  std::optional<Denial> Check(const Request& request) const;
+  std::optional<Denial> Check(const AccessRequest& request) const;
   // A pattern must be spelt as in the rule.
   bool AllowsChannel(std::string_view name, bool is_pattern) const;
   bool allows_everything() const {
@@ -53,7 +53,7 @@ class Selector {
 
  private:
   struct CommandRule {
-    bool Matches(const Request& request) const;
+    bool Matches(const AccessRequest& request) const;
 
     bool allows;
     std::string name;  // "get", "config|set", "select|1", "@read"
@@ -63,7 +63,7 @@ class Selector {
     bool Matches(std::string_view name) const;
 
     std::string text;
-    Access access;
+    Permission access;
     std::optional<engine::Glob> glob = {};  // none: `text` is a prefix and a *
   };
   using Patterns = std::vector<Pattern>;
@@ -73,10 +73,10 @@ class Selector {
     return !patterns.empty() && patterns[0].text.size() == 1 &&
            patterns[0].text[0] == '*' && patterns[0].access == kReadWrite;
   }
-  static void Add(Patterns& patterns, std::string_view text, Access access);
+  static void Add(Patterns& patterns, std::string_view text, Permission access);
   absl::Status ApplyToKeys(std::string_view rule);
   absl::Status ApplyToCommands(std::string_view rule, const Dialect& dialect);
-  bool AllowsCommand(const Request& request) const;
+  bool AllowsCommand(const AccessRequest& request) const;
 
   bool all_commands_ = false;  // for those that no rule names
   std::vector<CommandRule> commands_;

@@ -83,7 +83,7 @@ absl::Status User::AddSelector(std::string_view rules, const Dialect& dialect) {
   return absl::OkStatus();
 }
 
-std::optional<Denial> User::Check(const Request& request) const {
+std::optional<Denial> User::Check(const AccessRequest& request) const {
   std::optional<Denial> closest;
   for (const Selector& selector : selectors_) {
     const std::optional<Denial> denial = selector.Check(request);

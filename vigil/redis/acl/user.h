@@ -35,7 +35,7 @@ class User {
   std::optional<BadRule> Apply(Arguments rules, const Dialect& dialect = {});
 
   // Of the selector that came closest.
-  std::optional<Denial> Check(const Request& request) const;
+  std::optional<Denial> Check(const AccessRequest& request) const;
   bool AllowsChannel(std::string_view name, bool is_pattern) const;
   bool allows_everything() const { return selectors_[0].allows_everything(); }
 

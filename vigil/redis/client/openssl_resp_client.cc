@@ -18,9 +18,9 @@ RespClient::RespClient(const Endpoint& to, Descriptor connected,
       stream_(BIO_new_socket(socket_.get(), BIO_NOCLOSE), BIO_free_all),
       parser_(limits.response_bytes_max) {}
 
-absl::StatusOr<RespClient> RespClient::Open(const Endpoint& server,
-                                            const Credentials& credentials,
-                                            const Limits& limits) {
+absl::StatusOr<RespClient> RespClient::Open(
+    const Endpoint& server, const ServerCredentials& credentials,
+    const Limits& limits) {
   auto connected = Connect(server, limits.timeout);
   if (!connected.ok()) return connected.status();
   RespClient client(server, *std::move(connected), limits);

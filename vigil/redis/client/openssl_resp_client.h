@@ -23,7 +23,7 @@ struct bio_st;
 
 namespace vigil::redis {
 
-struct Credentials {
+struct ServerCredentials {
   std::string user = {};  // empty: the default one
   std::string password = {};
   std::optional<TlsOptions> tls = {};
@@ -36,7 +36,7 @@ class RespClient {
     size_t response_bytes_max = 1 << 20;
   };
   static absl::StatusOr<RespClient> Open(const Endpoint& server,
-                                         const Credentials& credentials,
+                                         const ServerCredentials& credentials,
                                          const Limits& limits);
 
   // An error of the server is kFailedPrecondition.

@@ -39,7 +39,7 @@ constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
     {kMovableKeys, "movablekeys"},
     {kAllowBusy, "allow_busy"}};
 
-std::vector<std::string> CategoriesOf(const Command& command) {
+std::vector<std::string> CategoriesOf(const RedisCommand& command) {
   std::vector<std::string> names;
   for (const std::string_view name : acl::kCategoryNames) {
     if (command.categories & acl::CategoryNamed(name))
@@ -55,7 +55,7 @@ void StatusSet(const std::vector<std::string>& names, Reply& reply) {
 
 // The table does not say what a command does to each key, so each gets the most that
 // the command may do. Redis answers the same for the commands of old modules.
-void DescribeKeyUse(const Command& command, Reply& reply) {
+void DescribeKeyUse(const RedisCommand& command, Reply& reply) {
   const std::string_view flags = command.has(kPubSub) ? "not_key"
                                  : command.has(kWrite | kMayWrite)
                                      ? "RW access update"
@@ -93,7 +93,7 @@ struct KeySearchStep {
   }
 };
 
-void DescribeKeySpecs(const Command& command, Reply& reply) {
+void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
   using Step = KeySearchStep;
   const KeySpec& keys = command.keys;
   std::vector<std::pair<Step, Step>> specs;
@@ -122,7 +122,7 @@ void DescribeKeySpecs(const Command& command, Reply& reply) {
   }
 }
 
-void Describe(const Command& command, Reply& reply) {
+void Describe(const RedisCommand& command, Reply& reply) {
   std::vector<std::string> flags;
   for (const auto& [flag, name] : kFlagNames) {
     if (flag == kMovableKeys ? command.keys.movable() : command.has(flag))
@@ -139,11 +139,11 @@ void Describe(const Command& command, Reply& reply) {
   reply.Set(0);  // tips
   DescribeKeySpecs(command, reply);
   reply.Array(command.subcommands.size());
-  for (const Command* each : command.subcommands) Describe(*each, reply);
+  for (const RedisCommand* each : command.subcommands) Describe(*each, reply);
 }
 
 // The chapter of Redis' manual. It mostly has the name of the ACL category.
-std::string_view GroupOf(const Command& command) {
+std::string_view GroupOf(const RedisCommand& command) {
   if (!command.subcommands.empty()) return GroupOf(*command.subcommands.back());
   const std::string_view category = command.category;
   if (command.has(kPubSub)) return "pubsub";
@@ -155,7 +155,7 @@ std::string_view GroupOf(const Command& command) {
 }
 
 // As far as the arity and the keys tell. redis-cli shows "SET key arg [arg ...]".
-void DocumentArguments(const Command& command, Reply& reply) {
+void DocumentArguments(const RedisCommand& command, Reply& reply) {
   const int first = command.is_subcommand() ? 2 : 1;
   const int required = std::abs(command.arity);
   std::vector<std::string_view> names(required + (command.arity < 0), "arg");
@@ -176,9 +176,9 @@ void DocumentArguments(const Command& command, Reply& reply) {
   }
 }
 
-void Document(const std::vector<const Command*>& commands, Reply& reply) {
+void Document(const std::vector<const RedisCommand*>& commands, Reply& reply) {
   reply.Map(commands.size());
-  for (const Command* command : commands) {
+  for (const RedisCommand* command : commands) {
     std::string page = command->name;
     std::ranges::replace(page, '|', '-');
     reply.Bulk(command->name);
@@ -195,17 +195,17 @@ void Document(const std::vector<const Command*>& commands, Reply& reply) {
   }
 }
 
-std::vector<const Command*> TopLevelCommands(Call& call) {
-  std::vector<const Command*> commands;
-  for (const Command& each : call.service().commands().all()) {
+std::vector<const RedisCommand*> TopLevelCommands(Call& call) {
+  std::vector<const RedisCommand*> commands;
+  for (const RedisCommand& each : call.service().commands().all()) {
     if (!each.is_subcommand()) commands.push_back(&each);
   }
   return commands;
 }
 
 // All, if the call names none. Null for a name that is unknown.
-std::vector<const Command*> NamedCommands(Call& call) {
-  std::vector<const Command*> commands;
+std::vector<const RedisCommand*> NamedCommands(Call& call) {
+  std::vector<const RedisCommand*> commands;
   if (call.size() <= 2) commands = TopLevelCommands(call);
   for (size_t i = 2; i < call.size(); ++i)
     commands.push_back(call.service().commands().Find(call[i]));
@@ -213,15 +213,15 @@ std::vector<const Command*> NamedCommands(Call& call) {
 }
 
 void CommandDocs(Call& call) {
-  std::vector<const Command*> commands = NamedCommands(call);
+  std::vector<const RedisCommand*> commands = NamedCommands(call);
   std::erase(commands, nullptr);
   Document(commands, call.reply);
 }
 
 void CommandInfo(Call& call) {
-  const std::vector<const Command*> commands = NamedCommands(call);
+  const std::vector<const RedisCommand*> commands = NamedCommands(call);
   call.reply.Array(commands.size());
-  for (const Command* each : commands)
+  for (const RedisCommand* each : commands)
     each ? Describe(*each, call.reply) : call.reply.Null();
 }
 
@@ -239,7 +239,7 @@ void CommandList(Call& call) {
   constexpr size_t kNameBytesMax = 64;
   engine::Glob glob(wanted, kNameBytesMax);
   std::vector<std::string_view> names;
-  for (const Command& each : call.service().commands().all()) {
+  for (const RedisCommand& each : call.service().commands().all()) {
     if (!filtered || (Is(call[3], "pattern") && glob.Matches(each.name)) ||
         (Is(call[3], "aclcat") &&
          (each.categories & acl::CategoryNamed(wanted)) != 0))
@@ -253,7 +253,7 @@ void CommandGetKeys(Call& call) {
   const CommandTable& table = call.service().commands();
   const Arguments words = call.arguments.subspan(2);
   std::string ignored;
-  const Command* command = table.Resolve(words, ignored);
+  const RedisCommand* command = table.Resolve(words, ignored);
   const bool callable = command != nullptr;
   if (!callable) command = table.Find(words[0]);
   if (command == nullptr)

@@ -13,7 +13,7 @@
 namespace vigil::redis {
 namespace {
 
-void ConfirmSubscription(Call& call, Topic topic,
+void ConfirmSubscription(Call& call, ChannelKind topic,
                          std::optional<std::string_view> name) {
   const auto& all = call.session().state().subscriptions;
   call.reply.Push(3);
@@ -24,7 +24,7 @@ void ConfirmSubscription(Call& call, Topic topic,
                                                   std::ssize(all[kPattern]));
 }
 
-template <Topic topic>
+template <ChannelKind topic>
 void Subscribe(Call& call) {
   Session& session = call.session();
   if (topic == kShardChannel && !session.may_wait())
@@ -37,7 +37,7 @@ void Subscribe(Call& call) {
   }
 }
 
-template <Topic topic>
+template <ChannelKind topic>
 void Unsubscribe(Call& call) {
   Session& session = call.session();
   auto& subscribed = session.state().subscriptions[topic];
@@ -53,7 +53,7 @@ void Unsubscribe(Call& call) {
   }
 }
 
-template <Topic topic>
+template <ChannelKind topic>
 void ListChannels(Call& call) {
   if (call.size() > 3)
     return call.reply.Error(SubcommandError("pubsub", call[1]));
@@ -69,7 +69,7 @@ void ListChannels(Call& call) {
   call.reply.Bulks(names);
 }
 
-template <Topic topic>
+template <ChannelKind topic>
 void NumSub(Call& call) {
   call.reply.Array(2 * (call.size() - 2));
   for (const std::string_view name : call.arguments.subspan(2))
@@ -81,7 +81,7 @@ void NumPat(Call& call) {
   call.reply.Integer(std::ssize(call.service().channels().Names(kPattern)));
 }
 
-template <Topic topic>
+template <ChannelKind topic>
 void Publish(Call& call) {
   const std::string channel =
       Concat({topic == kShardChannel ? kShardPrefix : "", call[1]});

@@ -90,7 +90,7 @@ void ReplyWith(const absl::Status& status, Reply& reply) {
 
 }  // namespace server
 
-SaveSchedule AddServerCommands(CommandTable& table, Host host) {
+SaveSchedule AddServerCommands(CommandTable& table, ServerHost host) {
   if (host.run_id.empty()) host.run_id = NewRunId();
   const auto state = std::make_shared<server::State>(std::move(host));
   server::AddCommands(table, state);

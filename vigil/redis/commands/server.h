@@ -21,7 +21,7 @@ namespace vigil::redis {
 
 // What the program that owns the process lets these commands do. An application's
 // port has the defaults, and so refuses SHUTDOWN and REPLICAOF.
-struct Host {
+struct ServerHost {
   Config config = {};
   std::string config_file = {};
   std::string run_id = {};  // empty: a random one
@@ -65,7 +65,7 @@ struct SaveSchedule {
       at_exit;
 };
 
-SaveSchedule AddServerCommands(CommandTable& table, Host host = {});
+SaveSchedule AddServerCommands(CommandTable& table, ServerHost host = {});
 
 // Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.
 absl::Status ReplaceDump(const Config& config, const std::string& next);

@@ -46,7 +46,7 @@ struct Facts {
 };
 
 void ServerSection(Facts& facts, Fields& fields) {
-  const Host& host = facts.state.host;
+  const ServerHost& host = facts.state.host;
   const absl::Time now = absl::Now();
   const int64_t uptime = absl::ToInt64Seconds(now - facts.state.started);
   const auto options = facts.service.options();
@@ -137,7 +137,7 @@ uint64_t CommandsPerSecond(State& state, uint64_t commands) {
 void StatsSection(Facts& facts, Fields& fields) {
   Service& service = facts.service;
   uint64_t commands = 0;
-  for (const Command& command : service.commands().all())
+  for (const RedisCommand& command : service.commands().all())
     commands += service.statistics().Get(command).calls;
   fields.Add("total_commands_processed", commands);
   fields.Add("instantaneous_ops_per_sec",
@@ -245,7 +245,7 @@ void CpuSection(Facts&, Fields& fields) {
 }
 
 void CommandsSection(Facts& facts, Fields& fields) {
-  for (const Command& command : facts.service.commands().all()) {
+  for (const RedisCommand& command : facts.service.commands().all()) {
     const CommandCounts counts = facts.service.statistics().Get(command);
     if (counts.calls + counts.rejected == 0) continue;
     const double usec = static_cast<double>(counts.nanoseconds) / 1000;

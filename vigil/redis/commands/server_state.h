@@ -22,13 +22,14 @@ namespace vigil::redis::server {
 
 // Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
 struct State {
-  explicit State(Host given) : host(std::move(given)), config(host.config) {}
+  explicit State(ServerHost given)
+      : host(std::move(given)), config(host.config) {}
 
   // Where clients reach a node of the group, which has this name and own address.
   Endpoint AddressOf(const NodeStatus& status, const std::string& name,
                      const std::string& address) const;
 
-  const Host host;
+  const ServerHost host;
   const absl::Time started = absl::Now();
 
   std::atomic<int64_t> latency_threshold_ms =

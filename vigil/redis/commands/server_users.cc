@@ -152,7 +152,7 @@ void AclCat(Call& call) {
   if (category == 0)
     return call.reply.Error(Concat({"ERR Unknown category '", call[2], "'"}));
   std::vector<std::string_view> names;
-  for (const Command& each : call.service().commands().all()) {
+  for (const RedisCommand& each : call.service().commands().all()) {
     if (each.categories & category) names.push_back(each.name);
   }
   call.reply.Bulks(names);
@@ -200,7 +200,7 @@ void AclDryRun(Call& call) {
     return call.reply.Error(Concat({"ERR User '", call[2], "' not found"}));
   const Arguments words = call.arguments.subspan(3);
   std::string error;
-  const Command* const command =
+  const RedisCommand* const command =
       call.service().commands().Resolve(words, error);
   if (error.starts_with("ERR unknown"))
     error = Concat({"ERR Command '", words[0], "' not found"});

@@ -157,7 +157,7 @@ absl::Status Call::Publish(std::string_view channel, std::string_view message) {
   return data().Publish(channel, message).status();
 }
 
-bool Call::MayRun(const Command& other, Arguments words,
+bool Call::MayRun(const RedisCommand& other, Arguments words,
                   bool reads_any_key) const {
   return !context_.user ||
          !CheckRights(*context_.user, other, words, reads_any_key);
@@ -173,7 +173,7 @@ void Call::Deny(const acl::Denial& denial, Reply& out) {
                     WordsFor(denial.reason).in_script}));
 }
 
-void Call::RunNested(const Command& nested, Arguments words, Reply& out) {
+void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   if (nested.has(kNoScript) || !(nested.is_data() || nested.has(kPure)))
     return out.Error("ERR This Redis command is not allowed from script");
   if (context_.user) {

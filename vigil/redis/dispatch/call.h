@@ -90,10 +90,11 @@ struct Context {
 
 class Call {
  public:
-  Call(Context& context, const Command& called, Arguments words, Reply& out)
+  Call(Context& context, const RedisCommand& called, Arguments words,
+       Reply& out)
       : command(called), arguments(words), reply(out), context_(context) {}
 
-  const Command& command;
+  const RedisCommand& command;
   const Arguments arguments;  // [0] is the name
   Reply& reply;
 
@@ -169,14 +170,14 @@ class Call {
   }
 
   // As CheckRights, for the client's user.
-  bool MayRun(const Command& other, Arguments words,
+  bool MayRun(const RedisCommand& other, Arguments words,
               bool reads_any_key = false) const;
 
   // Runs a command of a script in this transaction, and writes its reply, perhaps
   // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
   // kPure; what the user may not do; and what is kWrite, if this node takes no writes.
   // REQUIRES: this command is kAllKeys; `nested` is from CommandTable::Resolve.
-  void RunNested(const Command& nested, Arguments words, Reply& out);
+  void RunNested(const RedisCommand& nested, Arguments words, Reply& out);
 
  private:
   void RunAdmitted();

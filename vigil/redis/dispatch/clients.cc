@@ -143,7 +143,7 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
 }
 
 std::string MonitorLine(int database, std::string_view source,
-                        const Command& command, Arguments arguments) {
+                        const RedisCommand& command, Arguments arguments) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
   std::string line =
       absl::StrFormat("+%d.%06d [%d %s]", now / 1'000'000, now % 1'000'000,

@@ -82,7 +82,7 @@ std::string ClientLine(const Mailbox& client, absl::Time now);
 
 // What MONITOR shows of a command, encoded. `source` is an address, or "lua".
 std::string MonitorLine(int database, std::string_view source,
-                        const Command& command, Arguments arguments);
+                        const RedisCommand& command, Arguments arguments);
 
 }  // namespace vigil::redis
 

@@ -25,7 +25,7 @@ std::string Upper(std::string_view word) {
   return absl::AsciiStrToUpper(std::string(word));
 }
 
-acl::Categories CategoriesOfRow(const Command& command) {
+acl::Categories CategoriesOfRow(const RedisCommand& command) {
   const std::pair<std::string_view, bool> implied[] = {
       {"read", command.has(kReadOnly) && command.category != "scripting"},
       {"write", command.has(kWrite)},
@@ -43,19 +43,19 @@ acl::Categories CategoriesOfRow(const Command& command) {
   return all;
 }
 
-void Help(const Command& container, Reply& reply) {
+void Help(const RedisCommand& container, Reply& reply) {
   reply.Array(container.subcommands.size() + 1);
   reply.Status(Upper(container.name) +
                " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
-  for (const Command* each : container.subcommands)
+  for (const RedisCommand* each : container.subcommands)
     reply.Status(Upper(each->name.substr(container.name.size() + 1)));
 }
 
 }  // namespace
 
 void CommandTable::Add(std::string_view category,
-                       std::initializer_list<Command> commands) {
-  for (const Command& command : commands) {
+                       std::initializer_list<RedisCommand> commands) {
+  for (const RedisCommand& command : commands) {
     const size_t bar = command.name.find('|');
     if (bar == std::string::npos) {
       Put(category, command);
@@ -63,7 +63,7 @@ void CommandTable::Add(std::string_view category,
     }
     const std::string name = command.name.substr(0, bar);
     if (!by_name_.contains(name)) Put({}, {name, -2});
-    Command* const container = by_name_[name];
+    RedisCommand* const container = by_name_[name];
     if (container->subcommands.empty()) {
       container->subcommands.push_back(
           &Put(category,
@@ -71,15 +71,16 @@ void CommandTable::Add(std::string_view category,
                 [container](Call& call) { Help(*container, call.reply); }}));
     }
     const bool is_new = !by_name_.contains(command.name);
-    const Command& added = Put(category, command);
+    const RedisCommand& added = Put(category, command);
     if (is_new) container->subcommands.push_back(&added);
   }
 }
 
-Command& CommandTable::Put(std::string_view category, Command command) {
+RedisCommand& CommandTable::Put(std::string_view category,
+                                RedisCommand command) {
   command.category = category;
   command.categories = CategoriesOfRow(command);
-  Command* entry = nullptr;
+  RedisCommand* entry = nullptr;
   if (auto known = by_name_.extract(command.name)) {
     entry = known.mapped();
     command.number = entry->number;
@@ -112,7 +113,7 @@ absl::Status CommandTable::Rename(const ConfigLines& renamings) {
   return absl::OkStatus();
 }
 
-const Command* CommandTable::Find(std::string_view name) const {
+const RedisCommand* CommandTable::Find(std::string_view name) const {
   char lower[kCommandNameBytesMax];
   if (name.size() > sizeof lower) return nullptr;
   std::transform(name.begin(), name.end(), lower, [](char c) {
@@ -122,9 +123,9 @@ const Command* CommandTable::Find(std::string_view name) const {
   return found == by_name_.end() ? nullptr : found->second;
 }
 
-const Command* CommandTable::Resolve(Arguments arguments,
-                                     std::string& error) const {
-  const Command* command = Find(arguments[0]);
+const RedisCommand* CommandTable::Resolve(Arguments arguments,
+                                          std::string& error) const {
+  const RedisCommand* command = Find(arguments[0]);
   if (command == nullptr || command->is_subcommand()) {
     error =
         refusal_.empty() ? UnknownCommand(arguments) : std::string(refusal_);

@@ -66,7 +66,7 @@ enum CommandFlag : uint32_t {
   kDangerous = 1 << 22,
 };
 
-struct Command {
+struct RedisCommand {
   std::string name;  // in lower case; "config|get" for a subcommand
   int arity = 0;     // with the name; -N: at least N
   uint32_t flags = 0;
@@ -81,7 +81,7 @@ struct Command {
   std::string_view category = {};
   acl::Categories categories = 0;  // with those that the flags imply
   size_t number = 0;               // its place in CommandTable::all()
-  std::vector<const Command*> subcommands = {};
+  std::vector<const RedisCommand*> subcommands = {};
 
   bool has(uint32_t any) const { return (flags & any) != 0; }
   bool is_data() const { return has(kWrite | kReadOnly | kMayWrite); }
@@ -109,7 +109,8 @@ class CommandTable {
   // between them (SORT has "set sortedset list"), or empty; a literal.
   // A command replaces an earlier one of its name. The first
   // subcommand also adds its container, and a HELP that lists the subcommands.
-  void Add(std::string_view category, std::initializer_list<Command> commands);
+  void Add(std::string_view category,
+           std::initializer_list<RedisCommand> commands);
   // Commands of Redis that are not here. Their error ends with `why`. `names` are
   // separated by spaces. Both are literals.
   void AddMissing(std::string_view names, std::string_view why);
@@ -126,22 +127,22 @@ class CommandTable {
   const std::deque<std::string>& renamed() const { return renamed_; }
 
   // By its full name in any case; null if there is none.
-  const Command* Find(std::string_view name) const;
+  const RedisCommand* Find(std::string_view name) const;
   // The command or subcommand that `arguments` call. If there is none, or the
   // number of arguments is wrong: null, and `error` is Redis' reply.
   // REQUIRES: `arguments` is not empty.
-  const Command* Resolve(Arguments arguments, std::string& error) const;
+  const RedisCommand* Resolve(Arguments arguments, std::string& error) const;
 
   // With containers and subcommands.
-  const std::deque<Command>& all() const { return commands_; }
+  const std::deque<RedisCommand>& all() const { return commands_; }
 
  private:
-  Command& Put(std::string_view category, Command command);
+  RedisCommand& Put(std::string_view category, RedisCommand command);
   std::string UnknownCommand(Arguments arguments) const;
 
-  std::deque<Command> commands_;
+  std::deque<RedisCommand> commands_;
   std::deque<std::string> renamed_;
-  absl::flat_hash_map<std::string_view, Command*> by_name_;
+  absl::flat_hash_map<std::string_view, RedisCommand*> by_name_;
   absl::flat_hash_map<std::string_view, std::string_view> missing_;
   std::string_view refusal_;
 };

@@ -83,8 +83,8 @@ std::optional<ReadPoint> AddWatched(Job& job, ForwardedJob& request) {
 }
 
 // Returns false if the command needs the state of this port.
-bool AddCommand(Context& context, const Command& command, Arguments arguments,
-                ForwardedJob& request) {
+bool AddCommand(Context& context, const RedisCommand& command,
+                Arguments arguments, ForwardedJob& request) {
   if (command.has(kPure) && command.has(kPubSub | kNoScript))
     return false;  // PUBSUB, SCRIPT
   // Its reads must be remembered here.
@@ -191,7 +191,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
   for (const std::vector<std::string>& words : sent.commands) {
     const std::vector<std::string_view> arguments(words.begin(), words.end());
     std::string error;
-    const Command* const command =
+    const RedisCommand* const command =
         words.empty() ? nullptr : service.commands().Resolve(arguments, error);
     if (command == nullptr || !RunsWithin(*command))
       return absl::UnimplementedError("the master has no such command");

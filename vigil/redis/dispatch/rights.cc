@@ -23,10 +23,10 @@ constexpr std::string_view kForeignCommands =
     "vrandmember vrange vrem vsetattr vsim waitaof xackdel xcfgset xdelex "
     "xidmprecord xnack";
 
-acl::Request RequestOf(const Command& command, Arguments arguments) {
+acl::AccessRequest RequestOf(const RedisCommand& command, Arguments arguments) {
   const std::string& name = command.name;
-  acl::Request request{name, command.categories,
-                       arguments.size() > 1 ? arguments[1] : ""};
+  acl::AccessRequest request{name, command.categories,
+                             arguments.size() > 1 ? arguments[1] : ""};
   if (!command.has(kPubSub)) {
     const acl::KeyAccess access =
         acl::KeyAccessOf(name, arguments, command.has(kWrite | kMayWrite));
@@ -47,7 +47,7 @@ acl::Request RequestOf(const Command& command, Arguments arguments) {
 // sentinel's user may send REPLICAOF, which serves in its place. For the witness' secret
 // nothing else serves, because it moves the master as REPLICAOF does.
 std::optional<acl::Denial> CheckReplConf(const acl::User& user,
-                                         acl::Request request) {
+                                         acl::AccessRequest request) {
   const std::optional<acl::Denial> own = user.Check(request);
   const bool secret = Is(request.first_argument, "witness");
   if (!secret && (!own || !(Is(request.first_argument, "info") ||
@@ -62,11 +62,11 @@ std::optional<acl::Denial> CheckReplConf(const acl::User& user,
 }  // namespace
 
 std::optional<acl::Denial> CheckRights(const acl::User& user,
-                                       const Command& command,
+                                       const RedisCommand& command,
                                        Arguments arguments,
                                        bool reads_any_key) {
   if (user.allows_everything() || command.has(kNoAuth)) return std::nullopt;
-  acl::Request request = RequestOf(command, arguments);
+  acl::AccessRequest request = RequestOf(command, arguments);
   request.reads_any_key = reads_any_key;
   return command.name == "replconf" ? CheckReplConf(user, request)
                                     : user.Check(request);
@@ -89,7 +89,7 @@ acl::Dialect DialectOf(const CommandTable& table, bool all_channels) {
   const auto has_command = [&table, foreign = SplitAtSpaces(kForeignCommands)](
                                std::string_view name) {
     const std::string_view container = name.substr(0, name.find('|'));
-    return std::ranges::count(table.all(), name, &Command::name) != 0 ||
+    return std::ranges::count(table.all(), name, &RedisCommand::name) != 0 ||
            std::ranges::count(foreign, name) != 0 ||
            std::ranges::count(foreign, container) != 0 ||
            table.IsMissing(container);

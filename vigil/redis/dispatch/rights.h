@@ -14,7 +14,7 @@ namespace vigil::redis {
 // nullopt: `user` may. The denial refers to `command` and `arguments`.
 // `reads_any_key`: also keys that the arguments do not name.
 std::optional<acl::Denial> CheckRights(const acl::User& user,
-                                       const Command& command,
+                                       const RedisCommand& command,
                                        Arguments arguments,
                                        bool reads_any_key = false);
 

@@ -97,7 +97,7 @@ Plan Job::MakePlan() const {
   return queue.MakePlan(context.database, context.service.limits().databases);
 }
 
-void Plan::Add(const Command& command, Arguments arguments, int database,
+void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
                int databases) {
   if (!command.is_data()) return;
   flags |= command.flags;
@@ -167,7 +167,7 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
   return {{}, {.receipt = *receipt, .changed = true}};
 }
 
-void CommandQueue::Add(const Command& command, Arguments arguments) {
+void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
   Entry entry{&command};
   size_t size = 0;
   for (const std::string_view word : arguments) size += word.size();

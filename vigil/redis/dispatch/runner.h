@@ -28,7 +28,7 @@ struct Plan {
   uint32_t flags = 0;  // of all its commands
   size_t writes = 0;   // commands that are kWrite
 
-  void Add(const Command& command, Arguments arguments, int database,
+  void Add(const RedisCommand& command, Arguments arguments, int database,
            int databases);
   void Clear() {
     keys.clear();
@@ -50,7 +50,7 @@ struct RunResult {
 };
 
 // Whether it runs within the transaction of an EXEC, and not after it.
-inline bool RunsWithin(const Command& command) {
+inline bool RunsWithin(const RedisCommand& command) {
   return command.is_data() || command.has(kPure);
 }
 TransactOptions OptionsFor(const Plan& plan, const Service& service);
@@ -74,7 +74,7 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
 class CommandQueue {
  public:
   struct Entry {
-    const Command* command;
+    const RedisCommand* command;
     std::vector<char> bytes = {};
     std::vector<std::string_view> arguments = {};  // in `bytes`
     std::string refusal = {};  // not empty: its reply, and it does not run
@@ -94,7 +94,7 @@ class CommandQueue {
     }
   };
 
-  void Add(const Command& command, Arguments arguments);
+  void Add(const RedisCommand& command, Arguments arguments);
   void Watch(WatchedKey key);
 
   size_t size() const { return entries_.size(); }
@@ -113,8 +113,9 @@ class CommandQueue {
   bool HasAllResults() const;
   // Afterwards: runs the other commands, and writes the replies of all in order.
   // Tells `done` of each command, with its database, its time and its reply.
-  using Done = absl::FunctionRef<void(const Command&, Arguments, int database,
-                                      int64_t nanoseconds, std::string_view)>;
+  using Done =
+      absl::FunctionRef<void(const RedisCommand&, Arguments, int database,
+                             int64_t nanoseconds, std::string_view)>;
   void Finish(Context& context, Reply& reply, Done done);
 
  private:

@@ -16,7 +16,8 @@ void Count(std::atomic<uint64_t>& cell, uint64_t amount) {
 }  // namespace
 
 // Redis keeps 32 arguments of 128 bytes in its slow log.
-std::vector<std::string> Abridged(const Command& command, Arguments arguments) {
+std::vector<std::string> Abridged(const RedisCommand& command,
+                                  Arguments arguments) {
   constexpr size_t kCountMax = 32, kBytesMax = 128;
   std::vector<std::string> words;
   for (const std::string_view word : arguments) {
@@ -48,7 +49,7 @@ void Statistics::Add(Counter counter, uint64_t amount) {
   Count(Mine().counters[static_cast<size_t>(counter)], amount);
 }
 
-void Statistics::AddCall(const Command& command, int64_t nanoseconds,
+void Statistics::AddCall(const RedisCommand& command, int64_t nanoseconds,
                          bool failed) {
   if (command.number >= kCommandsMax) return;
   CommandCells& cells = Mine().commands[command.number];
@@ -57,7 +58,7 @@ void Statistics::AddCall(const Command& command, int64_t nanoseconds,
   if (failed) Count(cells.failed, 1);
 }
 
-void Statistics::AddRejection(const Command& command) {
+void Statistics::AddRejection(const RedisCommand& command) {
   if (command.number < kCommandsMax)
     Count(Mine().commands[command.number].rejected, 1);
 }
@@ -79,7 +80,7 @@ uint64_t Statistics::Get(Counter counter) const {
   return sum;
 }
 
-CommandCounts Statistics::Get(const Command& command) const {
+CommandCounts Statistics::Get(const RedisCommand& command) const {
   CommandCounts sum;
   if (command.number >= kCommandsMax) return sum;
   for (const Stripe& stripe : stripes_) {

@@ -60,7 +60,8 @@ struct SlowCommand {
 };
 
 // For SlowCommand::arguments.
-std::vector<std::string> Abridged(const Command& command, Arguments arguments);
+std::vector<std::string> Abridged(const RedisCommand& command,
+                                  Arguments arguments);
 
 class Statistics {
  public:
@@ -68,13 +69,13 @@ class Statistics {
   static constexpr size_t kCommandsMax = 512;
 
   void Add(Counter counter, uint64_t amount = 1);
-  void AddCall(const Command& command, int64_t nanoseconds, bool failed);
-  void AddRejection(const Command& command);
+  void AddCall(const RedisCommand& command, int64_t nanoseconds, bool failed);
+  void AddRejection(const RedisCommand& command);
   // `reply` begins with '-'.
   void AddError(std::string_view reply);
 
   uint64_t Get(Counter counter) const;
-  CommandCounts Get(const Command& command) const;
+  CommandCounts Get(const RedisCommand& command) const;
   // By code: "ERR", "NOAUTH".
   std::map<std::string, uint64_t> errors() const;
   SlowLog<SlowCommand>& slow_log() { return slow_log_; }

@@ -58,7 +58,7 @@ class TransactionHost final : public lua::Host {
 
   std::optional<bool> MayCall(lua::Words words) override {
     std::string ignored;
-    const Command* const command = table().Resolve(words, ignored);
+    const RedisCommand* const command = table().Resolve(words, ignored);
     if (command == nullptr) return std::nullopt;
     return eval_.MayRun(*command, words);
   }
@@ -75,7 +75,7 @@ class TransactionHost final : public lua::Host {
 
   void Dispatch(Arguments arguments, Reply& reply) {
     std::string error;
-    const Command* command = table().Resolve(arguments, error);
+    const RedisCommand* command = table().Resolve(arguments, error);
     if (command == nullptr) return reply.Error(InScriptWords(error));
     if (read_only_ && command->has(kWrite | kMayWrite) &&
         !command->has(kNoScript)) {

@@ -108,7 +108,7 @@ bool MakeRoom(Clients& clients) {
 class AsioServer {
  public:
   AsioServer(std::unique_ptr<Service> service,
-             std::shared_ptr<const ListeningSockets> sockets)
+             std::shared_ptr<const PortSockets> sockets)
       : service_(std::move(service)), sockets_(std::move(sockets)) {}
 
   ~AsioServer() {
@@ -138,7 +138,7 @@ class AsioServer {
         return started;
     }
     if (sockets_ == nullptr) {
-      const auto opened = ListeningSockets::Open(options);
+      const auto opened = PortSockets::Open(options);
       if (!opened.ok()) return opened.status();
       sockets_ = *opened;
     }
@@ -231,7 +231,7 @@ class AsioServer {
   RenewableTls tls_;  // outlives the service's workers
   const std::unique_ptr<Service> service_;
   const Subscription replicas_ = ServeReplicas(*service_);
-  std::shared_ptr<const ListeningSockets> sockets_;
+  std::shared_ptr<const PortSockets> sockets_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   size_t accepted_ = 0;
@@ -285,7 +285,7 @@ class ForkSafeServer final : public RedisServer {
 
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
     std::unique_ptr<Service> service,
-    std::shared_ptr<const ListeningSockets> sockets) {
+    std::shared_ptr<const PortSockets> sockets) {
   const std::shared_ptr<const RedisServerOptions> options = service->options();
   absl::Status status = options->Validate();
   status.Update(service->CheckAck(options->ack));

@@ -16,7 +16,7 @@ namespace vigil::redis {
 // ones, new clients wait and are not refused.
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
     std::unique_ptr<Service> service,
-    std::shared_ptr<const ListeningSockets> sockets = nullptr);
+    std::shared_ptr<const PortSockets> sockets = nullptr);
 
 }  // namespace vigil::redis
 

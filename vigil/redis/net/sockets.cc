@@ -101,13 +101,13 @@ absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port,
 
 }  // namespace
 
-ListeningSockets::~ListeningSockets() {
+PortSockets::~PortSockets() {
   if (!file.empty()) unlink(file.c_str());
 }
 
-absl::StatusOr<std::shared_ptr<ListeningSockets>> ListeningSockets::Open(
+absl::StatusOr<std::shared_ptr<PortSockets>> PortSockets::Open(
     const RedisServerOptions& options) {
-  const auto sockets = std::make_shared<ListeningSockets>();
+  const auto sockets = std::make_shared<PortSockets>();
   for (const bool tls : {false, true}) {
     const std::optional<int> port = tls ? options.tls_port : options.port;
     if (!port) continue;

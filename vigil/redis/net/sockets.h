@@ -23,12 +23,12 @@ struct ListeningSocket {
   bool relay = false;
 };
 
-struct ListeningSockets {
+struct PortSockets {
   // All that `options` name, or none. The file of a Unix socket that a dead process
   // left is replaced.
-  static absl::StatusOr<std::shared_ptr<ListeningSockets>> Open(
+  static absl::StatusOr<std::shared_ptr<PortSockets>> Open(
       const RedisServerOptions& options);
-  ~ListeningSockets();
+  ~PortSockets();
 
   std::vector<ListeningSocket> all;
   std::string file;  // of the Unix socket; removed with this object

@@ -35,7 +35,8 @@ void Channels::Configure(const RedisServerOptions& options) {
   AdjustWatches();
 }
 
-void Channels::Subscribe(Topic topic, std::string_view name, Mailbox& mailbox) {
+void Channels::Subscribe(ChannelKind topic, std::string_view name,
+                         Mailbox& mailbox) {
   {
     const MutexLock lock(mutex_);
     topics_[topic][std::string(name)].emplace(&mailbox, published_);
@@ -45,7 +46,7 @@ void Channels::Subscribe(Topic topic, std::string_view name, Mailbox& mailbox) {
   AdjustWatches();
 }
 
-void Channels::Unsubscribe(Topic topic, std::string_view name,
+void Channels::Unsubscribe(ChannelKind topic, std::string_view name,
                            Mailbox& mailbox) {
   {
     const MutexLock lock(mutex_);
@@ -137,7 +138,7 @@ void Channels::Published(const Receipt& receipt) {
 template <typename Visit>
 void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
   const bool shard = channel.starts_with(kShardPrefix);
-  const Topic topic = shard ? kShardChannel : kChannel;
+  const ChannelKind topic = shard ? kShardChannel : kChannel;
   const auto found =
       topics_[topic].find(channel.substr(shard ? kShardPrefix.size() : 0));
   if (found != topics_[topic].end()) visit(topic, found->first, found->second);
@@ -151,7 +152,7 @@ void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
 void Channels::Deliver(const Receipt& at, std::string_view channel,
                        std::string_view message) {
   const size_t bytes_max = output_bytes_max_;
-  ForEachMatch(channel, [&](Topic topic, const std::string& name,
+  ForEachMatch(channel, [&](ChannelKind topic, const std::string& name,
                             const Subscribers& subscribers) {
     constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};
     std::string encoded;
@@ -171,18 +172,19 @@ void Channels::Deliver(const Receipt& at, std::string_view channel,
 size_t Channels::CountReceivers(std::string_view channel) const {
   const MutexLock lock(mutex_);
   size_t count = 0;
-  ForEachMatch(channel, [&](Topic, const std::string&,
+  ForEachMatch(channel, [&](ChannelKind, const std::string&,
                             const Subscribers& each) { count += each.size(); });
   return count;
 }
 
-size_t Channels::CountSubscribers(Topic topic, std::string_view name) const {
+size_t Channels::CountSubscribers(ChannelKind topic,
+                                  std::string_view name) const {
   const MutexLock lock(mutex_);
   const auto found = topics_[topic].find(name);
   return found == topics_[topic].end() ? 0 : found->second.size();
 }
 
-std::vector<std::string> Channels::Names(Topic topic) const {
+std::vector<std::string> Channels::Names(ChannelKind topic) const {
   const MutexLock lock(mutex_);
   std::vector<std::string> names;
   for (const auto& [name, subscribers] : topics_[topic]) names.push_back(name);

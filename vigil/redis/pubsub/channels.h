@@ -29,7 +29,7 @@
 namespace vigil::redis {
 
 // What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name. An index.
-enum Topic : size_t { kChannel, kPattern, kShardChannel };
+enum ChannelKind : size_t { kChannel, kPattern, kShardChannel };
 inline constexpr size_t kTopics = 3;
 
 // A shard channel is the channel with this before its name.
@@ -43,9 +43,9 @@ class Channels {
   void Configure(const RedisServerOptions& options);
 
   // REQUIRES: `mailbox` is unsubscribed before it is destroyed.
-  void Subscribe(Topic topic, std::string_view name, Mailbox& mailbox);
+  void Subscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox);
   // Nothing more is pushed for it once this returns.
-  void Unsubscribe(Topic topic, std::string_view name, Mailbox& mailbox);
+  void Unsubscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox);
 
   // To the subscribers of this port alone.
   void PublishLocally(std::string_view channel, std::string_view message);
@@ -55,9 +55,9 @@ class Channels {
 
   // How many messages one on this channel becomes.
   size_t CountReceivers(std::string_view channel) const;
-  size_t CountSubscribers(Topic topic, std::string_view name) const;
+  size_t CountSubscribers(ChannelKind topic, std::string_view name) const;
   // Those with subscribers.
-  std::vector<std::string> Names(Topic topic) const;
+  std::vector<std::string> Names(ChannelKind topic) const;
 
  private:
   // For each, the last message that is not for it.

@@ -21,7 +21,7 @@
 namespace vigil::redis {
 
 class Session;
-struct Command;
+struct RedisCommand;
 
 // The two ends of a connection.
 struct Peer {
@@ -38,7 +38,7 @@ struct ClientInfo {
   std::string user;
   absl::Time connected_at;
   absl::Time active_at;
-  const Command* last_command = nullptr;
+  const RedisCommand* last_command = nullptr;
   int database = 0;
   int protocol = 2;
   size_t channels = 0;

@@ -26,10 +26,10 @@ namespace rdb = redis::rdb;
 
 using AskForStatus = absl::FunctionRef<absl::StatusOr<NodeStatus>()>;
 
-absl::StatusOr<rdb::Limits> AskForLimits(const Admin& admin) {
+absl::StatusOr<rdb::SizeLimits> AskForLimits(const Admin& admin) {
   absl::StatusOr<OptionTexts> texts = admin.ConfigGet();
   if (!texts.ok()) return texts.status();
-  rdb::Limits limits;
+  rdb::SizeLimits limits;
   if (absl::SimpleAtoi((*texts)["databases"], &limits.databases) &&
       absl::SimpleAtoi((*texts)["key_bytes_max"], &limits.key_bytes_max) &&
       absl::SimpleAtoi((*texts)["value_bytes_max"], &limits.value_bytes_max))

@@ -86,7 +86,7 @@ absl::Status KeyBuilder::Write(const std::string& value) {
   });
 }
 
-absl::Status KeyBuilder::Write(absl::Span<const Element> elements) {
+absl::Status KeyBuilder::Write(absl::Span<const PieceElement> elements) {
   const absl::Status status =
       run_(name(), [&](WriteCommands& to) { return Add(to, elements); });
   // Only the store knows how many pages they change.
@@ -95,22 +95,22 @@ absl::Status KeyBuilder::Write(absl::Span<const Element> elements) {
     const absl::Status first = Write(elements.first(half));
     return first.ok() ? Write(elements.subspan(half)) : first;
   }
-  for (const Element& each : elements)
+  for (const PieceElement& each : elements)
     lasting_ += each.expires_at == absl::InfiniteFuture();
   return status;
 }
 
 absl::Status KeyBuilder::Add(WriteCommands& to,
-                             absl::Span<const Element> elements) const {
+                             absl::Span<const PieceElement> elements) const {
   if (key_.type == ValueType::kSortedSet) {
     std::vector<std::pair<std::string_view, double>> members;
-    for (const Element& each : elements)
+    for (const PieceElement& each : elements)
       members.emplace_back(each.name, each.score);
     return to.SortedSet(name()).AddMany(members, With(ScoreOptions{})).status();
   }
   if (key_.type != ValueType::kHash) {
     std::vector<std::string_view> names;
-    for (const Element& each : elements) names.push_back(each.name);
+    for (const PieceElement& each : elements) names.push_back(each.name);
     if (key_.type == ValueType::kSet)
       return to.UnorderedSet(name()).AddMany(names, options_).status();
     return to.List(name())
@@ -119,7 +119,7 @@ absl::Status KeyBuilder::Add(WriteCommands& to,
   }
   std::vector<std::pair<std::string_view, std::string_view>> fields;
   std::map<absl::Time, std::vector<std::string_view>> expiring;
-  for (const Element& each : elements) {
+  for (const PieceElement& each : elements) {
     fields.emplace_back(each.name, each.value);
     if (each.expires_at != absl::InfiniteFuture())
       expiring[each.expires_at].push_back(each.name);
@@ -158,7 +158,7 @@ absl::Status KeyBuilder::Write(const StreamCounters& counters) {
   });
 }
 
-absl::Status KeyBuilder::Write(const Group& group) {
+absl::Status KeyBuilder::Write(const StreamGroup& group) {
   const GroupSeekOptions position{group.last_id, group.entries_read};
   return run_(name(), [&](WriteCommands& to) {
     return to.Stream(name()).Group(group.name).Create(With(position)).status();

@@ -35,12 +35,13 @@ class KeyBuilder final : public Visitor {
 
  private:
   absl::Status Write(const std::string& value);
-  absl::Status Write(absl::Span<const Element> elements);
+  absl::Status Write(absl::Span<const PieceElement> elements);
   absl::Status Write(const StreamEntry& entry);
   absl::Status Write(const StreamCounters& counters);
-  absl::Status Write(const Group& group);
+  absl::Status Write(const StreamGroup& group);
   absl::Status Write(const Consumer& consumer);
-  absl::Status Add(WriteCommands& to, absl::Span<const Element> elements) const;
+  absl::Status Add(WriteCommands& to,
+                   absl::Span<const PieceElement> elements) const;
   absl::Status Delete();
   absl::Status CheckSize();
 

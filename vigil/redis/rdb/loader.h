@@ -18,12 +18,12 @@
 
 namespace vigil::redis::rdb {
 
-inline Limits LimitsOf(const Options& options) {
+inline SizeLimits LimitsOf(const Options& options) {
   return {options.databases, options.key_bytes_max, options.value_bytes_max};
 }
 
 struct LoadPlan {
-  Limits limits = {};
+  SizeLimits limits = {};
   ImportOptions options = {.ack = Ack::kMemory};
   // Also write the keys whose time is over.
   bool keep_expired = false;

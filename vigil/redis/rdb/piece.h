@@ -39,13 +39,13 @@ inline absl::Status Naming(const Key& key, const absl::Status& status) {
 }
 
 // Of a list, a set, a sorted set or a hash.
-struct Element {
+struct PieceElement {
   std::string name = {};
   std::string value = {};                          // of a field
   absl::Time expires_at = absl::InfiniteFuture();  // of a field
   double score = 0;
 };
-using Elements = std::vector<Element>;
+using Elements = std::vector<PieceElement>;
 
 struct StreamCounters {
   StreamId last_id = {};
@@ -53,7 +53,7 @@ struct StreamCounters {
   uint64_t entries_added = 0;
 };
 
-struct Group {
+struct StreamGroup {
   std::string name;
   StreamId last_id;
   std::optional<int64_t> entries_read = {};
@@ -73,10 +73,10 @@ struct Consumer {
 // A string is one piece. A stream is its entries, its counters, and then each group with its
 // consumers.
 using Piece = std::variant<std::string, Elements, StreamEntry, StreamCounters,
-                           Group, Consumer>;
+                           StreamGroup, Consumer>;
 
 // What the store takes, as in Options. A key beyond these is unsupported.
-struct Limits {
+struct SizeLimits {
   int databases = INT32_MAX;
   size_t key_bytes_max = SIZE_MAX;
   size_t value_bytes_max =

@@ -87,7 +87,7 @@ bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
 
 }  // namespace
 
-absl::Status ReadFile(Input& in, const Limits& limits, Visitor& visitor) {
+absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor) {
   const int version = ReadVersion(in);
   Key next;
   for (uint8_t head = 0; in.ok() && Opcode{head} != Opcode::kEnd;) {

@@ -14,7 +14,7 @@ namespace vigil::redis::rdb {
 //   kDataLoss       truncated or damaged; the message has the offset
 //   kUnimplemented  a newer version or encoding
 //   others          the source's and the visitor's
-absl::Status ReadFile(Input& in, const Limits& limits, Visitor& visitor);
+absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor);
 
 // As the value of `key`. If the payload cannot be read, the visitor gets nothing, and the
 // error is kDataLoss, in the words of RESTORE.

@@ -84,7 +84,7 @@ class StreamReader {
   }
 
   void ReadGroup() {
-    Group group{in_.String(), Id()};
+    StreamGroup group{in_.String(), Id()};
     if (encoding_ >= Encoding::kStreamWithCounters) {
       if (const auto read = static_cast<int64_t>(in_.Length()); read >= 0)
         group.entries_read = read;

@@ -19,7 +19,7 @@ double ScoreOf(const std::string& text) {
 
 }  // namespace
 
-ValueReader::ValueReader(Input& in, Key key, const Limits& limits,
+ValueReader::ValueReader(Input& in, Key key, const SizeLimits& limits,
                          Visitor& visitor)
     : in_(in), key_(std::move(key)), limits_(limits), visitor_(visitor) {
   if (key_.database >= limits.databases)
@@ -117,7 +117,7 @@ void ValueReader::ReadPlain(ValueType type, Encoding encoding) {
   key_.type = type;
   const uint64_t earliest = encoding == kExpiringHash ? in_.LittleEndian(8) : 0;
   in_.Repeat([&] {
-    Element element;
+    PieceElement element;
     if (encoding == kExpiringHash) {
       if (const uint64_t later = in_.Length())
         element.expires_at = ExpiryAt(earliest + later - 1);
@@ -139,7 +139,7 @@ void ValueReader::ReadPacked(ValueType type, Packing packing,
                              bool with_expiries) {
   key_.type = type;
   Unpack(packing, [&](Unpacker& items) {
-    Element element{items.Next()};
+    PieceElement element{items.Next()};
     if (type == ValueType::kHash) element.value = items.Next();
     if (type == ValueType::kSortedSet) element.score = ScoreOf(items.Next());
     if (const int64_t at = with_expiries ? items.NextInteger() : 0)
@@ -195,7 +195,7 @@ void ValueReader::RequireNew(const std::string& name) {
               "a collection has the same name twice");
 }
 
-void ValueReader::Add(Element element) {
+void ValueReader::Add(PieceElement element) {
   constexpr size_t kPieceBytes = 256 << 10;
   in_.Require(!std::isnan(element.score), "a score is not a number");
   if (element.expires_at != absl::InfiniteFuture() &&

@@ -25,7 +25,7 @@ class ValueReader {
  public:
   static constexpr size_t kPieceElementsMax = 256;
 
-  ValueReader(Input& in, Key key, const Limits& limits, Visitor& visitor);
+  ValueReader(Input& in, Key key, const SizeLimits& limits, Visitor& visitor);
 
   // Returns whether the visitor got a whole value. As in Redis, an empty collection is none.
   bool Read(Encoding encoding, int version);
@@ -53,12 +53,12 @@ class ValueReader {
   void ReadListNode();
   double ReadTextScore();
   void SkipArray();
-  void Add(Element element);
+  void Add(PieceElement element);
   void EmitElements();
 
   Input& in_;
   Key key_;
-  const Limits& limits_;
+  const SizeLimits& limits_;
   Visitor& visitor_;
   Elements elements_;  // of the next piece
   size_t element_bytes_ = 0;

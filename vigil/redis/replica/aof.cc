@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/input_file.h"
 #include "vigil/redis/client/socket.h"
+#include "vigil/redis/replica/command_replayer.h"
 #include "vigil/redis/replica/manifest.h"
-#include "vigil/redis/replica/replayer.h"
 
 namespace vigil {
 namespace redis {
@@ -113,7 +113,7 @@ class AofLoader {
 
   Mirror& mirror_;
   const AofOptions& options_;
-  Replayer replayer_{mirror_, options_.on_unsupported};
+  CommandReplayer replayer_{mirror_, options_.on_unsupported};
   AofReport report_;
 };
 

@@ -1,4 +1,4 @@
-// RedisFollower: keeps a Link running while its node is the master of a mirror.
+// RedisFollower: keeps a MasterLink running while its node is the master of a mirror.
 #include "vigil/redis/follower.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/redis/replica/link.h"
+#include "vigil/redis/replica/master_link.h"
 
 namespace vigil {
 namespace redis {
@@ -173,7 +173,7 @@ class Follower final : public RedisFollower {
       Log(LogSeverity::kWarning, "not supported: " + part.ToString());
     };
     const absl::Status ended =
-        Link(*source, mirror, options, report, warn).Run();
+        MasterLink(*source, mirror, options, report, warn).Run();
     if (!NeedsFullSync(ended)) return ended;
     Bookmark last = mirror.bookmark();
     last.point.id.clear();

@@ -24,7 +24,8 @@ void LogDenial(Session& session, acl::DenialLog::Entry entry) {
                                       session.options().acl_log_length);
 }
 
-std::optional<acl::Denial> CheckAndLog(Session& session, const Command& command,
+std::optional<acl::Denial> CheckAndLog(Session& session,
+                                       const RedisCommand& command,
                                        Arguments arguments) {
   const acl::User& user = session.user();
   const auto denial = CheckRights(user, command, arguments);
@@ -36,7 +37,8 @@ std::optional<acl::Denial> CheckAndLog(Session& session, const Command& command,
 }
 
 // A write is not among them: a replica refuses or forwards it anyway.
-bool NeedsLinkedReplica(const SessionState& state, const Command& command) {
+bool NeedsLinkedReplica(const SessionState& state,
+                        const RedisCommand& command) {
   if (command.name == "exec")
     return (state.queue.flags() & (kReadOnly | kAllKeys)) != 0;
   return !command.has(kWrite) &&
@@ -59,7 +61,7 @@ std::string_view ConnectionRefusal(Session& session) {
   return {};
 }
 
-std::string CommandRefusal(Session& session, const Command& command,
+std::string CommandRefusal(Session& session, const RedisCommand& command,
                            Arguments arguments) {
   const SessionState& state = session.state();
   if (session.needs_auth() && !command.has(kNoAuth))
@@ -85,7 +87,7 @@ std::string CommandRefusal(Session& session, const Command& command,
   return {};
 }
 
-std::string RightsRefusal(Session& session, const Command& command,
+std::string RightsRefusal(Session& session, const RedisCommand& command,
                           Arguments arguments) {
   const auto denial = CheckAndLog(session, command, arguments);
   if (!denial) return {};
@@ -131,7 +133,7 @@ bool LogIn(Session& session, std::string_view command, std::string_view user,
 bool RenewLogin(Session& session) {
   SessionState& state = session.state();
   if (!session.service().users().Renew(state.login)) return false;
-  for (const Topic topic : {kChannel, kPattern, kShardChannel}) {
+  for (const ChannelKind topic : {kChannel, kPattern, kShardChannel}) {
     for (const std::string& name : state.subscriptions[topic]) {
       if (!session.user().AllowsChannel(name, topic == kPattern)) return false;
     }

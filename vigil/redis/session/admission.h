@@ -14,10 +14,10 @@ namespace vigil::redis {
 
 // It may evict a stranger to make room.
 std::string_view ConnectionRefusal(Session& session);
-std::string CommandRefusal(Session& session, const Command& command,
+std::string CommandRefusal(Session& session, const RedisCommand& command,
                            Arguments arguments);
 // The part of CommandRefusal that is about the user's rights.
-std::string RightsRefusal(Session& session, const Command& command,
+std::string RightsRefusal(Session& session, const RedisCommand& command,
                           Arguments arguments);
 // Before EXEC: refuses the queued commands to which the user has lost the right since.
 void RecheckQueue(Session& session);

@@ -25,7 +25,7 @@ inline constexpr std::string_view kDemotedError =
 
 class BlockingCommand {
  public:
-  BlockingCommand(Node& node, const Command& command, Arguments arguments,
+  BlockingCommand(Node& node, const RedisCommand& command, Arguments arguments,
                   int database)
       : node_(node),
         command_(command),
@@ -47,7 +47,7 @@ class BlockingCommand {
 
   // Whether to run it again now. `forwards`: a replica sends writes to its master.
   bool TakeTurn(bool forwards);
-  const Command& command() const { return command_; }
+  const RedisCommand& command() const { return command_; }
   Arguments arguments() const { return arguments_; }
 
  private:
@@ -58,7 +58,7 @@ class BlockingCommand {
   bool HasType(const KeyName& key) const;
 
   Node& node_;
-  const Command& command_;
+  const RedisCommand& command_;
   const int database_;
   std::vector<std::string> words_;
   std::vector<std::string_view> arguments_;  // in words_

@@ -57,7 +57,7 @@ Session::~Session() {
 }
 
 void Session::Reset() {
-  for (const Topic topic : {kChannel, kPattern, kShardChannel}) {
+  for (const ChannelKind topic : {kChannel, kPattern, kShardChannel}) {
     for (const std::string& name : state_.subscriptions[topic])
       service_.channels().Unsubscribe(topic, name, *mailbox_);
   }
@@ -161,7 +161,7 @@ bool Session::RunNextCommand() {
 
 void Session::Dispatch(Arguments arguments) {
   std::string error;
-  const Command* command = service_.commands().Resolve(arguments, error);
+  const RedisCommand* command = service_.commands().Resolve(arguments, error);
   info_.last_command = command;
   if (command == nullptr) {
     // A web page can make a browser send commands in the body of a request.
@@ -191,7 +191,7 @@ void Session::Dispatch(Arguments arguments) {
   if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
 }
 
-void Session::Reject(const Command* command, std::string_view error) {
+void Session::Reject(const RedisCommand* command, std::string_view error) {
   const size_t begin = output_.tail().size();
   state_.multi_failed = state_.in_multi;
   if (command != nullptr) service_.statistics().AddRejection(*command);
@@ -204,7 +204,7 @@ void Session::Reject(const Command* command, std::string_view error) {
   EndReply(begin);
 }
 
-bool Session::Paused(const Command& command) {
+bool Session::Paused(const RedisCommand& command) {
   uint32_t flags = command.flags;
   if (state_.in_multi && command.name == "exec") flags |= state_.queue.flags();
   const absl::Time until =
@@ -214,7 +214,7 @@ bool Session::Paused(const Command& command) {
   return true;
 }
 
-void Session::Execute(const Command& command, Arguments arguments) {
+void Session::Execute(const RedisCommand& command, Arguments arguments) {
   const Stopwatch stopwatch;
   Reply reply = NewReply();
   const size_t begin = reply.size();
@@ -302,7 +302,7 @@ void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
   job.context.session = this;
   job.queue.Finish(
       job.context, reply,
-      [&](const Command& command, Arguments arguments, int database,
+      [&](const RedisCommand& command, Arguments arguments, int database,
           int64_t nanoseconds, std::string_view written) {
         state_.database = database;
         Record(command, arguments, database, nanoseconds, written);
@@ -329,8 +329,9 @@ void Session::Commit(const Context& context, const RunResult& result) {
   if (!effects.monitor_lines.empty()) TellMonitors(effects.monitor_lines);
 }
 
-void Session::Record(const Command& command, Arguments arguments, int database,
-                     int64_t nanoseconds, std::string_view reply) {
+void Session::Record(const RedisCommand& command, Arguments arguments,
+                     int database, int64_t nanoseconds,
+                     std::string_view reply) {
   if (blocking_ && blocking_->has_waited())
     return;  // its first run has counted
   service_.statistics().AddCall(command, nanoseconds, reply.starts_with('-'));
@@ -369,7 +370,7 @@ bool Session::Blocks(size_t begin) {
 
 void Session::RetryBlocked() {
   if (blocking_->unblock) return Unblock(*blocking_->unblock);
-  const Command& command = blocking_->command();
+  const RedisCommand& command = blocking_->command();
   const absl::Time pause_end =
       service_.clients().PausedUntil(command.has(kWrite));
   wait_.check_at = pause_end > now_ ? pause_end : absl::InfiniteFuture();

@@ -160,15 +160,15 @@ class Session {
   void TakeChanges();
   bool RunNextCommand();
   void Dispatch(Arguments arguments);
-  void Reject(const Command* command, std::string_view error);
-  bool Paused(const Command& command);
-  void Execute(const Command& command, Arguments arguments);
+  void Reject(const RedisCommand* command, std::string_view error);
+  bool Paused(const RedisCommand& command);
+  void Execute(const RedisCommand& command, Arguments arguments);
   std::shared_ptr<Job> NewJob(CommandQueue queue, bool is_exec);
   void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
   void RunOnWorker(std::shared_ptr<Job> job, Reply& reply);
   void FinishJob(Job& job, const RunResult& result, Reply& reply);
   void Commit(const Context& context, const RunResult& result);
-  void Record(const Command& command, Arguments arguments, int database,
+  void Record(const RedisCommand& command, Arguments arguments, int database,
               int64_t nanoseconds, std::string_view reply);
   void TellMonitors(std::string_view lines);
   bool Blocks(size_t begin);

@@ -92,7 +92,7 @@ ClientOptions ClientOf(const SecurityOptions& security) {
   return client;
 }
 
-Credentials GroupCredentialsOf(const Config& config, bool as_replica) {
+ServerCredentials GroupCredentialsOf(const Config& config, bool as_replica) {
   const bool logs_in = !config.Text("masterauth").empty();
   return {logs_in ? config.Text("masteruser") : "",
           config.GroupPassword(as_replica), Addresses(config).tls()};

@@ -28,7 +28,7 @@ bool IsOpen(const SecurityOptions& security);
 // With which a Client gets into a node of `security`; without addresses.
 ClientOptions ClientOf(const SecurityOptions& security);
 // With which this server logs in to others.
-Credentials GroupCredentialsOf(const Config& config, bool as_replica);
+ServerCredentials GroupCredentialsOf(const Config& config, bool as_replica);
 
 }  // namespace vigil::redis
 

@@ -11,7 +11,7 @@ constexpr absl::Duration kPatience = absl::Milliseconds(800);
 }  // namespace
 
 absl::StatusOr<ServerConnection> ServerConnection::Open(
-    const Endpoint& server, const Credentials& credentials) {
+    const Endpoint& server, const ServerCredentials& credentials) {
   auto client = RespClient::Open(server, credentials, {kPatience});
   if (!client.ok()) return client.status();
   return ServerConnection(*std::move(client));

@@ -20,8 +20,8 @@ namespace vigil::redis {
 
 class ServerConnection : public RespClient {
  public:
-  static absl::StatusOr<ServerConnection> Open(const Endpoint& server,
-                                               const Credentials& credentials);
+  static absl::StatusOr<ServerConnection> Open(
+      const Endpoint& server, const ServerCredentials& credentials);
 
   // For commands that answer with a string. An error of the server is
   // kFailedPrecondition.

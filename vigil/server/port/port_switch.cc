@@ -31,7 +31,7 @@ bool WatchInput(const Descriptor& epoll, const Descriptor& watched,
 
 absl::StatusOr<int> PortSwitch::Listen() {
   if (epoll_.get() >= 0) return epoll_.get();
-  const auto opened = ListeningSockets::Open(options_);
+  const auto opened = PortSockets::Open(options_);
   if (!opened.ok()) return opened.status();
   redis_sockets_ = *opened;
   epoll_ = Descriptor(epoll_create1(EPOLL_CLOEXEC));

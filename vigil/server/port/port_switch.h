@@ -34,7 +34,7 @@ class PortSwitch final : public SharedPort {
   void Leave() override;
 
   // For Serve(). Call it once, after Listen.
-  std::shared_ptr<const ListeningSockets> TakeRedisSockets() {
+  std::shared_ptr<const PortSockets> TakeRedisSockets() {
     return std::move(redis_sockets_);
   }
 
@@ -59,7 +59,7 @@ class PortSwitch final : public SharedPort {
   const RedisServerOptions options_;
   const int port_;
   std::vector<Descriptor> listeners_;
-  std::shared_ptr<const ListeningSockets> redis_sockets_;
+  std::shared_ptr<const PortSockets> redis_sockets_;
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1};
   std::list<Undecided> undecided_;  // the oldest first
   std::atomic<Hosts> admitted_ = Hosts::kNone;

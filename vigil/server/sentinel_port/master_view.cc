@@ -31,7 +31,8 @@ std::string InMilliseconds(absl::Duration time) {
   return absl::StrCat(absl::ToInt64Milliseconds(time));
 }
 
-InstanceFields CommonFields(const std::string& name, const Instance& instance,
+InstanceFields CommonFields(const std::string& name,
+                            const RedisInstance& instance,
                             const std::string& flags, absl::Duration down_after,
                             absl::Time now) {
   const std::string age = InMilliseconds(now - instance.answered.value_or(now));
@@ -100,7 +101,7 @@ void MasterView::OnInfo(const std::string& name, ServerInfo info,
                         absl::Time now) {
   const auto it = servers_.find(name);
   if (it == servers_.end() || info.Text("node_id") != name) return;
-  Instance& server = it->second;
+  RedisInstance& server = it->second;
   const std::string run_id = info.Text("run_id");
   if (!server.answered && name != report_.master)
     events_.push_back({"+slave", DescribeServer(name)});
@@ -115,7 +116,7 @@ void MasterView::OnInfo(const std::string& name, ServerInfo info,
 void MasterView::UpdateServers() {
   std::vector<Endpoint> taken;
   for (const WitnessReport::Node& node : report_.nodes) {
-    Instance& server = servers_[node.name];
+    RedisInstance& server = servers_[node.name];
     Endpoint address = RedisAddressOf({.address = node.address});
     if (const auto spelt = spellings_.find(node.address);
         spelt != spellings_.end()) {
@@ -168,7 +169,7 @@ void MasterView::JudgeMaster() {
   const bool was_confirmed = std::exchange(master_.confirmed, false);
   if (named == servers_.end()) return;
   // By its first INFO, it is known how sentinel.conf spells it.
-  const Instance& server = named->second;
+  const RedisInstance& server = named->second;
   const bool may_be_wiped =
       !was_confirmed && report_.nodes.size() == 1 &&
       server.info.Number("uptime_in_seconds") < kClaimSecondsMax;
@@ -210,7 +211,7 @@ void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
   std::erase_if(sentinels_, [&](const auto& each) {
     return same(each) && each.first != id;
   });
-  Instance& sentinel = sentinels_[id];
+  RedisInstance& sentinel = sentinels_[id];
   if (!sentinel.answered) {
     events_.push_back({"+sentinel", Describe("sentinel", id, address)});
     sentinel.down = false;
@@ -272,11 +273,11 @@ void MasterView::Announce(const std::string& name, const std::string& details) {
       {name, DescribeMaster() + (details.empty() ? "" : " ") + details});
 }
 
-std::vector<SentinelEvent> MasterView::TakeEvents() {
+std::vector<PublishedEvent> MasterView::TakeEvents() {
   return std::exchange(events_, {});
 }
 
-void MasterView::SetDown(Instance& instance, bool down,
+void MasterView::SetDown(RedisInstance& instance, bool down,
                          const std::string& description) {
   if (down) instance.info = {};  // it may return as another
   if (std::exchange(instance.down, down) != down && instance.answered)
@@ -340,7 +341,7 @@ std::vector<Endpoint> MasterView::MissingServers() const {
 std::string MasterView::WhyNoSuccessor() const {
   int survivors = 0;
   bool has_successor = false;
-  for (const Instance* replica : Replicas()) {
+  for (const RedisInstance* replica : Replicas()) {
     if (replica->promotable &&
         replica->info.Text("failover_mode") == "available")
       return "";
@@ -369,8 +370,8 @@ bool MasterView::IsLeader(const std::string& id) const {
   });
 }
 
-std::vector<const Instance*> MasterView::Replicas() const {
-  std::vector<const Instance*> replicas;
+std::vector<const RedisInstance*> MasterView::Replicas() const {
+  std::vector<const RedisInstance*> replicas;
   for (const auto& [name, server] : servers_) {
     if (name != master_.name && server.address != master_.address)
       replicas.push_back(&server);
@@ -390,7 +391,7 @@ std::string MasterView::Summary() const {
 
 void MasterView::WriteMaster(Reply& reply, absl::Time now) const {
   const auto it = servers_.find(master_.name);
-  Instance shown = it == servers_.end() ? Instance{} : it->second;
+  RedisInstance shown = it == servers_.end() ? RedisInstance{} : it->second;
   shown.address = master_.address;
   shown.down = !master();
   InstanceFields more = {
@@ -411,11 +412,11 @@ void MasterView::WriteMaster(Reply& reply, absl::Time now) const {
 }
 
 void MasterView::WriteReplicas(Reply& reply, absl::Time now) const {
-  const std::vector<const Instance*> replicas = Replicas();
+  const std::vector<const RedisInstance*> replicas = Replicas();
   reply.Array(replicas.size());
-  for (const Instance* replica : replicas) {
+  for (const RedisInstance* replica : replicas) {
     const ServerInfo& info = replica->info;
-    Instance shown = *replica;
+    RedisInstance shown = *replica;
     // Clients would read from one that lacks the data.
     shown.down |= replica->kind == MemberKind::kNewcomer ||
                   info.Text("member_kind") == "newcomer";

@@ -25,14 +25,15 @@
 namespace vigil::redis {
 
 // In Redis' words. The name is also the channel.
-struct SentinelEvent {
+struct PublishedEvent {
   std::string name;
   std::string text;
-  friend bool operator==(const SentinelEvent&, const SentinelEvent&) = default;
+  friend bool operator==(const PublishedEvent&,
+                         const PublishedEvent&) = default;
 };
 
 // A server, or another sentinel.
-struct Instance {
+struct RedisInstance {
   Endpoint address = {};
   std::string run_id = {};
   bool down = true;
@@ -65,7 +66,7 @@ class MasterView {
   // An event about the master.
   void Announce(const std::string& name, const std::string& details = {});
 
-  std::vector<SentinelEvent> TakeEvents();
+  std::vector<PublishedEvent> TakeEvents();
 
   // --- Outputs.
 
@@ -83,7 +84,9 @@ class MasterView {
   // nullopt: it is down.
   std::optional<Endpoint> master() const;
   const Endpoint& last_master() const { return master_.address; }
-  const std::map<std::string, Instance>& servers() const { return servers_; }
+  const std::map<std::string, RedisInstance>& servers() const {
+    return servers_;
+  }
   int voters() const;
   // Of all sentinels that are up, the one with this id has the lowest.
   bool IsLeader(const std::string& id) const;
@@ -104,19 +107,20 @@ class MasterView {
   void JudgeMaster();
   void Confirm(const std::string& name);
   void SetObjectivelyDown(bool odown);
-  void SetDown(Instance& instance, bool down, const std::string& description);
+  void SetDown(RedisInstance& instance, bool down,
+               const std::string& description);
   std::string DescribeMaster() const;
   std::string DescribeServer(const std::string& name) const;
   std::string Describe(const std::string& type, const std::string& name,
                        const Endpoint& address) const;
-  std::vector<const Instance*> Replicas() const;
+  std::vector<const RedisInstance*> Replicas() const;
 
   MonitorConfig config_;
   WitnessReport report_;
   absl::Time reset_at_ = absl::InfinitePast();
-  std::map<std::string, Endpoint> spellings_;  // by the address of the node
-  std::map<std::string, Instance> servers_;    // by the name of the node
-  std::map<std::string, Instance> sentinels_;  // by id
+  std::map<std::string, Endpoint> spellings_;     // by the address of the node
+  std::map<std::string, RedisInstance> servers_;  // by the name of the node
+  std::map<std::string, RedisInstance> sentinels_;  // by id
   // The last one that was confirmed; at first the one of sentinel.conf.
   struct {
     std::string name;
@@ -126,7 +130,7 @@ class MasterView {
     bool odown = false;
     bool given_up = false;  // by the servers
   } master_;
-  std::vector<SentinelEvent> events_;
+  std::vector<PublishedEvent> events_;
 };
 
 }  // namespace vigil::redis

@@ -60,8 +60,8 @@ size_t Scripts::running() const {
   return jobs_.size() - std::ranges::count(jobs_, 0, &Job::pid);
 }
 
-std::vector<SentinelEvent> Scripts::Poll(absl::Time now) {
-  std::vector<SentinelEvent> failures;
+std::vector<PublishedEvent> Scripts::Poll(absl::Time now) {
+  std::vector<PublishedEvent> failures;
   const auto ended = [&](Job& job) {
     const std::string& path = job.words[0];
     int status = 0;

@@ -23,7 +23,7 @@ class Scripts {
   // The path, and the arguments.
   void Add(std::vector<std::string> words);
   // Starts and collects scripts, without waiting. Returns their failures.
-  std::vector<SentinelEvent> Poll(absl::Time now);
+  std::vector<PublishedEvent> Poll(absl::Time now);
 
   size_t queued() const { return jobs_.size(); }  // with those that run
   size_t running() const;

@@ -1,4 +1,4 @@
-#include "vigil/redis/replica/replayer.h"
+#include "vigil/redis/replica/command_replayer.h"
 
 #include <string>
 #include <string_view>
@@ -40,7 +40,7 @@ absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
 
 }  // namespace
 
-Replayer::Replayer(Mirror& mirror, OnUnsupported on_unsupported)
+CommandReplayer::CommandReplayer(Mirror& mirror, OnUnsupported on_unsupported)
     : mirror_(mirror),
       on_unsupported_(std::move(on_unsupported)),
       service_(&mirror.node(), {}) {
@@ -50,7 +50,7 @@ Replayer::Replayer(Mirror& mirror, OnUnsupported on_unsupported)
       {{kSetFieldsKeepingTtl, -4, kWrite, SetFieldsKeepingTtl, {1, 1, 1}}});
 }
 
-absl::Status Replayer::Apply(std::vector<Unit> units) {
+absl::Status CommandReplayer::Apply(std::vector<Unit> units) {
   for (Unit& unit : units) {
     for (CommandWords& sent : std::exchange(unit.commands, {})) {
       if (on_unsupported_ && DefinesFunctions(sent))
@@ -62,7 +62,7 @@ absl::Status Replayer::Apply(std::vector<Unit> units) {
   return units.empty() ? absl::OkStatus() : ApplyTranslated(units);
 }
 
-absl::Status Replayer::ApplyTranslated(std::span<const Unit> units) {
+absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
   const auto run_all = [&](Transaction& data, Bookmark& next) {
     if (next.database < 0 || next.database >= service_.limits().databases)
       return CannotReplay({"SELECT", std::to_string(next.database)},
@@ -89,10 +89,11 @@ absl::Status Replayer::ApplyTranslated(std::span<const Unit> units) {
   return first.ok() ? ApplyTranslated(units.subspan(half)) : first;
 }
 
-absl::Status Replayer::Run(const CommandWords& words, Context& context) {
+absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   std::string text;
-  const Command* const command = service_.commands().Resolve(arguments, text);
+  const RedisCommand* const command =
+      service_.commands().Resolve(arguments, text);
   const bool is_message =
       command != nullptr && command->has(kPubSub) && command->is_data();
   if (command == nullptr ||
@@ -112,10 +113,11 @@ absl::Status Replayer::Run(const CommandWords& words, Context& context) {
   return CannotReplay(words, text.substr(1, text.size() - 3));
 }
 
-Response Replayer::Read(const CommandWords& words, Context& context) {
+Response CommandReplayer::Read(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   std::string text;
-  const Command* const command = service_.commands().Resolve(arguments, text);
+  const RedisCommand* const command =
+      service_.commands().Resolve(arguments, text);
   if (command == nullptr) return {.is_error = true};
   constexpr size_t kBytesMax =
       256 << 20;  // a longer reply is cut, and so is an error

@@ -1,6 +1,6 @@
-// Store: the keys on which a rule works. A transaction implements it.
-#ifndef VIGIL_ENGINE_TYPES_STORE_H_
-#define VIGIL_ENGINE_TYPES_STORE_H_
+// RuleStore: the keys on which a rule works. A transaction implements it.
+#ifndef VIGIL_ENGINE_TYPES_RULE_STORE_H_
+#define VIGIL_ENGINE_TYPES_RULE_STORE_H_
 
 #include <cstdint>
 #include <string_view>
@@ -10,7 +10,7 @@
 
 namespace vigil::engine {
 
-class Store {
+class RuleStore {
  public:
   // It stands still.
   virtual WallTime now() = 0;
@@ -23,9 +23,9 @@ class Store {
   virtual uint64_t NewCollectionId(uint8_t physical, std::string_view key) = 0;
 
  protected:
-  ~Store() = default;
+  ~RuleStore() = default;
 };
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_TYPES_STORE_H_
+#endif  // VIGIL_ENGINE_TYPES_RULE_STORE_H_

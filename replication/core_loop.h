@@ -1,4 +1,4 @@
-// EventLoop: decides which thread runs the core. One thread at a time has the
+// CoreLoop: decides which thread runs the core. One thread at a time has the
 // turn, and takes events from the inbox to the CoreDriver.
 //
 // The thread of a link that receives a message takes the turn itself, if it is
@@ -6,8 +6,8 @@
 // The loop's own thread does the rest, and makes the ticks.
 //
 // Thread-safe. The arguments of the constructor must outlive it.
-#ifndef VIGIL_REPLICATION_EVENT_LOOP_H_
-#define VIGIL_REPLICATION_EVENT_LOOP_H_
+#ifndef VIGIL_REPLICATION_CORE_LOOP_H_
+#define VIGIL_REPLICATION_CORE_LOOP_H_
 
 #include <atomic>
 #include <cstdint>
@@ -25,12 +25,12 @@
 
 namespace vigil::replication {
 
-class EventLoop {
+class CoreLoop {
  public:
   // The thread sleeps on engine.progress(), so that progress on disk and a new
   // event wake it alike. REQUIRES: `inbox` notifies that signal.
-  EventLoop(absl::Duration tick, engine::Engine& engine, const Clock& clock,
-            Inbox& inbox, CoreDriver& driver, LinkTable& links)
+  CoreLoop(absl::Duration tick, engine::Engine& engine, const Clock& clock,
+           Inbox& inbox, CoreDriver& driver, LinkTable& links)
       : tick_(tick),
         engine_(engine),
         clock_(clock),
@@ -72,4 +72,4 @@ class EventLoop {
 
 }  // namespace vigil::replication
 
-#endif  // VIGIL_REPLICATION_EVENT_LOOP_H_
+#endif  // VIGIL_REPLICATION_CORE_LOOP_H_

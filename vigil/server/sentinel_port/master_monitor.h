@@ -1,4 +1,4 @@
-// Monitor: a sentinel's watch over one master. The shell of MasterView.
+// MasterMonitor: a sentinel's watch over one master. The shell of MasterView.
 //
 // A witness says who is master (GroupLink). The monitor's thread learns the group's name and
 // secret on a Redis port. Once a second it asks each server for INFO, greets the other sentinels
@@ -6,8 +6,8 @@
 //
 // Thread-safety: thread-safe. `on_events` is called under its lock.
 // Lifetime: the destructor waits for the thread, for seconds if servers hang.
-#ifndef VIGIL_SERVER_SENTINEL_PORT_MONITOR_H_
-#define VIGIL_SERVER_SENTINEL_PORT_MONITOR_H_
+#ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
+#define VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 
 #include <atomic>
 #include <functional>
@@ -27,7 +27,7 @@
 
 namespace vigil::redis {
 
-class Monitor {
+class MasterMonitor {
  public:
   // The sentinel. It outlives its monitors.
   struct Owner {
@@ -36,12 +36,12 @@ class Monitor {
     const Process& process;
     std::string id;
     Endpoint announce;
-    std::function<void(MasterView&, const std::vector<SentinelEvent>&)>
+    std::function<void(MasterView&, const std::vector<PublishedEvent>&)>
         on_events;
   };
 
-  Monitor(const MonitorConfig& config, const Owner& owner);
-  ~Monitor();
+  MasterMonitor(const MonitorConfig& config, const Owner& owner);
+  ~MasterMonitor();
 
   // kResourceExhausted: the system refuses the thread.
   absl::Status Start();
@@ -95,4 +95,4 @@ class Monitor {
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_SERVER_SENTINEL_PORT_MONITOR_H_
+#endif  // VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_

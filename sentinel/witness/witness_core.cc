@@ -1,4 +1,4 @@
-#include "sentinel/witness/witness.h"
+#include "sentinel/witness/witness_core.h"
 
 #include <algorithm>
 #include <map>
@@ -36,7 +36,7 @@ auto RankOfSuccessor(const MemberView& view) {
 
 }  // namespace
 
-Witness::Witness(const Options& options, MonoTime now)
+WitnessCore::WitnessCore(const Options& options, MonoTime now)
     : options_(options),
       master_seen_at_(now),
       hurry_until_(now),
@@ -45,7 +45,7 @@ Witness::Witness(const Options& options, MonoTime now)
   Handle(OptionsChanged{options});
 }
 
-std::vector<Ask> Witness::Step(const Event& event, MonoTime now) {
+std::vector<Ask> WitnessCore::Step(const Event& event, MonoTime now) {
   now_ = now;
   // This process has stalled, so the silence was its own.
   if (now - wake_ > options_.tilt_threshold()) {
@@ -58,7 +58,7 @@ std::vector<Ask> Witness::Step(const Event& event, MonoTime now) {
   return SendPings();
 }
 
-void Witness::Handle(const Answered& answered) {
+void WitnessCore::Handle(const Answered& answered) {
   if (!list_.nodes().contains(answered.from)) return;
   Watched& node = list_.nodes().at(answered.from);
   node.detector.Answered(now_);
@@ -86,7 +86,7 @@ void Witness::Handle(const Answered& answered) {
     epoch_ = std::max(epoch_, pong.epoch);
 }
 
-void Witness::Handle(const AskFailed& failed) {
+void WitnessCore::Handle(const AskFailed& failed) {
   if (!list_.nodes().contains(failed.to)) return;
   Watched& node = list_.nodes().at(failed.to);
   node.failure = failed.why;
@@ -96,7 +96,7 @@ void Witness::Handle(const AskFailed& failed) {
     node.due = std::min(node.due, now_ + options_.refusal_retry());
 }
 
-void Witness::Handle(const OptionsChanged& changed) {
+void WitnessCore::Handle(const OptionsChanged& changed) {
   options_.down_after = changed.options.down_after;
   testimony_.quorum = changed.options.quorum;
   testimony_.valid_for = options_.opinion_validity();
@@ -108,19 +108,19 @@ void Witness::Handle(const OptionsChanged& changed) {
   }
 }
 
-void Witness::Handle(const FailoverAsked& asked) {
+void WitnessCore::Handle(const FailoverAsked& asked) {
   if (asked.epoch != 0 && asked.epoch != last_master_.epoch.number) return;
   testimony_.ousted = last_master_.id;
   ousted_until_ = asked.deadline;
 }
 
-void Witness::Handle(const PingsAsked&) {
+void WitnessCore::Handle(const PingsAsked&) {
   for (auto& [address, node] : list_.nodes()) PingSoon(node);
 }
 
 // --- Whom it supports
 
-bool Witness::IsMaster(const Watched& node) const {
+bool WitnessCore::IsMaster(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
   if (view.role != Role::kMaster || !view.healthy ||
@@ -134,7 +134,7 @@ bool Witness::IsMaster(const Watched& node) const {
   return RankOfMaster(view) > RankOfMaster(last_master_);
 }
 
-const Watched* Witness::ChooseMaster() const {
+const Watched* WitnessCore::ChooseMaster() const {
   // Not one that only was the first to answer.
   const Watched* present = nullptr;
   for (const auto& [address, node] : list_.nodes()) {
@@ -157,7 +157,7 @@ const Watched* Witness::ChooseMaster() const {
   return best;
 }
 
-bool Witness::IsPromotable(const Watched& node) const {
+bool WitnessCore::IsPromotable(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
   // A newcomer that is not formed has only a part of the data.
@@ -170,7 +170,7 @@ bool Witness::IsPromotable(const Watched& node) const {
               kOutdatedAfter * options_.down_after);
 }
 
-NodeId Witness::ChooseSuccessor() const {
+NodeId WitnessCore::ChooseSuccessor() const {
   const MemberView* best = nullptr;
   for (const auto& [address, node] : list_.nodes()) {
     // It may be the master.
@@ -188,7 +188,7 @@ NodeId Witness::ChooseSuccessor() const {
                                                               : best->id;
 }
 
-void Witness::Judge() {
+void WitnessCore::Judge() {
   if (now_ >= ousted_until_) testimony_.ousted = {};
   const std::pair before(testimony_.supported, testimony_.master.has_value());
   if (const Watched* const master = ChooseMaster()) {
@@ -210,12 +210,12 @@ void Witness::Judge() {
 // --- Pings
 
 // Not at once, or each answer could cause the next question.
-void Witness::PingSoon(Watched& node) {
+void WitnessCore::PingSoon(Watched& node) {
   if (node.due > now_)
     node.due = std::clamp(node.sent_at + absl::Milliseconds(5), now_, node.due);
 }
 
-std::vector<Ask> Witness::SendPings() {
+std::vector<Ask> WitnessCore::SendPings() {
   std::vector<Ask> asks;
   wake_ = now_ + options_.ping_period();
   for (auto& [address, node] : list_.nodes()) {
@@ -242,7 +242,7 @@ std::vector<Ask> Witness::SendPings() {
   return asks;
 }
 
-WitnessReport Witness::report() const {
+WitnessReport WitnessCore::report() const {
   WitnessReport report{.epoch = last_master_.epoch.number};
   std::map<std::string, WitnessReport::Node> nodes;
   // Until it is replaced, an ousted master takes writes.
@@ -279,7 +279,7 @@ WitnessReport Witness::report() const {
   return report;
 }
 
-std::string Witness::Trouble(MonoTime now) const {
+std::string WitnessCore::Trouble(MonoTime now) const {
   std::string text;
   for (const auto& [address, node] : list_.nodes()) {
     if (node.IsUp(now)) return {};

@@ -1,8 +1,8 @@
-// Replayer: applies Redis' command stream to a Mirror, with the commands of the Redis port.
+// CommandReplayer: applies Redis' command stream to a Mirror, with the commands of the Redis port.
 //
 // Thread-safety: thread-compatible. Lifetime: the mirror outlives it.
-#ifndef VIGIL_REDIS_REPLICA_REPLAYER_H_
-#define VIGIL_REDIS_REPLICA_REPLAYER_H_
+#ifndef VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
+#define VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 
 #include <functional>
 #include <span>
@@ -19,10 +19,10 @@ namespace vigil::redis {
 
 using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 
-class Replayer {
+class CommandReplayer {
  public:
   // `on_unsupported` is told of the functions that are left out.
-  explicit Replayer(Mirror& mirror, OnUnsupported on_unsupported = {});
+  explicit CommandReplayer(Mirror& mirror, OnUnsupported on_unsupported = {});
 
   // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
   // bookmark stands before the unit that has failed.
@@ -43,4 +43,4 @@ class Replayer {
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_REDIS_REPLICA_REPLAYER_H_
+#endif  // VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_

@@ -1,4 +1,4 @@
-#include "vigil/server/sentinel_port/monitor.h"
+#include "vigil/server/sentinel_port/master_monitor.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,7 +19,7 @@ constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
 
 }  // namespace
 
-Monitor::Monitor(const MonitorConfig& config, const Owner& owner)
+MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
     : owner_(owner),
       view_(config),
       link_({[this](const WitnessReport& report) { OnReport(report); },
@@ -35,32 +35,32 @@ Monitor::Monitor(const MonitorConfig& config, const Owner& owner)
   }
 }
 
-Monitor::~Monitor() {
+MasterMonitor::~MasterMonitor() {
   stopping_ = true;
   news_.Notify();
   thread_.Join();
 }
 
-absl::Status Monitor::Start() {
+absl::Status MasterMonitor::Start() {
   auto thread = Thread::Start("vigil-monitor", [this] { Run(); });
   if (!thread.ok()) return thread.status();
   thread_ = *std::move(thread);
   return absl::OkStatus();
 }
 
-void Monitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
+void MasterMonitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
   const MutexLock lock(mutex_);
   use(view_);
-  const std::vector<SentinelEvent> events = view_.TakeEvents();
+  const std::vector<PublishedEvent> events = view_.TakeEvents();
   if (!events.empty()) owner_.on_events(view_, events);
 }
 
-MasterView Monitor::Snapshot() {
+MasterView MasterMonitor::Snapshot() {
   const MutexLock lock(mutex_);
   return view_;
 }
 
-void Monitor::OnReport(const WitnessReport& report) {
+void MasterMonitor::OnReport(const WitnessReport& report) {
   bool is_failover = false;
   WithView([&](MasterView& view) {
     is_failover =
@@ -71,14 +71,14 @@ void Monitor::OnReport(const WitnessReport& report) {
   if (!is_failover) news_.Notify();  // questions would slow a failover down
 }
 
-absl::StatusOr<ServerConnection> Monitor::ConnectTo(
+absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(
     const Endpoint& server, const MonitorConfig& config) const {
   return ServerConnection::Open(
       server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});
 }
 
-bool Monitor::Answers(const Endpoint& server,
-                      const MonitorConfig& config) const {
+bool MasterMonitor::Answers(const Endpoint& server,
+                            const MonitorConfig& config) const {
   auto connection = ConnectTo(server, config);
   return !absl::IsUnavailable(connection.ok() ? connection->Info().status()
                                               : connection.status());
@@ -86,7 +86,7 @@ bool Monitor::Answers(const Endpoint& server,
 
 // --- Commands
 
-absl::Status Monitor::Failover() {
+absl::Status MasterMonitor::Failover() {
   const MasterView seen = Snapshot();
   const std::shared_ptr<Witness> witness = link_.witness();
   const std::shared_ptr<Client> client = link_.client();
@@ -100,13 +100,13 @@ absl::Status Monitor::Failover() {
   return absl::OkStatus();
 }
 
-void Monitor::Reset() {
+void MasterMonitor::Reset() {
   resetting_ = true;
   news_.Notify();
 }
 
 // Sentinels that do this at the same time choose the same servers, so the floor holds.
-void Monitor::RemoveTheDead(const MasterView& seen) {
+void MasterMonitor::RemoveTheDead(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   if (!client || !seen.master()) return;
   int spare_voters = seen.voters() - AutopilotOptions().min_members;
@@ -125,7 +125,7 @@ void Monitor::RemoveTheDead(const MasterView& seen) {
 
 // --- The thread
 
-void Monitor::Run() {
+void MasterMonitor::Run() {
   uint64_t seen = 0;
   for (absl::Duration pause = kRoundPauseMin; !stopping_;) {
     if (resetting_.exchange(false)) {
@@ -144,7 +144,7 @@ void Monitor::Run() {
   }
 }
 
-void Monitor::Round() {
+void MasterMonitor::Round() {
   WithView([](MasterView& view) { view.Tick(absl::Now()); });
   const MasterView seen = Snapshot();
   if (!seen.master() || seen.config().auth_pass != own_.password)
@@ -169,7 +169,7 @@ void Monitor::Round() {
 }
 
 // Asks a Redis port for its node's address, and how to get in there.
-void Monitor::Identify(const Endpoint& server, const MasterView& seen) {
+void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   const MonitorConfig& config = seen.config();
   auto connection = ConnectTo(server, config);
   const auto info = connection.ok() ? connection->Info() : connection.status();
@@ -194,8 +194,8 @@ void Monitor::Identify(const Endpoint& server, const MasterView& seen) {
   own_.password = config.auth_pass;
 }
 
-bool Monitor::LearnSecret(ServerConnection& server,
-                          const MonitorConfig& config) {
+bool MasterMonitor::LearnSecret(ServerConnection& server,
+                                const MonitorConfig& config) {
   const auto told = server.Call({"REPLCONF", "WITNESS"});
   if (absl::IsUnavailable(told.status())) return false;
   // A passing error must not replace a secret that works.
@@ -210,7 +210,7 @@ bool Monitor::LearnSecret(ServerConnection& server,
   return true;
 }
 
-void Monitor::Link(const MasterView& seen) {
+void MasterMonitor::Link(const MasterView& seen) {
   if (own_.group.empty()) return;
   WitnessOptions options{.group = own_.group,
                          .addresses = seen.Seeds(),
@@ -228,8 +228,8 @@ void Monitor::Link(const MasterView& seen) {
   WarnOnce("Cannot watch " + seen.config().name, link_.Update(options, nodes));
 }
 
-void Monitor::Ask(const std::string& name, const Endpoint& address,
-                  const MonitorConfig& config) {
+void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
+                        const MonitorConfig& config) {
   const std::string key = address.ToString();
   if (!own_.connections.contains(key)) {
     auto opened = ConnectTo(address, config);
@@ -265,7 +265,7 @@ void Monitor::Ask(const std::string& name, const Endpoint& address,
 }
 
 // Once for each run of a node, so that sentinels whose files differ do not fight.
-void Monitor::PassOnTimes(const MasterView& seen) {
+void MasterMonitor::PassOnTimes(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   const OptionChanges times = TimesOf(seen.config());
   const OptionTexts texts = {

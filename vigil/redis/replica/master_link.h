@@ -1,13 +1,13 @@
-// Link: one connection to the Redis that a store follows; the shell around Psync.
+// MasterLink: one connection to the Redis that a store follows; the shell around Psync.
 //
 //   socket ─▶ Psync ─┬─ snapshot ─▶ a file without a name ─▶ LoadSnapshot ─┬─▶ Mirror
-//                    └─ units ─────────────────────────────▶ Replayer ─────┘
+//                    └─ units ─────────────────────────────▶ CommandReplayer ─────┘
 //
 // The store keeps its former copy until all of the snapshot has arrived, and has been checked.
 //
 // Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
-#ifndef VIGIL_REDIS_REPLICA_LINK_H_
-#define VIGIL_REDIS_REPLICA_LINK_H_
+#ifndef VIGIL_REDIS_REPLICA_MASTER_LINK_H_
+#define VIGIL_REDIS_REPLICA_MASTER_LINK_H_
 
 #include <functional>
 #include <string>
@@ -17,17 +17,18 @@
 #include "engine/base/input_file.h"
 #include "vigil/redis/client/openssl_resp_client.h"
 #include "vigil/redis/follower.h"
-#include "vigil/redis/replica/replayer.h"
+#include "vigil/redis/replica/command_replayer.h"
 
 namespace vigil::redis {
 
-class Link {
+class MasterLink {
  public:
   // Is told what the link begins to do, and whether Redis' writes are now arriving.
   using Report = std::function<void(const std::string& news, bool linked)>;
 
-  Link(RespClient& redis, Mirror& mirror, const RedisFollowerOptions& options,
-       Report report, OnUnsupported on_unsupported);
+  MasterLink(RespClient& redis, Mirror& mirror,
+             const RedisFollowerOptions& options, Report report,
+             OnUnsupported on_unsupported);
 
   // Returns why it has ended.
   //   kOutOfRange     the stream cannot take the store any further, but a snapshot can
@@ -45,10 +46,10 @@ class Link {
   const Report report_;
   const OnUnsupported on_unsupported_;
   Psync psync_;
-  Replayer replayer_{mirror_, on_unsupported_};
+  CommandReplayer replayer_{mirror_, on_unsupported_};
   InputFile snapshot_;
 };
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_REDIS_REPLICA_LINK_H_
+#endif  // VIGIL_REDIS_REPLICA_MASTER_LINK_H_

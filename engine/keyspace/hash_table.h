@@ -1,4 +1,4 @@
-// Table: the hash table of one shard. It finds cells by their key, and grows
+// HashTable: the hash table of one shard. It finds cells by their key, and grows
 // without a pause.
 //
 //   directory (top bits of the position)     segment: 2 to 62 buckets of 8 slots
@@ -24,8 +24,8 @@
 // else happens meanwhile.
 //
 // Thread-safety: thread-compatible. Lifetime: the caller owns the cells.
-#ifndef VIGIL_ENGINE_KEYSPACE_TABLE_H_
-#define VIGIL_ENGINE_KEYSPACE_TABLE_H_
+#ifndef VIGIL_ENGINE_KEYSPACE_HASH_TABLE_H_
+#define VIGIL_ENGINE_KEYSPACE_HASH_TABLE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -39,16 +39,16 @@
 
 namespace vigil::engine {
 
-class Table {
+class HashTable {
  public:
   static constexpr uint64_t kPositionEnd = uint64_t{1} << 48;
 
   // `seed` is that of HashKey(), because a split hashes keys again. `pool`
   // outlives the table.
-  Table(uint64_t seed, PageSource& pool);
-  ~Table();
-  Table(Table&& other) noexcept;
-  Table& operator=(Table&&) = delete;
+  HashTable(uint64_t seed, PageSource& pool);
+  ~HashTable();
+  HashTable(HashTable&& other) noexcept;
+  HashTable& operator=(HashTable&&) = delete;
 
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key) const;
   // Likewise, but finds the cell of this hash for which is_it(cell) returns
@@ -112,7 +112,7 @@ class Table {
     Summary& summary() { return *summary_; }
 
    private:
-    friend class Table;
+    friend class HashTable;
     static constexpr size_t kAhead = 16;  // slots whose cells are prefetched
     Group(uint64_t* slots, size_t count, Summary* summary)
         : slots_(slots), slot_count_(count), summary_(summary) {}
@@ -219,7 +219,7 @@ class Table {
 };
 
 template <typename IsIt>
-Cell* Table::FindByHash(uint64_t hash, IsIt is_it) const {
+Cell* HashTable::FindByHash(uint64_t hash, IsIt is_it) const {
   Cell* found = nullptr;
   ForEachTagged(hash, [&](Cell* cell) {
     if (!is_it(static_cast<const Cell&>(*cell))) return false;
@@ -230,9 +230,9 @@ Cell* Table::FindByHash(uint64_t hash, IsIt is_it) const {
 }
 
 template <typename Visit>
-void Table::Sample(uint64_t position, uint64_t random, size_t count,
-                   bool expiring_only, Visit visit) const {
-  const Group group = const_cast<Table*>(this)->Step(position);
+void HashTable::Sample(uint64_t position, uint64_t random, size_t count,
+                       bool expiring_only, Visit visit) const {
+  const Group group = const_cast<HashTable*>(this)->Step(position);
   const size_t first = static_cast<size_t>(random % group.slot_count_);
   for (size_t i = 0; i < group.slot_count_ && count > 0; ++i) {
     const uint64_t slot = group.slots_[(first + i) % group.slot_count_];
@@ -243,7 +243,7 @@ void Table::Sample(uint64_t position, uint64_t random, size_t count,
 }
 
 template <typename Visit>
-void Table::Group::ForEach(Visit visit) const {
+void HashTable::Group::ForEach(Visit visit) const {
   for (size_t i = 0; i < slot_count_; ++i) {
     Prefetch(i + kAhead, kAddressMask);
     if (slots_[i] != 0) visit(static_cast<const Cell&>(*CellIn(slots_[i])));
@@ -251,7 +251,7 @@ void Table::Group::ForEach(Visit visit) const {
 }
 
 template <typename Visit>
-void Table::Group::ForEachExpiring(Visit visit) const {
+void HashTable::Group::ForEachExpiring(Visit visit) const {
   for (size_t i = 0; i < slot_count_; ++i) {
     Prefetch(i + kAhead, kExpiresBit);
     if ((slots_[i] & kExpiresBit) == 0) continue;
@@ -260,7 +260,7 @@ void Table::Group::ForEachExpiring(Visit visit) const {
 }
 
 template <typename Move>
-void Table::Group::Update(Move move) {
+void HashTable::Group::Update(Move move) {
   for (size_t i = 0; i < slot_count_; ++i) {
     Prefetch(i + kAhead, kAddressMask);
     if (slots_[i] == 0) continue;
@@ -271,4 +271,4 @@ void Table::Group::Update(Move move) {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_KEYSPACE_TABLE_H_
+#endif  // VIGIL_ENGINE_KEYSPACE_HASH_TABLE_H_

@@ -1,4 +1,4 @@
-// Leases: the master's note of which missing keys are being loaded, so that an
+// LoadLeases: the master's note of which missing keys are being loaded, so that an
 // invalidation wins over a load that began before it (Nishtala et al., "Scaling
 // Memcache at Facebook", section 3.2.1). The data cannot tell: the delete of a
 // missing key leaves no trace in them.
@@ -8,15 +8,15 @@
 //                                that names the key
 //
 // A write revokes *before* it is applied. So a fill either finds its lease gone, or
-// is applied first, and then overwritten. Leases are in memory only, and end with
+// is applied first, and then overwritten. LoadLeases are in memory only, and end with
 // the opening of the write gate in which they were given: another master may have
 // taken writes since. To lose a lease is always safe; its value is not stored.
 //
 // DeletePrefix cannot name the missing keys, so it sends a kRevokePrefix.
 //
 // Thread-safety: thread-safe. While there is no lease, Revoke takes no lock.
-#ifndef VIGIL_INTERNAL_WRITE_LEASES_H_
-#define VIGIL_INTERNAL_WRITE_LEASES_H_
+#ifndef VIGIL_INTERNAL_WRITE_LOAD_LEASES_H_
+#define VIGIL_INTERNAL_WRITE_LOAD_LEASES_H_
 
 #include <atomic>
 #include <cstddef>
@@ -31,14 +31,14 @@
 
 namespace vigil {
 
-class Leases {
+class LoadLeases {
  public:
   // Loaders that throw, or whose node dies, leave their leases behind. At so many,
   // which take about 12 MB, all are dropped.
   static constexpr size_t kLeasesMax = 1 << 16;
 
   // `seed` is random, so that no other master gives the same numbers.
-  explicit Leases(uint64_t seed) : seed_(seed), last_(seed / 2) {}
+  explicit LoadLeases(uint64_t seed) : seed_(seed), last_(seed / 2) {}
 
   // Returns the lease for the key of `operation`, never 0. All callers get the same
   // one until it is revoked. `gate`: Engine::gate().
@@ -79,4 +79,4 @@ class Leases {
 
 }  // namespace vigil
 
-#endif  // VIGIL_INTERNAL_WRITE_LEASES_H_
+#endif  // VIGIL_INTERNAL_WRITE_LOAD_LEASES_H_

@@ -1,4 +1,4 @@
-#include "vigil/internal/write/leases.h"
+#include "vigil/internal/write/load_leases.h"
 
 #include <algorithm>
 
@@ -6,11 +6,11 @@
 
 namespace vigil {
 
-uint64_t Leases::HashOf(int database, std::string_view key) const {
+uint64_t LoadLeases::HashOf(int database, std::string_view key) const {
   return engine::HashKey(static_cast<uint8_t>(database), key, seed_);
 }
 
-uint64_t Leases::Acquire(const Operation& operation, uint64_t gate) {
+uint64_t LoadLeases::Acquire(const Operation& operation, uint64_t gate) {
   const uint64_t hash = HashOf(operation.database, operation.key);
   MutexLock lock(mu_);
   if (leases_.size() == kLeasesMax) leases_.clear();
@@ -25,7 +25,8 @@ uint64_t Leases::Acquire(const Operation& operation, uint64_t gate) {
   return lease.number;
 }
 
-bool Leases::Holds(const Operation& operation, uint64_t lease, uint64_t gate) {
+bool LoadLeases::Holds(const Operation& operation, uint64_t lease,
+                       uint64_t gate) {
   const uint64_t hash = HashOf(operation.database, operation.key);
   MutexLock lock(mu_);
   const auto found = leases_.find(hash);
@@ -33,8 +34,8 @@ bool Leases::Holds(const Operation& operation, uint64_t lease, uint64_t gate) {
          found->second.gate == gate;
 }
 
-bool Leases::Claim(const Operation& operation, uint64_t lease, MonoTime now,
-                   absl::Duration length) {
+bool LoadLeases::Claim(const Operation& operation, uint64_t lease, MonoTime now,
+                       absl::Duration length) {
   const uint64_t hash = HashOf(operation.database, operation.key);
   MutexLock lock(mu_);
   const auto found = leases_.find(hash);
@@ -45,7 +46,7 @@ bool Leases::Claim(const Operation& operation, uint64_t lease, MonoTime now,
   return true;
 }
 
-void Leases::RevokePrefix(const Operation& operation) {
+void LoadLeases::RevokePrefix(const Operation& operation) {
   const std::string_view head = operation.key.substr(0, kHeadBytes);
   MutexLock lock(mu_);
   std::erase_if(leases_, [&](const auto& each) {
@@ -55,7 +56,7 @@ void Leases::RevokePrefix(const Operation& operation) {
   any_ = !leases_.empty();
 }
 
-void Leases::RevokeSome(const Command& command) {
+void LoadLeases::RevokeSome(const Command& command) {
   MutexLock lock(mu_);
   if (command.kind == Command::Kind::kFlushDatabase ||
       command.kind == Command::Kind::kFlushAll ||

@@ -1,4 +1,4 @@
-#include "replication/event_loop.h"
+#include "replication/core_loop.h"
 
 #include <algorithm>
 #include <optional>
@@ -19,7 +19,7 @@ constexpr int kEventsPerTurnMax = 16;
 
 }  // namespace
 
-void EventLoop::Start(std::function<void()> on_tick) {
+void CoreLoop::Start(std::function<void()> on_tick) {
   {
     const MutexLock turn(turn_);  // links may exist already
     driver_.dropped().Recover();
@@ -27,7 +27,7 @@ void EventLoop::Start(std::function<void()> on_tick) {
   thread_ = Thread("vigil-repl", [this, on_tick] { Run(on_tick); });
 }
 
-void EventLoop::Stop() {
+void CoreLoop::Stop() {
   stopped_ = true;
   inbox_.Close();  // releases the threads that wait for room in it
   engine_.progress().Notify();
@@ -35,7 +35,7 @@ void EventLoop::Stop() {
   const MutexLock last_turn(turn_);  // of a network thread
 }
 
-void EventLoop::Run(const std::function<void()>& on_tick) {
+void CoreLoop::Run(const std::function<void()>& on_tick) {
   MonoTime tick_at = clock_.Mono();
   while (!stopped_) {
     const uint64_t seen = engine_.progress().Seen();
@@ -65,7 +65,7 @@ void EventLoop::Run(const std::function<void()>& on_tick) {
 // Without a disk each record is progress, and for the only voter of a group each write
 // to the disk is a commit. Waking this thread for each would cost writers more than the
 // writes do. Otherwise LogTracker::AwaitDisk decides which progress wakes it.
-void EventLoop::Sleep(uint64_t seen, MonoTime until) {
+void CoreLoop::Sleep(uint64_t seen, MonoTime until) {
   Signal& wakeup = engine_.progress();
   if (polls_left_ > 0) {
     --polls_left_;
@@ -83,7 +83,7 @@ void EventLoop::Sleep(uint64_t seen, MonoTime until) {
 
 // A thread that finds the turn taken returns. The holder checks the inbox again
 // after it has released the turn, as this loop does, so nothing stays there.
-void EventLoop::TakeTurn() {
+void CoreLoop::TakeTurn() {
   while (inbox_.waiting() > 0) {
     if (!turn_.TryLock()) return;
     int events = 0;
@@ -95,7 +95,7 @@ void EventLoop::TakeTurn() {
 }
 
 // False: nothing is left to do.
-bool EventLoop::ProcessNext() {
+bool CoreLoop::ProcessNext() {
   std::optional<Event> event = inbox_.Take();
   if (driver_.ReportProgress()) {
     reported_last_ = driver_.log().reported().last;

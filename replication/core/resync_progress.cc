@@ -1,4 +1,4 @@
-#include "replication/core/resync.h"
+#include "replication/core/resync_progress.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,14 +7,14 @@
 
 namespace vigil::replication {
 
-Resync::Resync(const Welcome& welcome, LinkId link)
+ResyncProgress::ResyncProgress(const Welcome& welcome, LinkId link)
     : welcome_(welcome),
       link_(link),
       last_(welcome.from),
       cursor_(welcome.snapshot_begin) {}
 
-void Resync::Begin(const History& history, uint64_t last,
-                   Actions& actions) const {
+void ResyncProgress::Begin(const History& history, uint64_t last,
+                           Actions& actions) const {
   const uint64_t common =
       CommonIndex(history, last, welcome_.history, welcome_.target);
   if (common < last) {
@@ -30,19 +30,19 @@ void Resync::Begin(const History& history, uint64_t last,
       BeginStaging{link_, welcome_.from, welcome_.keys, welcome_.hash_seed});
 }
 
-StagedSync Resync::ResumePoint() const {
+StagedSync ResyncProgress::ResumePoint() const {
   return {.epoch = welcome_.epoch,
           .last = last_,
           .at = {.begin = welcome_.snapshot_begin, .at = cursor_},
           .snapshot_complete = exact_at_ != 0};
 }
 
-bool Resync::IsResumedBy(const Welcome& welcome) const {
+bool ResyncProgress::IsResumedBy(const Welcome& welcome) const {
   return welcome.full && welcome.epoch == welcome_.epoch &&
          welcome.from == last_;
 }
 
-void Resync::Resume(const Welcome& welcome, LinkId link) {
+void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
   link_ = link;
   const Welcome previous = std::exchange(welcome_, welcome);
   welcome_.snapshot_begin = previous.snapshot_begin;
@@ -50,12 +50,13 @@ void Resync::Resume(const Welcome& welcome, LinkId link) {
   if (exact_at_ != 0) exact_at_ = std::max(exact_at_, welcome_.target);
 }
 
-void Resync::RequestKeys(std::vector<std::string> pieces, Actions& actions) {
+void ResyncProgress::RequestKeys(std::vector<std::string> pieces,
+                                 Actions& actions) {
   pieces_ = std::move(pieces);
   RequestNextPiece(actions);
 }
 
-void Resync::RequestNextPiece(Actions& actions) {
+void ResyncProgress::RequestNextPiece(Actions& actions) {
   RewindKeys piece{.records = std::move(pieces_.back())};
   pieces_.pop_back();
   piece.more = !pieces_.empty();
@@ -63,13 +64,13 @@ void Resync::RequestNextPiece(Actions& actions) {
   actions.push_back(SendKeys{link_, std::move(piece)});
 }
 
-void Resync::OnEntries(Entries entries, Actions& actions) {
+void ResyncProgress::OnEntries(Entries entries, Actions& actions) {
   cursor_ = entries.at;
   actions.push_back(
       StageEntries{link_, std::move(entries.records), entries.floor});
 }
 
-void Resync::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
+void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
   piece_requested_ = false;
   if (!pieces_.empty()) return RequestNextPiece(actions);
   // No entry follows, so no record need be held back any more.
@@ -78,7 +79,7 @@ void Resync::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
 }
 
 // The configurations are persisted, and the records synced, by the switch.
-void Resync::OnRecords(
+void ResyncProgress::OnRecords(
     Records records, const std::vector<ConfigurationLog::Entry>& configurations,
     Actions& actions) {
   welcome_.configurations.AppendMissing(configurations);
@@ -86,9 +87,11 @@ void Resync::OnRecords(
   last_ = records.last;
 }
 
-bool Resync::IsExact() const { return exact_at_ != 0 && last_ >= exact_at_; }
+bool ResyncProgress::IsExact() const {
+  return exact_at_ != 0 && last_ >= exact_at_;
+}
 
-void Resync::Commit(MemberState& state, Actions& actions) const {
+void ResyncProgress::Commit(MemberState& state, Actions& actions) const {
   state.lineage = welcome_.lineage;
   state.history = welcome_.history;
   if (is_rewind()) {

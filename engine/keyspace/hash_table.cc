@@ -1,4 +1,4 @@
-#include "engine/keyspace/table.h"
+#include "engine/keyspace/hash_table.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -29,7 +29,7 @@ inline void KeepCall() { asm volatile(""); }
 
 }  // namespace
 
-struct alignas(kCacheLine) Table::Segment {
+struct alignas(kCacheLine) HashTable::Segment {
   uint32_t count;  // slots in use
   uint16_t buckets;
   uint8_t depth;        // number of upper position bits that choose it
@@ -64,7 +64,7 @@ struct alignas(kCacheLine) Table::Segment {
 
 // Inlined into Find(), the hottest function of all.
 template <typename Visit>
-inline void Table::VisitTagged(Link link, uint64_t hash, Visit visit) {
+inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
   const Segment& segment = *link.segment();
   const size_t buckets = link.buckets();
   const uint64_t tag = hash & kTagMask;
@@ -82,15 +82,16 @@ inline void Table::VisitTagged(Link link, uint64_t hash, Visit visit) {
   }
 }
 
-Table::Table(uint64_t seed, PageSource& pool) : seed_(seed), heap_(pool) {
+HashTable::HashTable(uint64_t seed, PageSource& pool)
+    : seed_(seed), heap_(pool) {
   directory_.resize(1);
   Point(0, NewSegment(kBucketsMin));
 }
 
 // The slab frees the segments with their pages.
-Table::~Table() = default;
+HashTable::~HashTable() = default;
 
-Table::Table(Table&& other) noexcept
+HashTable::HashTable(HashTable&& other) noexcept
     : seed_(other.seed_),
       heap_(std::move(other.heap_)),
       depth_(std::exchange(other.depth_, 0)),
@@ -98,13 +99,13 @@ Table::Table(Table&& other) noexcept
       size_(std::exchange(other.size_, 0)),
       expected_(other.expected_) {}
 
-size_t Table::SegmentSizes::ClassOf(size_t bytes) {
+size_t HashTable::SegmentSizes::ClassOf(size_t bytes) {
   size_t size_class = 0;
   while (BytesOf(size_class) < bytes) ++size_class;
   return size_class;
 }
 
-Table::Segment* Table::NewSegment(size_t buckets) {
+HashTable::Segment* HashTable::NewSegment(size_t buckets) {
   const size_t bytes =
       heap_.SlotBytes(sizeof(Segment) + buckets * kBucketSlots * 8);
   void* const memory = heap_.Allocate(bytes);
@@ -114,14 +115,15 @@ Table::Segment* Table::NewSegment(size_t buckets) {
   return segment;
 }
 
-void Table::FreeSegment(Segment* segment) { heap_.Free(segment); }
+void HashTable::FreeSegment(Segment* segment) { heap_.Free(segment); }
 
-uint64_t Table::SlotFor(uint64_t hash, const Cell* cell) {
+uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
   return (hash & kTagMask) << kTagShift | (cell->expires() ? kExpiresBit : 0) |
          reinterpret_cast<uint64_t>(cell);
 }
 
-Cell* Table::Find(uint64_t hash, uint8_t database, std::string_view key) const {
+Cell* HashTable::Find(uint64_t hash, uint8_t database,
+                      std::string_view key) const {
   Cell* found = nullptr;
   VisitTagged(LinkAt(hash), hash, [&](Cell* cell) {
     // The value will be wanted next; its lines arrive together with the key's.
@@ -135,12 +137,12 @@ Cell* Table::Find(uint64_t hash, uint8_t database, std::string_view key) const {
   return found;
 }
 
-void Table::ForEachTagged(uint64_t hash,
-                          absl::FunctionRef<bool(Cell*)> visit) const {
+void HashTable::ForEachTagged(uint64_t hash,
+                              absl::FunctionRef<bool(Cell*)> visit) const {
   VisitTagged(LinkAt(hash), hash, visit);
 }
 
-void Table::PrefetchBucket(uint64_t hash) const {
+void HashTable::PrefetchBucket(uint64_t hash) const {
   KeepCall();
   const Link link = LinkAt(hash);
   const size_t home = Segment::HomeOf(hash & kTagMask, link.buckets());
@@ -153,7 +155,7 @@ void Table::PrefetchBucket(uint64_t hash) const {
                      Segment::ProbeOf(home, 1, link.buckets()) * kBucketSlots);
 }
 
-Cell* Table::PrefetchCell(uint64_t hash) const {
+Cell* HashTable::PrefetchCell(uint64_t hash) const {
   KeepCall();
   Cell* cell = nullptr;
   VisitTagged(LinkAt(hash), hash, [&](Cell* tagged) {
@@ -169,8 +171,8 @@ Cell* Table::PrefetchCell(uint64_t hash) const {
   return cell;
 }
 
-uint64_t* Table::FindSlot(const Segment& segment, uint64_t hash,
-                          const Cell* cell) {
+uint64_t* HashTable::FindSlot(const Segment& segment, uint64_t hash,
+                              const Cell* cell) {
   const uint64_t address = reinterpret_cast<uint64_t>(cell);
   const size_t home = segment.Home(hash & kTagMask);
   for (size_t n = 0; n < segment.probes(); ++n) {
@@ -184,7 +186,7 @@ uint64_t* Table::FindSlot(const Segment& segment, uint64_t hash,
   return nullptr;
 }
 
-bool Table::TryInsert(Segment& segment, uint64_t slot) {
+bool HashTable::TryInsert(Segment& segment, uint64_t slot) {
   const size_t home = segment.Home(slot >> kTagShift);
   for (size_t n = 0; n < segment.probes(); ++n) {
     uint64_t* const bucket =
@@ -200,7 +202,7 @@ bool Table::TryInsert(Segment& segment, uint64_t slot) {
   return false;
 }
 
-void Table::Insert(uint64_t hash, Cell* cell) {
+void HashTable::Insert(uint64_t hash, Cell* cell) {
   const uint64_t position = hash & (kPositionEnd - 1);
   while (!TryInsert(SegmentAt(hash), SlotFor(hash, cell))) Grow(position);
   ++size_;
@@ -210,7 +212,7 @@ void Table::Insert(uint64_t hash, Cell* cell) {
   }
 }
 
-void Table::Replace(uint64_t hash, const Cell* old, Cell* cell) {
+void HashTable::Replace(uint64_t hash, const Cell* old, Cell* cell) {
   Segment& segment = SegmentAt(hash);
   *FindSlot(segment, hash, old) = SlotFor(hash, cell);
   if (cell->expires()) {
@@ -219,20 +221,20 @@ void Table::Replace(uint64_t hash, const Cell* old, Cell* cell) {
   }
 }
 
-void Table::Erase(uint64_t hash, const Cell* cell) {
+void HashTable::Erase(uint64_t hash, const Cell* cell) {
   Segment& segment = SegmentAt(hash);
   *FindSlot(segment, hash, cell) = 0;
   --segment.count;
   --size_;
 }
 
-Table::Summary& Table::SummaryAt(uint64_t hash) {
+HashTable::Summary& HashTable::SummaryAt(uint64_t hash) {
   return SegmentAt(hash).summary;
 }
 
 // --- Growing
 
-void Table::Grow(uint64_t position) {
+void HashTable::Grow(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   // Clamped, so that RoomFor() cannot overflow.
   const size_t expected =
@@ -247,7 +249,7 @@ void Table::Grow(uint64_t position) {
 }
 
 // Replaces `segment` by a new one with at least `buckets`.
-void Table::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
+void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
   Segment* const fresh =
       Filled({segment.slots(), segment.slot_count()}, buckets, segment);
   if (fresh == nullptr) return Split(segment, position);
@@ -259,8 +261,8 @@ void Table::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
 // Returns a segment with these slots and the summary of `old`. It is larger
 // than asked for if they do not fit, which a few equal tags in a row can cause;
 // nullptr if they do not even fit into the largest.
-Table::Segment* Table::Filled(absl::Span<const uint64_t> slots, size_t buckets,
-                              const Segment& old) {
+HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots,
+                                      size_t buckets, const Segment& old) {
   if (buckets > kBucketsMax) return nullptr;
   Segment* const fresh = NewSegment(buckets);
   fresh->summary = old.summary;
@@ -274,11 +276,11 @@ Table::Segment* Table::Filled(absl::Span<const uint64_t> slots, size_t buckets,
 }
 
 // The number of buckets that hold so many keys with a fifth to spare.
-size_t Table::RoomFor(size_t keys) {
+size_t HashTable::RoomFor(size_t keys) {
   return std::max(keys * 10 / 64 + 1, kBucketsMin);
 }
 
-void Table::Split(Segment& segment, uint64_t position) {
+void HashTable::Split(Segment& segment, uint64_t position) {
   if (segment.depth == depth_) {
     std::vector<Link> wider(directory_.size() * 2);
     for (size_t i = 0; i < wider.size(); ++i) wider[i] = directory_[i / 2];
@@ -315,8 +317,8 @@ void Table::Split(Segment& segment, uint64_t position) {
 }
 
 // A segment as large as `old`, with each of these slots where it was in `old`.
-Table::Segment* Table::Copied(absl::Span<const uint64_t> slots,
-                              const Segment& old) {
+HashTable::Segment* HashTable::Copied(absl::Span<const uint64_t> slots,
+                                      const Segment& old) {
   Segment* const fresh = NewSegment(old.buckets);
   fresh->summary = old.summary;
   fresh->overflowed = old.overflowed;
@@ -328,7 +330,7 @@ Table::Segment* Table::Copied(absl::Span<const uint64_t> slots,
 }
 
 // Makes all directory entries in the range of `segment` point to it.
-void Table::Point(uint64_t position, Segment* segment) {
+void HashTable::Point(uint64_t position, Segment* segment) {
   const int shift = 48 - segment->depth;
   const size_t first = DirectoryIndex(position >> shift << shift);
   std::fill_n(directory_.begin() + static_cast<ptrdiff_t>(first),
@@ -338,20 +340,20 @@ void Table::Point(uint64_t position, Segment* segment) {
 
 // --- Scanning
 
-Table::Group Table::Step(uint64_t& position) {
+HashTable::Group HashTable::Step(uint64_t& position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   const int shift = 48 - segment.depth;
   position = ((position >> shift) + 1) << shift;
   return Group(segment.slots(), segment.slot_count(), &segment.summary);
 }
 
-size_t Table::Group::size() const {
+size_t HashTable::Group::size() const {
   size_t count = 0;
   for (size_t i = 0; i < slot_count_; ++i) count += slots_[i] != 0;
   return count;
 }
 
-void Table::Compact(uint64_t position) {
+void HashTable::Compact(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   if (segment.count * 4 >= segment.slot_count()) {
     if (heap_.SparseAt(&segment, kSparsePercent))

@@ -1,4 +1,4 @@
-#include "vigil/redis/replica/link.h"
+#include "vigil/redis/replica/master_link.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -16,9 +16,9 @@
 
 namespace vigil::redis {
 
-Link::Link(RespClient& redis, Mirror& mirror,
-           const RedisFollowerOptions& options, Report report,
-           OnUnsupported on_unsupported)
+MasterLink::MasterLink(RespClient& redis, Mirror& mirror,
+                       const RedisFollowerOptions& options, Report report,
+                       OnUnsupported on_unsupported)
     : redis_(redis),
       mirror_(mirror),
       report_(std::move(report)),
@@ -26,7 +26,7 @@ Link::Link(RespClient& redis, Mirror& mirror,
       psync_(mirror.bookmark().point, options.announced_host,
              options.announced_port) {}
 
-absl::Status Link::Run() {
+absl::Status MasterLink::Run() {
   constexpr absl::Duration kSilenceMax =
       absl::Minutes(1);  // Redis' repl-timeout
   absl::Status status = redis_.Send(psync_.FirstRequest());
@@ -42,7 +42,7 @@ absl::Status Link::Run() {
   return status;
 }
 
-absl::Status Link::Take(Psync::Step step) {
+absl::Status MasterLink::Take(Psync::Step step) {
   if (absl::Status s = Spool(step.snapshot); !s.ok()) return s;
   if (step.start) {
     if (absl::Status s = Start(*step.start, step.is_full); !s.ok()) return s;
@@ -60,7 +60,7 @@ absl::Status Link::Take(Psync::Step step) {
   return redis_.Send(step.request);
 }
 
-absl::Status Link::Spool(std::string_view bytes) {
+absl::Status MasterLink::Spool(std::string_view bytes) {
   if (bytes.empty()) return absl::OkStatus();
   if (snapshot_ == nullptr) {
     report_("receiving a snapshot", false);
@@ -80,7 +80,7 @@ absl::Status Link::Spool(std::string_view bytes) {
   return absl::OkStatus();
 }
 
-absl::Status Link::LoadSnapshot() {
+absl::Status MasterLink::LoadSnapshot() {
   const InputFile file = std::move(snapshot_);
   if (file == nullptr) return absl::DataLossError("the snapshot is empty");
   ImportOptions options{.dry_run = true, .on_unsupported = on_unsupported_};
@@ -102,7 +102,7 @@ absl::Status Link::LoadSnapshot() {
              : loaded;
 }
 
-absl::Status Link::Start(const ReplicationPoint& point, bool is_full) {
+absl::Status MasterLink::Start(const ReplicationPoint& point, bool is_full) {
   if (is_full) {
     if (absl::Status s = LoadSnapshot(); !s.ok()) return s;
   }

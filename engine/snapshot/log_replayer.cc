@@ -1,4 +1,4 @@
-#include "engine/snapshot/replayer.h"
+#include "engine/snapshot/log_replayer.h"
 
 #include <array>
 #include <utility>
@@ -18,7 +18,7 @@ constexpr size_t kReplayedTogether = 16;
 }  // namespace
 
 // Effects whose buckets are being prefetched.
-class Replayer::Group {
+class LogReplayer::Group {
  public:
   void Add(const Effect& effect) {
     effect.shard->PrefetchBucket(effect.hash);
@@ -40,7 +40,7 @@ class Replayer::Group {
   size_t size_ = 0;
 };
 
-Replayer::Replayer(ShardSet& shard_set, size_t threads)
+LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads)
     : shard_set_(shard_set) {
   const size_t shards = shard_set.size();
   for (size_t i = 0; i < threads; ++i) {
@@ -52,7 +52,7 @@ Replayer::Replayer(ShardSet& shard_set, size_t threads)
   }
 }
 
-void Replayer::Add(std::shared_ptr<const Run> run) {
+void LogReplayer::Add(std::shared_ptr<const Run> run) {
   for (const auto& part : parts_) {
     MutexLock lock(part->mu);
     while (part->runs.size() >= kRunsMax) part->moved.Wait(part->mu);
@@ -61,7 +61,7 @@ void Replayer::Add(std::shared_ptr<const Run> run) {
   }
 }
 
-absl::Status Replayer::Finish() {
+absl::Status LogReplayer::Finish() {
   for (const auto& part : parts_) {
     MutexLock lock(part->mu);
     part->finished = true;
@@ -75,7 +75,7 @@ absl::Status Replayer::Finish() {
   return applied;
 }
 
-void Replayer::Work(Part& part) {
+void LogReplayer::Work(Part& part) {
   Group group;
   for (;;) {
     std::shared_ptr<const Run> run;
@@ -95,7 +95,7 @@ void Replayer::Work(Part& part) {
   }
 }
 
-void Replayer::Apply(const Run& run, const Part& part, Group& group) {
+void LogReplayer::Apply(const Run& run, const Part& part, Group& group) {
   for (const EncodedRecord& each : run.records) {
     ForEachEffect(each.record, [&](const RecordView& effect) {
       const uint64_t hash =

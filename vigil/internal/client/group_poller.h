@@ -1,12 +1,12 @@
-// Discovery: polls every node of a group (service/long_polls.h), and tells the
+// GroupPoller: polls every node of a group (service/long_polls.h), and tells the
 // client and its application what it learns. The shell of GroupView.
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe. `on_route` is called under its lock.
 // Lifetime: `transport` and `callbacks` must outlive it. Before it is destroyed, call
 // Stop() and close the transport.
-#ifndef VIGIL_INTERNAL_CLIENT_DISCOVERY_H_
-#define VIGIL_INTERNAL_CLIENT_DISCOVERY_H_
+#ifndef VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
+#define VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
 
 #include <cstdint>
 #include <functional>
@@ -25,12 +25,12 @@
 
 namespace vigil {
 
-class Discovery {
+class GroupPoller {
  public:
   using OnRoute = std::function<void(std::optional<ForwardRoute>)>;
 
-  Discovery(const ClientOptions& options, admin::AdminTransport& transport,
-            ClientCallbacks& callbacks, OnRoute on_route);
+  GroupPoller(const ClientOptions& options, admin::AdminTransport& transport,
+              ClientCallbacks& callbacks, OnRoute on_route);
 
   // kResourceExhausted: there is no thread.
   absl::Status Start();
@@ -55,7 +55,7 @@ class Discovery {
   };
 
   MonoTime BeginPolls();
-  void OnAnswer(const std::string& address, admin::CallResult result);
+  void OnAnswer(const std::string& address, admin::RpcResult result);
 
   admin::AdminTransport& transport_;
   ClientCallbacks& callbacks_;
@@ -71,4 +71,4 @@ class Discovery {
 
 }  // namespace vigil
 
-#endif  // VIGIL_INTERNAL_CLIENT_DISCOVERY_H_
+#endif  // VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_

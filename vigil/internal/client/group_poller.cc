@@ -1,4 +1,4 @@
-#include "vigil/internal/client/discovery.h"
+#include "vigil/internal/client/group_poller.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,28 +20,28 @@ absl::Status ClientClosed() {
 
 }  // namespace
 
-Discovery::Discovery(const ClientOptions& options,
-                     admin::AdminTransport& transport,
-                     ClientCallbacks& callbacks, OnRoute on_route)
+GroupPoller::GroupPoller(const ClientOptions& options,
+                         admin::AdminTransport& transport,
+                         ClientCallbacks& callbacks, OnRoute on_route)
     : transport_(transport),
       callbacks_(callbacks),
       on_route_(std::move(on_route)),
       view_(options.addresses, options.group) {}
 
-absl::Status Discovery::Start() {
+absl::Status GroupPoller::Start() {
   const absl::Status held = worker_.Hold();
   if (held.ok()) worker_.Wake();
   return held;
 }
 
-void Discovery::Stop() {
+void GroupPoller::Stop() {
   worker_.Stop();
   MutexLock lock(mu_);
   stopped_ = true;
   changed_.NotifyAll();
 }
 
-MonoTime Discovery::BeginPolls() {
+MonoTime GroupPoller::BeginPolls() {
   callbacks_.Retry();
   const MonoTime now = SystemClock().Mono();
   MonoTime next = Worker::kIdle;
@@ -69,14 +69,15 @@ MonoTime Discovery::BeginPolls() {
     transport_.Call(address, request,
                     kAnswerTimeMax + (request.run == 0 ? absl::ZeroDuration()
                                                        : request.kWaitMax),
-                    [this, at = each.first](admin::CallResult result) {
+                    [this, at = each.first](admin::RpcResult result) {
                       OnAnswer(at, std::move(result));
                     });
   }
   return next;
 }
 
-void Discovery::OnAnswer(const std::string& address, admin::CallResult result) {
+void GroupPoller::OnAnswer(const std::string& address,
+                           admin::RpcResult result) {
   MutexLock lock(mu_);
   if (stopped_) return;
   Poll& poll = polls_[address];
@@ -102,7 +103,7 @@ void Discovery::OnAnswer(const std::string& address, admin::CallResult result) {
   worker_.Wake();
 }
 
-absl::Status Discovery::AwaitAnswer(MonoTime deadline) {
+absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {
   MutexLock lock(mu_);
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
     if (stopped_) return ClientClosed();
@@ -111,8 +112,8 @@ absl::Status Discovery::AwaitAnswer(MonoTime deadline) {
   }
 }
 
-absl::StatusOr<std::string> Discovery::AwaitAddress(const CallTarget& target,
-                                                    MonoTime deadline) {
+absl::StatusOr<std::string> GroupPoller::AwaitAddress(const CallTarget& target,
+                                                      MonoTime deadline) {
   MutexLock lock(mu_);
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
     if (stopped_) return ClientClosed();
@@ -121,17 +122,17 @@ absl::StatusOr<std::string> Discovery::AwaitAddress(const CallTarget& target,
   }
 }
 
-bool Discovery::HasFailed(const std::string& address) const {
+bool GroupPoller::HasFailed(const std::string& address) const {
   MutexLock lock(mu_);
   return view_.HasFailed(address);
 }
 
-Topology Discovery::topology() const {
+Topology GroupPoller::topology() const {
   MutexLock lock(mu_);
   return view_.topology();
 }
 
-uint64_t Discovery::command_bytes_max() const {
+uint64_t GroupPoller::command_bytes_max() const {
   MutexLock lock(mu_);
   return view_.command_bytes_max();
 }

@@ -1,4 +1,4 @@
-// Replayer: applies a log to shards that nobody else uses yet, on
+// LogReplayer: applies a log to shards that nobody else uses yet, on
 // several threads.
 //
 //   Add(records) ─▶ every thread reads all, and applies those of its own shards
@@ -11,8 +11,8 @@
 // Thread-safety: one caller. Threads: "vigil-load".
 // Lifetime: `shard_set` outlives it, and is not used by anyone else
 // until Finish().
-#ifndef VIGIL_ENGINE_SNAPSHOT_REPLAYER_H_
-#define VIGIL_ENGINE_SNAPSHOT_REPLAYER_H_
+#ifndef VIGIL_ENGINE_SNAPSHOT_LOG_REPLAYER_H_
+#define VIGIL_ENGINE_SNAPSHOT_LOG_REPLAYER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -29,7 +29,7 @@
 
 namespace vigil::engine {
 
-class Replayer {
+class LogReplayer {
  public:
   // A run of records, and the bytes that they point into.
   struct Run {
@@ -38,10 +38,10 @@ class Replayer {
   };
 
   // REQUIRES: 0 < threads <= keyspaces.size().
-  Replayer(ShardSet& shard_set, size_t threads);
-  ~Replayer() { Finish().IgnoreError(); }
-  Replayer(const Replayer&) = delete;
-  Replayer& operator=(const Replayer&) = delete;
+  LogReplayer(ShardSet& shard_set, size_t threads);
+  ~LogReplayer() { Finish().IgnoreError(); }
+  LogReplayer(const LogReplayer&) = delete;
+  LogReplayer& operator=(const LogReplayer&) = delete;
 
   // Waits while a thread is a few runs behind, which bounds the memory.
   void Add(std::shared_ptr<const Run> run);
@@ -77,4 +77,4 @@ class Replayer {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_SNAPSHOT_REPLAYER_H_
+#endif  // VIGIL_ENGINE_SNAPSHOT_LOG_REPLAYER_H_

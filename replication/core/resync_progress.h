@@ -1,4 +1,4 @@
-// Resync: a full sync or a rewind in progress. It tracks what has been staged,
+// ResyncProgress: a full sync or a rewind in progress. It tracks what has been staged,
 // and says when the staged data set is exact.
 //
 //   full sync   the master's snapshot, with its log in between
@@ -14,8 +14,8 @@
 // arrived, and the staged log has reached the index where the master was then.
 //
 // Pure. Thread-compatible.
-#ifndef VIGIL_REPLICATION_CORE_RESYNC_H_
-#define VIGIL_REPLICATION_CORE_RESYNC_H_
+#ifndef VIGIL_REPLICATION_CORE_RESYNC_PROGRESS_H_
+#define VIGIL_REPLICATION_CORE_RESYNC_PROGRESS_H_
 
 #include <cstdint>
 #include <string>
@@ -26,10 +26,10 @@
 
 namespace vigil::replication {
 
-class Resync {
+class ResyncProgress {
  public:
   // `welcome` has come on `link`, and asks for a full sync or a rewind.
-  Resync(const Welcome& welcome, LinkId link);
+  ResyncProgress(const Welcome& welcome, LinkId link);
 
   // `history` and `last` describe this node's old log.
   void Begin(const History& history, uint64_t last, Actions& actions) const;
@@ -77,4 +77,4 @@ class Resync {
 
 }  // namespace vigil::replication
 
-#endif  // VIGIL_REPLICATION_CORE_RESYNC_H_
+#endif  // VIGIL_REPLICATION_CORE_RESYNC_PROGRESS_H_

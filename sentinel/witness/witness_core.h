@@ -1,4 +1,4 @@
-// Witness: a sentinel without data and without a port. It pings the nodes of a group, and
+// WitnessCore: a sentinel without data and without a port. It pings the nodes of a group, and
 // tells each in those pings whom it supports: the master that it reaches, or else the node with
 // the newest data. arbitration.h and takeover.h say what the nodes make of that.
 //
@@ -6,8 +6,8 @@
 //
 // Pure. Time: an argument of Step; the caller steps at wake() at the latest.
 // Thread-safety: thread-compatible.
-#ifndef VIGIL_SENTINEL_WITNESS_WITNESS_H_
-#define VIGIL_SENTINEL_WITNESS_WITNESS_H_
+#ifndef VIGIL_SENTINEL_WITNESS_WITNESS_CORE_H_
+#define VIGIL_SENTINEL_WITNESS_WITNESS_CORE_H_
 
 #include <string>
 #include <vector>
@@ -19,13 +19,13 @@
 
 namespace vigil::sentinel {
 
-class Witness {
+class WitnessCore {
  public:
   // Of `options` it uses group, name, id, join, down_after and fast_fail. Options::quorum is
   // how many witnesses must agree. REQUIRES: join is not empty.
-  Witness(const Options& options, MonoTime now);
-  Witness(const Witness&) = delete;
-  Witness& operator=(const Witness&) = delete;
+  WitnessCore(const Options& options, MonoTime now);
+  WitnessCore(const WitnessCore&) = delete;
+  WitnessCore& operator=(const WitnessCore&) = delete;
 
   // Takes the outcomes of its pings, TimePassed, OptionsChanged, PingsAsked and FailoverAsked.
   std::vector<Ask> Step(const Event& event, MonoTime now);
@@ -67,4 +67,4 @@ class Witness {
 
 }  // namespace vigil::sentinel
 
-#endif  // VIGIL_SENTINEL_WITNESS_WITNESS_H_
+#endif  // VIGIL_SENTINEL_WITNESS_WITNESS_CORE_H_
