@@ -292,8 +292,9 @@ absl::Status Engine::CommitStaging(const MetaMap& meta) {
 
 void Engine::DropStaging() { parts_->resyncer.Drop(); }
 bool Engine::loading() const { return parts_->data.unloaded(); }
-const std::atomic<MirrorPhase>& Engine::mirror_phase() const {
-  return parts_->data.mirror_phase();
+const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase()
+    const {
+  return parts_->data.external_replica_phase();
 }
 
 // --- Snapshots

@@ -157,8 +157,8 @@ class Engine {
   absl::StatusOr<MutationResult> Query(const Mutation& read) {
     return writes_.Query(read);
   }
-  absl::StatusOr<MutationResult> Rehearse(const Mutation& write) {
-    return writes_.Rehearse(write);
+  absl::StatusOr<MutationResult> DryRun(const Mutation& write) {
+    return writes_.DryRun(write);
   }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
     return writes_.AppendEmpty(deadline);
@@ -219,7 +219,7 @@ class Engine {
   // nothing, and this node must not write or apply records.
   bool loading() const;
   // A reference, so that each read can ask without a call.
-  const std::atomic<MirrorPhase>& mirror_phase() const;
+  const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
 
   // --- Snapshots, for the full sync of a replica.
   // Begins a snapshot, or resumes one. Iterators that run at the same time

@@ -115,7 +115,8 @@ absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
   return absl::DeadlineExceededError(absl::StrCat(
       "the recovery was not complete in time, and may still take effect: see "
       "the members in the status",
-      status_.obstacle.empty() ? "" : "; ", status_.obstacle));
+      status_.unavailable_reason.empty() ? "" : "; ",
+      status_.unavailable_reason));
 }
 
 absl::Status Monitor::TakeOver(MonoTime deadline) {

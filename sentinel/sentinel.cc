@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "sentinel/obstacle.h"
 #include "sentinel/protocol/event_names.h"
+#include "sentinel/unavailability.h"
 
 namespace vigil::sentinel {
 
@@ -132,7 +132,7 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
 void Sentinel::HearWitness(const Question& ping, MonoTime now) {
   const Ping& body = std::get<Ping>(ping.body);
   arbitration_.OnPing(ping, now);
-  if (!body.testimony || body.testimony->addressee != options_.id) return;
+  if (!body.witness_vote || body.witness_vote->addressee != options_.id) return;
   // Of two members that took over in turn, the later one must have the higher epoch.
   election_.Saw(body.epoch);
 }
@@ -367,7 +367,7 @@ MonoTime Sentinel::NextWake(MonoTime now) const {
   return std::max(next, now);
 }
 
-std::string Sentinel::Obstacle() const {
+std::string Sentinel::UnavailableReason() const {
   const Configuration& members = topology_.configuration();
   if (topology_.seeking()) {
     return absl::StrCat(
@@ -388,7 +388,7 @@ std::string Sentinel::Obstacle() const {
   if (arbitration_.VetoesFailover() && !quorum_loss_.lost())
     return "this node has lost the master, but the witnesses have not agreed "
            "to replace it";
-  return quorum_loss_.WaitsFor() + ObstacleOfGroup(topology_, health_);
+  return quorum_loss_.WaitsFor() + UnavailableReasonOfGroup(topology_, health_);
 }
 
 Status Sentinel::status(MonoTime now) const {
@@ -402,7 +402,7 @@ Status Sentinel::status(MonoTime now) const {
                 .recovery = quorum_loss_.PlanRecovery(),
                 .recovered = quorum_loss_.Recovered(),
                 .peers = {},
-                .obstacle = Obstacle(),
+                .unavailable_reason = UnavailableReason(),
                 .last_failover = gossip_.FailoverAfter(0, now),
                 .candidates = CandidatesIn(topology_)};
   if (election_.active()) status.failover = "wait_start";

@@ -96,7 +96,7 @@ class Sentinel {
   void RetireOwnMember(const Instance& master, MonoTime now);
   MonoTime NextWake(MonoTime now) const;
   Election::Situation situation() const;
-  std::string Obstacle() const;
+  std::string UnavailableReason() const;
 
   Options options_;
   Outbox outbox_;
@@ -104,8 +104,9 @@ class Sentinel {
   Tilt tilt_;
   MasterHealth health_;
   Arbitration arbitration_{options_, topology_, outbox_};
-  QuorumLoss quorum_loss_{options_, topology_, arbitration_.testimonies()};
-  Takeover takeover_{options_, topology_, arbitration_.testimonies(), outbox_};
+  QuorumLoss quorum_loss_{options_, topology_, arbitration_.witness_votes()};
+  Takeover takeover_{options_, topology_, arbitration_.witness_votes(),
+                     outbox_};
   Election election_;
   Failover failover_;
   Handover handover_{options_, topology_, election_, failover_, outbox_};

@@ -86,8 +86,9 @@ struct Topology {
   // quorum Ack or a linearizable read proves that a node is the master.
   std::string master;
   std::string master_address;
-  uint64_t epoch = 0;    // of that master
-  std::string obstacle;  // why no master takes writes; empty: one does
+  uint64_t epoch = 0;  // of that master
+  std::string
+      unavailable_reason;  // why no master takes writes; empty: one does
   std::vector<TopologyNode> nodes;  // ordered by name
 
   // Null: there is no such node.

@@ -60,7 +60,7 @@ struct SentinelOptions {
   // Prefer having a master to keeping every write. After power cuts or restarts
   // without a data_dir, a member that is down may be the only one with the last
   // writes; and if a majority has lost its directories, they may only be
-  // unmounted. By default the group then waits (NodeStatus::obstacle). With this
+  // unmounted. By default the group then waits (NodeStatus::unavailable_reason). With this
   // option it waits only so long, and then a majority goes on with the newest data
   // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
   // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.

@@ -29,7 +29,7 @@ enum class Reason {
   kTooLarge,      // a key, a value, or all changes of a batch or transaction
   kWrongType,  // WRONGTYPE: the key has another type than the operation needs
   // kUnavailable
-  kMirror,  // READONLY: the store follows a Redis (redis/follower.h)
+  kExternalReplica,  // READONLY: the store follows a Redis (redis/follower.h)
   // kUnauthenticated
   kWrongSecret,  // of PeerStatus: two nodes have no secret in common
 };

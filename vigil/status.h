@@ -99,7 +99,7 @@ struct Candidate {
   int priority = 0;
   // Why it cannot be promoted: "is down (...)", "has a failed disk", ... Empty:
   // it can.
-  std::string obstacle = {};
+  std::string ineligible_reason = {};
 };
 // "b at 2/120, priority 100: can be promoted"
 std::string ToString(const Candidate& candidate);
@@ -426,7 +426,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<Candidate> candidates = {};
   // Why there is no master that takes this node's writes, or none that can bring
   // them to a quorum. Empty: there is one.
-  std::string obstacle;
+  std::string unavailable_reason;
 
   ServerStatus server;
   std::string lineage;  // identity of the data set; empty: not formed yet

@@ -57,7 +57,7 @@ bool Expirer::DeleteSome(WallTime now) {
   uint64_t deleted = 0;
   uint64_t internal = 0;  // of these: dedup entries, not the application's keys
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
-    if (data_.is_mirror()) return false;
+    if (data_.is_external_replica()) return false;
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
       position_ = HashTable::kPositionEnd;
     bool open = true;

@@ -182,7 +182,8 @@ class DataSet {
       found_bases &= ApplyTo(effect, seed_, shards_, at);
       if (effect.database != kOwnDatabase) return;
       if (effect.key == kMapKey) at.SetMap(effect.value);
-      if (effect.key == kMirrorKey) mirror_phase_ = MirrorPhaseOf(effect.value);
+      if (effect.key == kExternalReplicaKey)
+        external_replica_phase_ = ExternalReplicaPhaseOf(effect.value);
     });
     return found_bases;
   }
@@ -205,8 +206,12 @@ class DataSet {
   uint64_t MapVersion() const;
 
   // A record changes it only while all shards are locked.
-  const std::atomic<MirrorPhase>& mirror_phase() const { return mirror_phase_; }
-  bool is_mirror() const { return mirror_phase_ != MirrorPhase::kOff; }
+  const std::atomic<ExternalReplicaPhase>& external_replica_phase() const {
+    return external_replica_phase_;
+  }
+  bool is_external_replica() const {
+    return external_replica_phase_ != ExternalReplicaPhase::kOff;
+  }
 
   // Locks one shard after the other, each for a visit of all its cells.
   void SetEviction(Eviction policy);
@@ -240,8 +245,10 @@ class DataSet {
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
     if (unloaded) unloaded_ = true;
-    const MirrorPhase phase = MirrorPhaseOf(OwnValueIn(shard_set, kMirrorKey));
-    if (phase == MirrorPhase::kLoading) mirror_phase_ = phase;
+    const ExternalReplicaPhase phase =
+        ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
+    if (phase == ExternalReplicaPhase::kLoading)
+      external_replica_phase_ = phase;
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
     next.map.Set(OwnValueIn(shard_set, kMapKey));
@@ -268,7 +275,7 @@ class DataSet {
     }
     if (metered_) used_ += used;
     flushed_ += flushed;
-    mirror_phase_ = phase;
+    external_replica_phase_ = phase;
     if (!unloaded) unloaded_ = false;
     if (options_.observer != nullptr) options_.observer->OnAnyChange();
   }
@@ -440,7 +447,8 @@ class DataSet {
   Array arrays_[2];
   std::atomic<Array*> present_;
   std::atomic<bool> unloaded_{false};
-  std::atomic<MirrorPhase> mirror_phase_{MirrorPhase::kOff};
+  std::atomic<ExternalReplicaPhase> external_replica_phase_{
+      ExternalReplicaPhase::kOff};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
 };
 

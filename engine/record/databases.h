@@ -12,7 +12,7 @@
 //                                               version of the entry
 //   "map"                                       the physical number of each
 //                                               logical one, a byte each
-//   "mirror"                                    a MirrorPhase, one byte
+//   "mirror"                                    an ExternalReplicaPhase, one byte
 //   "mirror/position"                           how far the source is copied
 //
 // All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no
@@ -68,15 +68,17 @@ inline constexpr size_t kCollectionIdBytes = 8;
 inline constexpr std::string_view kMapKey = "map";
 inline constexpr std::string_view kFlushPrefix = "flush/";
 
-// Whether the data are a copy of another system's. See vigil::MirrorState.
-enum class MirrorPhase : uint8_t { kOff, kLoading, kFollowing };
-inline constexpr std::string_view kMirrorKey = "mirror";
+// Whether the data are a copy of another system's. See vigil::ExternalReplicaState.
+enum class ExternalReplicaPhase : uint8_t { kOff, kLoading, kFollowing };
+inline constexpr std::string_view kExternalReplicaKey = "mirror";
 // Apart from the phase, because it changes with every record, and so must be cheap to
 // apply and to rewind.
-inline constexpr std::string_view kMirrorPositionKey = "mirror/position";
+inline constexpr std::string_view kExternalReplicaPositionKey =
+    "mirror/position";
 
-inline MirrorPhase MirrorPhaseOf(std::string_view value) {
-  return value.empty() ? MirrorPhase::kOff : static_cast<MirrorPhase>(value[0]);
+inline ExternalReplicaPhase ExternalReplicaPhaseOf(std::string_view value) {
+  return value.empty() ? ExternalReplicaPhase::kOff
+                       : static_cast<ExternalReplicaPhase>(value[0]);
 }
 
 inline std::string FlushKey(uint8_t physical) {
@@ -98,7 +100,7 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
 // Whether a key of kOwnDatabase concerns whole databases, so that it is no
 // dedup entry.
 inline bool ConcernsDatabases(std::string_view own_key) {
-  return own_key == kMapKey || own_key == kMirrorKey ||
+  return own_key == kMapKey || own_key == kExternalReplicaKey ||
          FlushedBy(own_key).has_value();
 }
 

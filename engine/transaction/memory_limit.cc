@@ -98,7 +98,7 @@ void MemoryLimit::AcceptSurplus() { accepted_ = data_.used_bytes(); }
 
 bool MemoryLimit::EvictSurplus(MonoTime deadline) {
   size_t accepted = accepted_;
-  if (accepted <= target() || data_.is_mirror()) return true;
+  if (accepted <= target() || data_.is_external_replica()) return true;
   const SystemClock stopwatch;
   size_t misses = 0;
   size_t steps = 0;
@@ -183,7 +183,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
   bool searching = false;
   const auto evict = [&](Shard& shard) {
     searching = false;
-    if (data_.is_mirror()) return false;
+    if (data_.is_external_replica()) return false;
     // There was a flush meanwhile: its keys must not become victims.
     if (shard.flushed_cells() > 0) {
       shard.EraseSomeFlushed();

@@ -2,7 +2,7 @@
 // while the log or the reclaimer is behind, and evicts keys for max_memory.
 //
 // When a node becomes the master, more than max_memory may be in use: the data
-// were loaded, or it was a replica or a mirror, which do not evict. Likewise when
+// were loaded, or it was a replica or an external replica, which do not evict. Likewise when
 // max_memory is lowered. That surplus raises the limit for a while, so that a
 // writer evicts for its own write only, and the housekeeper evicts the rest.
 //
@@ -55,14 +55,16 @@ class MemoryLimit {
   }
   bool Fits(const MemoryNeed& need) const {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
-           data_.used_bytes() + need.growth() <= limit() || data_.is_mirror();
+           data_.used_bytes() + need.growth() <= limit() ||
+           data_.is_external_replica();
   }
   // Whether this node takes writes, is above its limit, and can free nothing.
   bool Exceeded() const {
     return max_memory_ != kNoLimit &&
            (policy_ == Eviction::kNoEviction || !evicts_) &&
            data_.used_bytes() > target() && data_.flushed_cells() == 0 &&
-           data_.orphans() == 0 && log_.gate_open() && !data_.is_mirror();
+           data_.orphans() == 0 && log_.gate_open() &&
+           !data_.is_external_replica();
   }
   // Evicts until Fits(need), but never one of `keys`.
   // kResourceExhausted: that cannot free enough; then nothing is evicted.

@@ -65,7 +65,7 @@ Transaction::Stored Transaction::Locate(uint8_t physical,
   }
   Shard& shard = context_.at(ShardOf(hash, context_.data.shards()));
   Cell* cell = shard.FindStored(hash, physical, key);
-  if (cell != nullptr && cell->expires() && !context_.scope.mirrors &&
+  if (cell != nullptr && cell->expires() && !context_.scope.from_source &&
       cell->ExpiredAt(LocalNow())) {
     if (CollectionIdOf(*cell) != 0 && std::ranges::count(expired_, cell) == 0)
       expired_.push_back(cell);
@@ -488,21 +488,22 @@ absl::Status Transaction::SwapDatabases(int a, int b) {
   return absl::OkStatus();
 }
 
-Transaction::Mirror Transaction::mirror() {
+Transaction::ExternalReplica Transaction::external_replica() {
   if (!RequireAllKeys()) return {};
-  if (mirror_) return *mirror_;
-  return {context_.data.mirror_phase(),
-          std::string(FindOwn(kMirrorPositionKey).value)};
+  if (external_replica_) return *external_replica_;
+  return {context_.data.external_replica_phase(),
+          std::string(FindOwn(kExternalReplicaPositionKey).value)};
 }
 
-absl::Status Transaction::SetMirror(Mirror state) {
+absl::Status Transaction::SetExternalReplica(ExternalReplica state) {
   constexpr size_t kPositionBytesMax = 1024;
   if (absl::Status s = CheckWritable(); !s.ok()) return s;
-  if (!context_.scope.mirrors || state.position.size() > kPositionBytesMax)
+  if (!context_.scope.from_source || state.position.size() > kPositionBytesMax)
     return absl::InvalidArgumentError(
-        "SetMirror needs UpdateMirror, and a position of at most 1 "
+        "SetExternalReplica needs UpdateFromSource, and a position of at most "
+        "1 "
         "KiB");
-  if (RequireAllKeys()) mirror_ = std::move(state);
+  if (RequireAllKeys()) external_replica_ = std::move(state);
   return status_;
 }
 
@@ -520,7 +521,7 @@ void Transaction::Discard() {
   batch_.Become({});
   flushed_.reset();
   map_.clear();
-  mirror_.reset();
+  external_replica_.reset();
 }
 
 // Flushed keys still take their memory, until they are overwritten or erased.
@@ -548,10 +549,11 @@ std::string Transaction::Encode() const {
   for (size_t i = 0; i < flushed_.size(); ++i) {
     if (flushed_[i]) set_own(FlushKey(static_cast<uint8_t>(i)), {});
   }
-  if (mirror_) {
-    if (mirror_->phase != context_.data.mirror_phase())
-      set_own(kMirrorKey, std::string(1, static_cast<char>(mirror_->phase)));
-    set_own(kMirrorPositionKey, mirror_->position);
+  if (external_replica_) {
+    if (external_replica_->phase != context_.data.external_replica_phase())
+      set_own(kExternalReplicaKey,
+              std::string(1, static_cast<char>(external_replica_->phase)));
+    set_own(kExternalReplicaPositionKey, external_replica_->position);
   }
   return effects + batch_.Encode();
 }

@@ -97,12 +97,12 @@ class Transaction final : private RuleStore {
   absl::Status SwapDatabases(int a, int b);
 
   // As those of vigil::Transaction.
-  struct Mirror {
-    MirrorPhase phase = MirrorPhase::kOff;
+  struct ExternalReplica {
+    ExternalReplicaPhase phase = ExternalReplicaPhase::kOff;
     std::string position = {};
   };
-  Mirror mirror();
-  absl::Status SetMirror(Mirror state);
+  ExternalReplica external_replica();
+  absl::Status SetExternalReplica(ExternalReplica state);
 
   // Not OK: it must not be committed.
   const absl::Status& status() const { return status_; }
@@ -123,7 +123,7 @@ class Transaction final : private RuleStore {
   void Discard();
   MutationBatch& batch() { return batch_; }
   bool changes_databases() const {
-    return flushed_.any() || !map_.empty() || mirror_;
+    return flushed_.any() || !map_.empty() || external_replica_;
   }
   MemoryNeed Need();
   // The value of its kBatch record.
@@ -150,7 +150,7 @@ class Transaction final : private RuleStore {
   };
 
   WallTime expiry_cutoff() override {
-    return context_.scope.mirrors ? WallTime{} : now();
+    return context_.scope.from_source ? WallTime{} : now();
   }
   uint8_t Physical(int database) const override;
   KeyState Find(uint8_t physical, std::string_view key) override;
@@ -189,7 +189,7 @@ class Transaction final : private RuleStore {
   MutationBatch batch_;
   std::bitset<kDatabasesMax> flushed_;  // by physical number
   std::string map_;                     // empty: nothing was swapped
-  std::optional<Mirror> mirror_;        // if it was set
+  std::optional<ExternalReplica> external_replica_;  // if it was set
   // Copies of changed values that Get has returned: the batch overwrites its own.
   std::map<Key, std::string> returned_;
   size_t returned_bytes_ = 0;

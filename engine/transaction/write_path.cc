@@ -38,9 +38,9 @@ absl::Status RevokedError() {
       "as down; nothing was applied. Make it shorter, or raise its busy_after");
 }
 
-absl::Status MirrorError() {
+absl::Status ExternalReplicaError() {
   return WithReason(
-      Reason::kMirror,
+      Reason::kExternalReplica,
       absl::UnavailableError("the store follows another system, and takes no "
                              "writes until it is promoted"));
 }
@@ -140,7 +140,7 @@ absl::StatusOr<WritePath::Attempt> WritePath::TryOne(const Mutation& mutation,
   Effect effect;
   CellPin previous;  // if it is large
   const auto write = [&](Shard& shard, DataSet::Location at) {
-    if (data_.is_mirror()) return MirrorError();
+    if (data_.is_external_replica()) return ExternalReplicaError();
     Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
     if (found != nullptr && found->type() != ValueType::kString) {
       attempt = Attempt::kNeedsTransaction;
@@ -316,7 +316,7 @@ absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
         log_.Append(record, dedup == nullptr ? write.scope.gate : dedup->gate);
     if (record.index == 0) return GateClosedError();
     data_.ApplyHeld(record, locks.shards(), at);
-    if (write.scope.mirrors) memory_.AcceptSurplus();
+    if (write.scope.from_source) memory_.AcceptSurplus();
   }
   if (write.changed) batch.SetIndex(write.index);
   write.results = std::move(batch.results());
@@ -343,9 +343,9 @@ absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
           !s.ok())
         return s;
     }
-    if (scope.mode == TransactionScope::Mode::kWrite && !scope.mirrors &&
-        data_.is_mirror())
-      return MirrorError();
+    if (scope.mode == TransactionScope::Mode::kWrite && !scope.from_source &&
+        data_.is_external_replica())
+      return ExternalReplicaError();
     const bool swapped = scope.read_at != 0 &&
                          transaction.FindOwn(kMapKey).version > scope.read_at;
     write.verdict =
@@ -424,7 +424,7 @@ absl::StatusOr<MutationResult> WritePath::Query(const Mutation& read) {
   return TransactOne(read, TransactionScope::Mode::kRead, MonoTime{}, nullptr);
 }
 
-absl::StatusOr<MutationResult> WritePath::Rehearse(const Mutation& write) {
+absl::StatusOr<MutationResult> WritePath::DryRun(const Mutation& write) {
   return TransactOne(write, TransactionScope::Mode::kPropose, MonoTime{},
                      nullptr);
 }

@@ -20,7 +20,7 @@
 //   kOutOfRange          the result of an increment is too large
 //   kResourceExhausted   memory is full and eviction cannot help; or
 //                        back-pressure lasted until `deadline`
-//   kUnavailable         the data are a mirror
+//   kUnavailable         the data are an external replica
 //   kInternal            the storage failed
 #ifndef VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
 #define VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
@@ -67,8 +67,8 @@ struct TransactionScope {
   uint64_t read_at = 0;
   // Unless 0: as DedupEntry::gate, for a write that has no such entry.
   uint64_t gate = 0;
-  // It may write to a mirror, and nothing has expired for it.
-  bool mirrors = false;
+  // It may write to an external replica, and nothing has expired for it.
+  bool from_source = false;
   bool manual_flush = false;  // see Log::Announce
 };
 // A pointer, because FunctionRef takes no reference to an incomplete type.
@@ -111,7 +111,7 @@ class WritePath {
   // Runs a kRule that only reads, on any node.
   absl::StatusOr<MutationResult> Query(const Mutation& read);
   // The result that a write would have, on any node. Nothing is applied.
-  absl::StatusOr<MutationResult> Rehearse(const Mutation& write);
+  absl::StatusOr<MutationResult> DryRun(const Mutation& write);
   // As Expirer::ExpireFields.
   bool ExpireFields(const KeyName& hash);
   // Appends a record that changes nothing, and returns its index. Whoever has

@@ -14,7 +14,7 @@ class RuleStore {
  public:
   // It stands still.
   virtual WallTime now() = 0;
-  // What expires up to this time is gone. It is now(), unless a mirror is written.
+  // What expires up to this time is gone. It is now(), unless an external replica is written.
   virtual WallTime expiry_cutoff() { return now(); }
   virtual uint8_t Physical(int database) const = 0;
   // A key or a page, with the writes so far. Valid until the next write.

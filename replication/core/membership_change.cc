@@ -113,7 +113,7 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
     return;
   }
   if (!change.ok()) return Answer(change.status(), actions);
-  pending_->waits_for = Obstacle(*change, pending_->asked_at, last);
+  pending_->waits_for = WaitsFor(*change, pending_->asked_at, last);
   if (!pending_->waits_for.empty()) return;
   pending_->begun = true;
   Append(std::move(change->target), last, actions);
@@ -122,7 +122,7 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
 // Why the change cannot begin yet; empty: it can. A newcomer must have caught
 // up (protocol.md). And the members in reach must be able to commit the change:
 // until it is committed, nothing else can be.
-std::string MembershipChange::Obstacle(const ConfigurationChange& change,
+std::string MembershipChange::WaitsFor(const ConfigurationChange& change,
                                        uint64_t catch_up_to,
                                        uint64_t last) const {
   const auto holds = [&replicas = master_.replicas()](NodeId id,
@@ -174,7 +174,7 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
     const uint64_t catch_up_to =
         change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at
                         : 0;
-    if (Obstacle(change, catch_up_to, last).empty())
+    if (WaitsFor(change, catch_up_to, last).empty())
       return Append(std::move(change.target), last, actions);
   }
 }

@@ -71,7 +71,7 @@ class MembershipChange {
   bool IsStable() const;
   absl::Status CheckRequest(const ChangeRequest& request) const;
   void Begin(uint64_t last, Actions& actions);
-  std::string Obstacle(const ConfigurationChange& change, uint64_t catch_up_to,
+  std::string WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
                        uint64_t last) const;
   std::string Uninformed(const Configuration& joint, uint64_t index) const;
   void Append(Configuration configuration, uint64_t last, Actions& actions);

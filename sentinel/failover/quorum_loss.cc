@@ -35,7 +35,7 @@ bool QuorumLoss::WitnessesConsent() const {
   if (master != nullptr &&
       (master->view->commit > 0 || master->view->witnessed))
     return false;
-  return testimonies_.Support(options_.id) &&
+  return witness_votes_.Support(options_.id) &&
          std::ranges::all_of(
              topology_.instances(), [&](const Instance& member) {
                return member.own || !topology_.IsNamed(member) ||
@@ -74,8 +74,8 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   if (!options_.prefers_availability()) return;
   // Witnesses who agree see more than a majority of wiped members does.
   if (options_.allows_takeovers() &&
-      testimonies_.Agree(
-          [](const Testimony& each) { return bool{each.supported}; }))
+      witness_votes_.Agree(
+          [](const WitnessVote& each) { return bool{each.supported}; }))
     return;
   plan_ = PlanUnclean(members, views, Consent::kOption);
   if (!plan_) return;

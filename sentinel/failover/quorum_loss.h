@@ -17,8 +17,8 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
-#include "sentinel/detection/testimonies.h"
 #include "sentinel/detection/topology.h"
+#include "sentinel/detection/witness_votes.h"
 #include "sentinel/failover/unclean_plan.h"
 #include "sentinel/protocol/options.h"
 #include "sentinel/protocol/recovery.h"
@@ -30,8 +30,8 @@ class QuorumLoss {
  public:
   // The arguments outlive it.
   QuorumLoss(const Options& options, const Topology& topology,
-             const Testimonies& testimonies)
-      : options_(options), topology_(topology), testimonies_(testimonies) {}
+             const WitnessVotes& witness_votes)
+      : options_(options), topology_(topology), witness_votes_(witness_votes) {}
 
   void Update(MonoTime now);
   void OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now);
@@ -45,7 +45,7 @@ class QuorumLoss {
   // When the grace period ends.
   MonoTime deadline() const { return deadline_; }
 
-  // "waiting for b, c: ", to begin an obstacle with. Empty: it waits for nobody.
+  // "waiting for b, c: ", to begin an unavailable_reason with. Empty: it waits for nobody.
   std::string WaitsFor() const;
   // See Status::recovery and Status::recovered.
   absl::StatusOr<RecoveryPlan> PlanRecovery() const;
@@ -59,7 +59,7 @@ class QuorumLoss {
 
   const Options& options_;
   const Topology& topology_;
-  const Testimonies& testimonies_;
+  const WitnessVotes& witness_votes_;
   bool lost_ = false;
   std::optional<UncleanPlan> plan_;
   std::vector<std::string> copying_;  // that plan_ waits for

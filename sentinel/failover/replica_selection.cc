@@ -101,7 +101,7 @@ std::string DescribeCandidate(const MemberView& view) {
 
 std::vector<Candidate> CandidatesIn(const Topology& topology) {
   const Instance* const master = topology.StandingMaster();
-  const auto obstacle = [&](const Instance& node) -> std::string {
+  const auto ineligible_reason = [&](const Instance& node) -> std::string {
     if (&node == master) return "is the master";
     if (node.sdown) return absl::StrCat("is down (", node.down_reason, ")");
     if (!node.view.has_value()) return "has not answered yet";
@@ -121,8 +121,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
   };
   std::vector<Candidate> candidates;
   for (const Instance& node : topology.instances()) {
-    Candidate& candidate = candidates.emplace_back(
-        Candidate{.name = node.name, .obstacle = obstacle(node)});
+    Candidate& candidate = candidates.emplace_back(Candidate{
+        .name = node.name, .ineligible_reason = ineligible_reason(node)});
     if (!node.view.has_value()) continue;
     candidate.epoch = node.view->position.epoch.number;
     candidate.index = node.view->position.index;

@@ -39,7 +39,7 @@ struct HandoverRequest {
 };
 
 // What a witness tells a member.
-struct Testimony {
+struct WitnessVote {
   int quorum = 1;  // how many witnesses must agree
   absl::Duration valid_for;
   // The master that it reaches; else the node that should become master; else zero.
@@ -64,7 +64,7 @@ struct Ping {
   // The members of the group that the caller was restored for, until it has formed.
   std::vector<replication::Member> founders = {};
   std::string address = {};  // the caller's, if it may have moved
-  std::optional<Testimony> testimony = {};  // if the caller is a witness
+  std::optional<WitnessVote> witness_vote = {};  // if the caller is a witness
 };
 
 struct Pong {

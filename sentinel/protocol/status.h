@@ -42,7 +42,8 @@ struct Status {
   // The last forced recovery, once every member has it and there is a master.
   Epoch recovered = {};
   std::vector<PeerReport> peers;
-  std::string obstacle;  // why no master can commit writes; empty: one can
+  std::string
+      unavailable_reason;  // why no master can commit writes; empty: one can
   std::optional<PastFailover> last_failover = {};  // wherever it was led
   std::vector<Candidate> candidates = {};
 };

@@ -40,7 +40,7 @@ namespace vigil::replication {
 VIGIL_PROTO_FIELDS(v1::Pong::Label, AS(name, first), AS(value, second))
 VIGIL_PROTO_FIELDS(v1::FailoverExplanation::Candidate,
                    F(name, sentinel::Printable), F(epoch), F(index),
-                   F(priority), F(obstacle, sentinel::Printable))
+                   F(priority), F(ineligible_reason, sentinel::Printable))
 
 }  // namespace vigil::replication
 
@@ -94,15 +94,16 @@ absl::Status Check(const v1::Question& from) {
         if (absl::Status s = CheckView(from.ping().introduction()); !s.ok())
           return s;
       }
-      if (const auto& testimony = from.ping().testimony();
-          testimony.has_master()) {
-        if (absl::Status s = CheckView(testimony.master()); !s.ok()) return s;
+      if (const auto& witness_vote = from.ping().witness_vote();
+          witness_vote.has_master()) {
+        if (absl::Status s = CheckView(witness_vote.master()); !s.ok())
+          return s;
       }
-      return CheckNumber("epoch",
-                         std::max({from.ping().epoch(),
-                                   from.ping().testimony().recovery().number(),
-                                   from.ping().opinion().epoch().number(),
-                                   from.ping().awaited().number()}));
+      return CheckNumber(
+          "epoch", std::max({from.ping().epoch(),
+                             from.ping().witness_vote().recovery().number(),
+                             from.ping().opinion().epoch().number(),
+                             from.ping().awaited().number()}));
     case v1::Question::kVote:
       return CheckNumber("number", from.vote().number());
     case v1::Question::kFence:
@@ -194,14 +195,14 @@ std::vector<Candidate> ReadCandidates(
 VIGIL_PROTO_FIELDS(v1::Opinion, F(master_down), F(epoch),
                    F(master, ReadMasterName))
 VIGIL_PROTO_FIELDS(v1::HandoverRequest, F(epoch), F(target))
-VIGIL_PROTO_FIELDS(v1::Testimony, F(quorum),
+VIGIL_PROTO_FIELDS(v1::WitnessVote, F(quorum),
                    AS(valid_ms, valid_for, ReadValidity, WriteMs<uint32_t>),
                    F(supported), F(master), F(recovery), F(addressee),
                    F(ousted))
 VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited),
                    F(handover), F(reported),
                    F(founders, ReadFounders, WriteFounders),
-                   F(address, replication::ReadWord), F(testimony))
+                   F(address, replication::ReadWord), F(witness_vote))
 VIGIL_PROTO_FIELDS(v1::VoteRequest, F(pre), F(number))
 VIGIL_PROTO_FIELDS(v1::Question, F(group), F(from), F(id),
                    F(options, replication::ReadSharedOptions), F(to),

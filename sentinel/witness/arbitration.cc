@@ -19,11 +19,12 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
       members.version == 1 && members.size() == 1 &&
       CanGoOn(*ping.introduction))
     NoticeClaim(*ping.introduction, now);
-  if (!ping.testimony || ping.testimony->addressee != options_.id) return;
-  testimonies_.Hear(question.id, *ping.testimony, now);
+  if (!ping.witness_vote || ping.witness_vote->addressee != options_.id) return;
+  witness_votes_.Hear(question.id, *ping.witness_vote, now);
   Update(now);
-  if (const MemberView* named = testimonies_.Master()) NoticeClaim(*named, now);
-  if (ping.testimony->master) LearnMaster(*ping.testimony->master);
+  if (const MemberView* named = witness_votes_.Master())
+    NoticeClaim(*named, now);
+  if (ping.witness_vote->master) LearnMaster(*ping.witness_vote->master);
 }
 
 // Whether the group of `member` would have a master if this node gave up its own role for it.
@@ -70,7 +71,7 @@ void Arbitration::LearnMaster(const MemberView& master) {
 }
 
 bool Arbitration::IsNamedMaster(const Instance& node) const {
-  const MemberView* const named = testimonies_.Master();
+  const MemberView* const named = witness_votes_.Master();
   return named != nullptr && named->name == node.name;
 }
 
@@ -83,7 +84,7 @@ void Arbitration::NoticeDeath(MonoTime now) {
         now - last->detector.quiet_since() <= 2 * options_.ping_period();
   } else if (IsNamedMaster(*last) &&
              now - last->detector.quiet_since() >
-                 3 * options_.ping_period() + testimonies_.validity()) {
+                 3 * options_.ping_period() + witness_votes_.validity()) {
     died_in_reach_ = false;  // it is a firewall that refuses the connections
   }
 }
@@ -100,15 +101,15 @@ std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
 void Arbitration::Update(MonoTime now) {
   if (own().role == Role::kMaster || (own().linked && own().formed))
     linked_at_ = now;
-  testimonies_.Expire(now);
+  witness_votes_.Expire(now);
   NoticeDeath(now);
-  if (!testimonies_.watched()) return;
-  const MemberView* const named = testimonies_.Master();
+  if (!witness_votes_.watched()) return;
+  const MemberView* const named = witness_votes_.Master();
   topology_.SetWitnessedMaster(named ? named->id : NodeId{});
 
   const Instance* const master = topology_.StandingMaster();
   const Epoch given_up =
-      master != nullptr && testimonies_.GiveUp(master->view->id)
+      master != nullptr && witness_votes_.GiveUp(master->view->id)
           ? master->view->epoch
           : Epoch{};
   if (std::exchange(given_up_, given_up) != given_up) given_up_at_ = now;
@@ -122,30 +123,31 @@ void Arbitration::Update(MonoTime now) {
 bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
   return peer.view && peer.view->role == Role::kMaster &&
          now - peer.detector.quiet_since() > 2 * options_.ping_period() &&
-         testimonies_.GiveUp(peer.view->id);
+         witness_votes_.GiveUp(peer.view->id);
 }
 
 // A master that this node saw die has taken no writes behind its back. But while
 // the witnesses reach it, it has not died.
 bool Arbitration::VetoesFailover() const {
-  if (!options_.prefers_availability() || !testimonies_.watched()) return false;
+  if (!options_.prefers_availability() || !witness_votes_.watched())
+    return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
   if (master == nullptr) {  // this node has just started
-    const MemberView* const named = testimonies_.Master();
+    const MemberView* const named = witness_votes_.Master();
     const Instance* const peer = named ? topology_.Find(named->name) : nullptr;
     if (peer != nullptr) return peer->sdown;
     const auto is_absent = [&](const Instance& each) {
       return topology_.IsNamed(each) && !each.reachable();
     };
     return std::ranges::any_of(topology_.instances(), is_absent) &&
-           testimonies_.Agree(
-               [](const Testimony& each) { return !each.supported; });
+           witness_votes_.Agree(
+               [](const WitnessVote& each) { return !each.supported; });
   }
   const replication::Member* const member =
       topology_.configuration().Find(master->name);
   return member != nullptr && master->sdown &&
          (!died_in_reach_.value_or(false) || IsNamedMaster(*master)) &&
-         !testimonies_.GiveUp(member->id);
+         !witness_votes_.GiveUp(member->id);
 }
 
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {
@@ -153,12 +155,12 @@ std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {
       given_up_ ? topology_.StandingMaster() : nullptr;
   if (master == nullptr) return std::nullopt;
   // They may only not have heard of a new master yet.
-  const bool due = now - given_up_at_ > testimonies_.validity() ||
-                   testimonies_.Oust(master->view->id);
-  const auto names_this_node = [&](const Testimony& each) {
+  const bool due = now - given_up_at_ > witness_votes_.validity() ||
+                   witness_votes_.Oust(master->view->id);
+  const auto names_this_node = [&](const WitnessVote& each) {
     return each.supported == options_.id;
   };
-  if (!due || !testimonies_.Any(names_this_node)) return std::nullopt;
+  if (!due || !witness_votes_.Any(names_this_node)) return std::nullopt;
   return HandoverRequest{given_up_, options_.name};
 }
 

@@ -16,8 +16,8 @@
 #include <optional>
 #include <string>
 
-#include "sentinel/detection/testimonies.h"
 #include "sentinel/detection/topology.h"
+#include "sentinel/detection/witness_votes.h"
 #include "sentinel/failover/outbox.h"
 
 namespace vigil::sentinel {
@@ -31,7 +31,7 @@ class Arbitration {
   void OnPing(const Question& question, MonoTime now);
   void Update(MonoTime now);
 
-  const Testimonies& testimonies() const { return testimonies_; }
+  const WitnessVotes& witness_votes() const { return witness_votes_; }
   // Whether `peer` is down before this node's own down_after has passed.
   bool Suspects(const Instance& peer, MonoTime now) const;
   bool VetoesFailover() const;
@@ -52,7 +52,7 @@ class Arbitration {
   Topology& topology_;
   Outbox& outbox_;
 
-  Testimonies testimonies_;
+  WitnessVotes witness_votes_;
   Epoch given_up_;  // of the standing master, if the witnesses have lost it
   MonoTime given_up_at_;
   // Set when the master's process is gone: whether it answered this node until then.

@@ -14,7 +14,7 @@ void Takeover::OnAsked(const TakeoverAsked& asked) {
 
 Epoch Takeover::NewestRecovery() const {
   Epoch newest =
-      std::max(testimonies_.recovery(), topology_.configuration().recovery);
+      std::max(witness_votes_.recovery(), topology_.configuration().recovery);
   for (const Instance& node : topology_.instances()) {
     if (node.view && node.view->lineage == own().lineage)
       newest = std::max(newest, node.view->configuration.recovery);
@@ -34,8 +34,8 @@ bool Takeover::IsInitialMaster() const {
          !topology_.has_seen_master() &&
          own().configuration.Find(options_.id) != nullptr &&
          std::ranges::none_of(topology_.instances(), may_have_more) &&
-         !testimonies_.Any(
-             [](const Testimony& each) { return each.master.has_value(); });
+         !witness_votes_.Any(
+             [](const WitnessVote& each) { return each.master.has_value(); });
 }
 
 Consent Takeover::Approval(bool lost) const {
@@ -49,7 +49,7 @@ Consent Takeover::Approval(bool lost) const {
     return node != nullptr && !node->refusal.empty();
   };
   if (own().configuration.IsCommitQuorum(refuses)) return Consent::kNone;
-  if (testimonies_.Support(options_.id)) return Consent::kTakeover;
+  if (witness_votes_.Support(options_.id)) return Consent::kTakeover;
   return lost && !outranked && IsInitialMaster() ? Consent::kProvisional
                                                  : Consent::kNone;
 }
@@ -67,7 +67,7 @@ void Takeover::Update(bool lost, MonoTime now) {
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
   // It outlasts what witnesses said before they lost this node.
   const absl::Duration grace =
-      std::max(options_.unclean_election_after, testimonies_.validity());
+      std::max(options_.unclean_election_after, witness_votes_.validity());
   const bool asked = able && IsAsked(now);
   if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace))
     return;

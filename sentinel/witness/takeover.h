@@ -20,8 +20,8 @@
 
 #include <optional>
 
-#include "sentinel/detection/testimonies.h"
 #include "sentinel/detection/topology.h"
+#include "sentinel/detection/witness_votes.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/failover/unclean_plan.h"
 
@@ -31,10 +31,10 @@ class Takeover {
  public:
   // The references outlive it.
   Takeover(const Options& options, const Topology& topology,
-           const Testimonies& testimonies, Outbox& outbox)
+           const WitnessVotes& witness_votes, Outbox& outbox)
       : options_(options),
         topology_(topology),
-        testimonies_(testimonies),
+        witness_votes_(witness_votes),
         outbox_(outbox) {}
 
   void OnAsked(const TakeoverAsked& asked);
@@ -53,7 +53,7 @@ class Takeover {
 
   const Options& options_;
   const Topology& topology_;
-  const Testimonies& testimonies_;
+  const WitnessVotes& witness_votes_;
   Outbox& outbox_;
 
   Consent approval_ = Consent::kNone;

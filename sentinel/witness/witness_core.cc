@@ -98,8 +98,8 @@ void WitnessCore::Handle(const AskFailed& failed) {
 
 void WitnessCore::Handle(const OptionsChanged& changed) {
   options_.down_after = changed.options.down_after;
-  testimony_.quorum = changed.options.quorum;
-  testimony_.valid_for = options_.opinion_validity();
+  witness_vote_.quorum = changed.options.quorum;
+  witness_vote_.valid_for = options_.opinion_validity();
   for (const std::string& address : changed.options.join)
     list_.Add(address, now_);
   for (auto& [address, node] : list_.nodes()) {
@@ -110,7 +110,7 @@ void WitnessCore::Handle(const OptionsChanged& changed) {
 
 void WitnessCore::Handle(const FailoverAsked& asked) {
   if (asked.epoch != 0 && asked.epoch != last_master_.epoch.number) return;
-  testimony_.ousted = last_master_.id;
+  witness_vote_.ousted = last_master_.id;
   ousted_until_ = asked.deadline;
 }
 
@@ -124,7 +124,7 @@ bool WitnessCore::IsMaster(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
   if (view.role != Role::kMaster || !view.healthy ||
-      view.id == testimony_.ousted)
+      view.id == witness_vote_.ousted)
     return false;
   if (view.id == last_master_.id) return true;
   // Nobody has elected it, so it counts only if this witness was told that it is master.
@@ -164,7 +164,7 @@ bool WitnessCore::IsPromotable(const Watched& node) const {
   const bool has_data =
       view.exact && (view.formed || view.configuration.Names(view.id));
   return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
-         view.id != testimony_.ousted &&
+         view.id != witness_vote_.ousted &&
          ((last_master_.id && view.position >= last_master_.position) ||
           master_seen_at_ - node.current_at <=
               kOutdatedAfter * options_.down_after);
@@ -183,27 +183,29 @@ NodeId WitnessCore::ChooseSuccessor() const {
   // A master whose process has died may restart with what the others lack. It gets the time that
   // a silent one has.
   const bool may_return =
-      now_ - master_seen_at_ < options_.down_after && !testimony_.ousted;
+      now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
   return may_return && best->position < last_master_.position ? NodeId{}
                                                               : best->id;
 }
 
 void WitnessCore::Judge() {
-  if (now_ >= ousted_until_) testimony_.ousted = {};
-  const std::pair before(testimony_.supported, testimony_.master.has_value());
+  if (now_ >= ousted_until_) witness_vote_.ousted = {};
+  const std::pair before(witness_vote_.supported,
+                         witness_vote_.master.has_value());
   if (const Watched* const master = ChooseMaster()) {
     if (master->view->id != last_master_.id)
       master_since_ = master_seen_at_ = now_;
-    testimony_.master = last_master_ = *master->view;
-    testimony_.supported = last_master_.id;
-    testimony_.ousted = {};
+    witness_vote_.master = last_master_ = *master->view;
+    witness_vote_.supported = last_master_.id;
+    witness_vote_.ousted = {};
     if (last_master_.commit > 0) hurry_until_ = now_;
   } else {
-    if (testimony_.master) hurry_until_ = now_ + options_.ping_timeout();
-    testimony_.master.reset();
-    testimony_.supported = ChooseSuccessor();
+    if (witness_vote_.master) hurry_until_ = now_ + options_.ping_timeout();
+    witness_vote_.master.reset();
+    witness_vote_.supported = ChooseSuccessor();
   }
-  if (before != std::pair(testimony_.supported, testimony_.master.has_value()))
+  if (before !=
+      std::pair(witness_vote_.supported, witness_vote_.master.has_value()))
     Handle(PingsAsked{});
 }
 
@@ -223,13 +225,13 @@ std::vector<Ask> WitnessCore::SendPings() {
       node.sent_at = now_;
       node.due = now_ + options_.ping_period();
       Ping ping{.opinion = {}, .reported = epoch_};
-      if (node.IsKnown()) ping.testimony = testimony_;
+      if (node.IsKnown()) ping.witness_vote = witness_vote_;
       if (node.ours) {
         ping.epoch = epoch_;
-        ping.testimony->recovery = list_.configuration().recovery;
+        ping.witness_vote->recovery = list_.configuration().recovery;
       }
       // The node that answers may be another by now.
-      if (ping.testimony) ping.testimony->addressee = node.view->id;
+      if (ping.witness_vote) ping.witness_vote->addressee = node.view->id;
       asks.push_back({address,
                       address,
                       ++round_,

@@ -53,7 +53,7 @@ class WitnessCore {
 
   Options options_;
   WatchList list_{options_};
-  Testimony testimony_;
+  WitnessVote witness_vote_;
   replication::MemberView last_master_;
   MonoTime master_since_;
   MonoTime master_seen_at_;

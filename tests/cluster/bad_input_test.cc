@@ -164,13 +164,13 @@ TEST_F(BadInput, AGroupThatLostTooManyDirectoriesSaysSo) {
   // Its status tells why there is no master, and it keeps its data.
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  std::string obstacle;
-  while (obstacle.find("gone for good") == std::string::npos &&
+  std::string unavailable_reason;
+  while (unavailable_reason.find("gone for good") == std::string::npos &&
          std::chrono::steady_clock::now() < deadline) {
-    obstacle = (*nodes[master])->status().obstacle;
+    unavailable_reason = (*nodes[master])->status().unavailable_reason;
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
-  EXPECT_THAT(obstacle, HasSubstr("1 formed"));
+  EXPECT_THAT(unavailable_reason, HasSubstr("1 formed"));
   EXPECT_TRUE((*nodes[master])->Exists("kept").value());
 }
 

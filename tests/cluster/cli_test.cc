@@ -99,8 +99,9 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
       [&] { return group.live(replica)->Exists("cart:3").value_or(false); }));
   group.Close((replica + 1) % 3);
   group.Close(group.master_index());
-  ASSERT_TRUE(Eventually(
-      [&] { return !group.live(replica)->status().obstacle.empty(); }));
+  ASSERT_TRUE(Eventually([&] {
+    return !group.live(replica)->status().unavailable_reason.empty();
+  }));
   EXPECT_THAT(Run({"status"}), Ends(1, "TAKES NO WRITES"));
   EXPECT_THAT(Run({"get", "--stale", "cart:3"}), Ends(0, "bread"));
 }

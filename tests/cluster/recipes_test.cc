@@ -382,7 +382,8 @@ TEST_F(Recipe, TheDataAreWrongOrAllDisksAreLost) {
       options.join = addresses_;
     }
     for (size_t i : {kB, kA, kC}) group_.Open(i);
-    ASSERT_EQ(group_.AwaitNextMaster(), int{kA}) << node(kA).status().obstacle;
+    ASSERT_EQ(group_.AwaitNextMaster(), int{kA})
+        << node(kA).status().unavailable_reason;
     for (size_t i : {kA, kB, kC}) {
       EXPECT_TRUE(IsMemberWith(node(i), "k"));
       EXPECT_FALSE(node(i).Exists("wrong").value());

@@ -21,7 +21,7 @@ vigil_test(engine_test unit
   SOURCES *.cc */*.cc
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.* MirrorModel.* CollectionModel.* CRASH ${all_seeds} SLOW ${long_cases})
+  MODEL EngineModel.* ExternalReplicaModel.* CollectionModel.* CRASH ${all_seeds} SLOW ${long_cases})
 if(VIGIL_SANITIZE)
   set_property(TEST engine_test.model APPEND PROPERTY ENVIRONMENT VIGIL_SEEDS=8)
 endif()

@@ -114,14 +114,15 @@ TEST_P(EngineCrash, RecoversExactlyAPrefix) {
 }
 
 // Record i sets the key and the position i. Each tenth begins a new copy, with a flush.
-TEST_P(EngineCrash, LeavesAMirrorWhoseDataAndPositionAgree) {
+TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
   Random random(seed());
   const auto phase_at = [](uint64_t i) {
-    return i % 10 < 4 ? MirrorPhase::kLoading : MirrorPhase::kFollowing;
+    return i % 10 < 4 ? ExternalReplicaPhase::kLoading
+                      : ExternalReplicaPhase::kFollowing;
   };
   const auto transact = [&](TransactionBody body) {
     return engine_
-        ->Transact({.all_keys = true, .mirrors = true}, body,
+        ->Transact({.all_keys = true, .from_source = true}, body,
                    MonoTime::InfiniteFuture())
         .ok();
   };
@@ -132,11 +133,11 @@ TEST_P(EngineCrash, LeavesAMirrorWhoseDataAndPositionAgree) {
     status.Update(
         t->Mutate({.kind = Mutation::Kind::kSet, .key = key, .value = key})
             .status());
-    status.Update(t->SetMirror({phase_at(at), key}));
+    status.Update(t->SetExternalReplica({phase_at(at), key}));
     return status;
   };
   const auto check = [&](Transaction* t) {
-    EXPECT_EQ(t->mirror().position, std::to_string(at));
+    EXPECT_EQ(t->external_replica().position, std::to_string(at));
     for (uint64_t i = 1; i < at + 40; ++i)
       EXPECT_EQ(t->Get(std::to_string(i), 0).has_value(),
                 i <= at && i / 10 == at / 10)
@@ -158,7 +159,7 @@ TEST_P(EngineCrash, LeavesAMirrorWhoseDataAndPositionAgree) {
     ASSERT_NO_FATAL_FAILURE(Open());
     at = engine_->last_index();
     ASSERT_GE(at, survived);
-    EXPECT_EQ(engine_->mirror_phase().load(), phase_at(at));
+    EXPECT_EQ(engine_->external_replica_phase().load(), phase_at(at));
     engine_->OpenGate({});
     ASSERT_TRUE(transact(check));
   }

@@ -32,7 +32,7 @@ std::vector<std::string> Seeds() {
     seeds.push_back(method + EncodeReply(like, *DecodeReply(like, "")));
   }
   const admin::Request step =
-      admin::RehearseRequest{.step = std::make_shared<internal::Command>()};
+      admin::DryRunRequest{.step = std::make_shared<internal::Command>()};
   seeds.push_back(static_cast<char>(step.index()) + EncodeRequest(step));
   return seeds;
 }

@@ -6,7 +6,7 @@
 #include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/config/user_lines.h"
-#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/placement_state.h"
 #include "vigil/server/placement/server_facts.h"
 
 namespace vigil::fuzz::redis_conf_fuzz {
@@ -14,9 +14,12 @@ namespace vigil::fuzz::redis_conf_fuzz {
 void TryOne(std::string_view bytes) {
   using namespace redis;
   const ConfigFile file{"file", std::string(bytes)};
-  if (const auto seat = Seat::Decode(file); seat.ok()) {
-    const auto again = Seat::Decode({"again", seat->Encode()});
-    Require(again.ok() && *again == *seat, "a seat comes back as it was");
+  if (const auto placement_state = PlacementState::Decode(file);
+      placement_state.ok()) {
+    const auto again =
+        PlacementState::Decode({"again", placement_state->Encode()});
+    Require(again.ok() && *again == *placement_state,
+            "a placement state comes back as it was");
   }
   NotedVoters(file.text);
   ServerInfo(bytes).Facts();

@@ -83,9 +83,9 @@ set(collection_model_complaint "VIGIL_SEED=")
 must_find(collection_model expired_head_leaks_its_pages flush_spares_pages replay_has_its_own_time
   patch_leaves_the_cell_clean log_ahead_of_the_floor rewind_does_not_fold)
 
-set(mirror_model models_seeded --gtest_filter=MirrorModel.*)
-set(mirror_model_complaint "VIGIL_SEED=")
-must_find(mirror_model mirror_misses_expired_keys)
+set(external_replica_model models_seeded --gtest_filter=ExternalReplicaModel.*)
+set(external_replica_model_complaint "VIGIL_SEED=")
+must_find(external_replica_model external_replica_misses_expired_keys)
 
 # The model's usual seeds miss these two.
 set(directed models_seeded --gtest_filter=EnginePatch.*)

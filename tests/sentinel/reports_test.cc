@@ -25,10 +25,10 @@ class RunningGroup : public testing::Test {
     for (const char* name : {"a", "b", "c"})
       cluster_.ChangeOptions(name, [&](Options& o) { o.down_after = time; });
   }
-  static std::string ObstacleOf(const std::string& name,
-                                const std::vector<Candidate>& candidates) {
+  static std::string IneligibleReasonOf(
+      const std::string& name, const std::vector<Candidate>& candidates) {
     for (const Candidate& candidate : candidates) {
-      if (candidate.name == name) return candidate.obstacle;
+      if (candidate.name == name) return candidate.ineligible_reason;
     }
     return "(missing)";
   }
@@ -51,9 +51,9 @@ TEST_F(RunningGroup, EveryNodeExplainsTheFailoverEvenTheOneThatWasDead) {
     EXPECT_THAT(replicas_, testing::Contains(report.leader));
     EXPECT_THAT(report.cause, testing::HasSubstr("seen by 2 of 3"));
     EXPECT_THAT(report.steps, testing::Contains(testing::StartsWith("chosen")));
-    EXPECT_THAT(ObstacleOf(master_, report.candidates),
+    EXPECT_THAT(IneligibleReasonOf(master_, report.candidates),
                 testing::StartsWith("is down"));
-    EXPECT_EQ(ObstacleOf(report.new_master, report.candidates), "");
+    EXPECT_EQ(IneligibleReasonOf(report.new_master, report.candidates), "");
     EXPECT_LT(age, cluster_.now() - killed);
     EXPECT_GT(age, absl::Seconds(9));
   }
@@ -70,18 +70,19 @@ TEST_F(RunningGroup, AnAbortedFailoverIsExplainedToo) {
 }
 
 TEST_F(RunningGroup, SaysWhyAMemberCannotBePromoted) {
-  const auto obstacle = [&](const std::string& name) {
-    return ObstacleOf(name, cluster_.status(master_).candidates);
+  const auto ineligible_reason = [&](const std::string& name) {
+    return IneligibleReasonOf(name, cluster_.status(master_).candidates);
   };
   cluster_.Kill(replicas_[0]);
   Wait(absl::Seconds(1));
-  EXPECT_EQ(obstacle(master_), "is the master");
-  EXPECT_THAT(obstacle(replicas_[0]), testing::StartsWith("is down"));
-  EXPECT_EQ(obstacle(replicas_[1]), "");
+  EXPECT_EQ(ineligible_reason(master_), "is the master");
+  EXPECT_THAT(ineligible_reason(replicas_[0]), testing::StartsWith("is down"));
+  EXPECT_EQ(ineligible_reason(replicas_[1]), "");
   cluster_.Wipe(replicas_[0]);
   cluster_.Start(replicas_[0]);
   Wait(absl::Seconds(1));
-  EXPECT_THAT(obstacle(replicas_[0]), testing::HasSubstr("lost its data_dir"));
+  EXPECT_THAT(ineligible_reason(replicas_[0]),
+              testing::HasSubstr("lost its data_dir"));
 }
 
 TEST_F(RunningGroup, ALongerDownAfterOutlastsAPause) {
@@ -111,8 +112,9 @@ TEST_F(RunningGroup, ALongerDownAfterDoesNotReviveAPeer) {
   Wait(absl::Seconds(1));
   SetDownAfter(absl::Seconds(10));
   Wait(absl::Seconds(1));
-  EXPECT_THAT(ObstacleOf(replicas_[0], cluster_.status(master_).candidates),
-              testing::StartsWith("is down"));
+  EXPECT_THAT(
+      IneligibleReasonOf(replicas_[0], cluster_.status(master_).candidates),
+      testing::StartsWith("is down"));
 }
 
 TEST_F(RunningGroup, ANewQuorumCounts) {

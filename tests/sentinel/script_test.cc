@@ -194,9 +194,9 @@ class Script {
           view.interim || view.drain != replication::DrainState::kNone;
       return Equal(held ? "held" : "taken", words[1]);
     }
-    if (what == "expect-obstacle") {
-      const std::string is =
-          absl::StrCat(words[0], " ", cluster_->status(words[0]).obstacle);
+    if (what == "expect-unavailable") {
+      const std::string is = absl::StrCat(
+          words[0], " ", cluster_->status(words[0]).unavailable_reason);
       return is.starts_with(text) ? "" : Equal(is, text);
     }
     if (what == "expect-epoch") {

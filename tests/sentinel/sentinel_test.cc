@@ -179,7 +179,7 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   ASSERT_THAT(asks, SizeIs(1));
   EXPECT_EQ(asks[0].address, "b:1");
   EXPECT_TRUE(std::holds_alternative<Ping>(asks[0].question.body));
-  EXPECT_NE(sentinel.status(At(0)).obstacle, "");
+  EXPECT_NE(sentinel.status(At(0)).unavailable_reason, "");
   sentinel.Step(
       Answered{asks[0].to, asks[0].round, Pong{Formed("b", {kOne, 5})}}, own,
       At(10));
@@ -188,7 +188,8 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   for (const auto& ask : asks) {
     EXPECT_TRUE(std::holds_alternative<Ping>(ask.question.body));
   }
-  EXPECT_THAT(sentinel.status(At(11)).obstacle, Not(HasSubstr("to join")));
+  EXPECT_THAT(sentinel.status(At(11)).unavailable_reason,
+              Not(HasSubstr("to join")));
 }
 
 TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
@@ -227,11 +228,12 @@ TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
 
 TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
   for (int64_t ms = 0; ms <= 1000; ms += 125) Pass(ms);
-  const std::string obstacle = sentinel_.status(At(1000)).obstacle;
+  const std::string unavailable_reason =
+      sentinel_.status(At(1000)).unavailable_reason;
   EXPECT_THAT(
-      obstacle,
+      unavailable_reason,
       StartsWith("waiting for b, c: 1 formed of 1 present of 3; needed: 2"));
-  EXPECT_THAT(obstacle, HasSubstr("recover the group"));
+  EXPECT_THAT(unavailable_reason, HasSubstr("recover the group"));
 }
 
 TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
@@ -247,13 +249,13 @@ TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
   EXPECT_EQ(sentinel_.status(At(501)).peers[0].down_reason, "");
 }
 
-TEST_F(SentinelTest, ThereIsAnObstacleUntilAMasterHasAQuorumInReach) {
+TEST_F(SentinelTest, ThereIsAnUnavailableReasonUntilAMasterHasAQuorumInReach) {
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);
-  EXPECT_THAT(sentinel_.status(At(1)).obstacle,
+  EXPECT_THAT(sentinel_.status(At(1)).unavailable_reason,
               HasSubstr("b has not answered yet"));
   ReceivePong(Master("b", kOne), 2);
-  EXPECT_EQ(sentinel_.status(At(2)).obstacle, "");
+  EXPECT_EQ(sentinel_.status(At(2)).unavailable_reason, "");
 }
 
 TEST_F(SentinelTest, AnOldCopyGivesNoVote) {
@@ -273,7 +275,7 @@ TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
   Pass(0);
   ReceivePong(old, 1);
   ReceivePong(Formed("c", {kOne, 5}), 1);
-  EXPECT_THAT(sentinel_.status(At(1)).obstacle,
+  EXPECT_THAT(sentinel_.status(At(1)).unavailable_reason,
               StartsWith("waiting for b: 1 formed of 2 present of 3; needed"));
 }
 
@@ -285,9 +287,11 @@ TEST(SentinelOfAReborn, IsToldAWayOut) {
   MemberView own = Formed("b", {kOne, 5});
   own.id = options.id;
   sentinel.Step(TimePassed{}, own, At(0));
-  const std::string obstacle = sentinel.status(At(0)).obstacle;
-  EXPECT_THAT(obstacle, HasSubstr("the group knows 'b' under another id"));
-  EXPECT_THAT(obstacle, HasSubstr("recover the group"));
+  const std::string unavailable_reason =
+      sentinel.status(At(0)).unavailable_reason;
+  EXPECT_THAT(unavailable_reason,
+              HasSubstr("the group knows 'b' under another id"));
+  EXPECT_THAT(unavailable_reason, HasSubstr("recover the group"));
 }
 
 struct StrangerRow {

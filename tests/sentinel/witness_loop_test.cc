@@ -19,10 +19,10 @@ class MemberThatListens final : public Answerer {
   void Answer(
       Question question,
       std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override {
-    const auto& testimony = std::get<Ping>(question.body).testimony;
-    if (testimony && testimony->supported == NodeId{1} &&
+    const auto& witness_vote = std::get<Ping>(question.body).witness_vote;
+    if (witness_vote && witness_vote->supported == NodeId{1} &&
         !std::exchange(was_told_, true))
-      told.set_value(*testimony);
+      told.set_value(*witness_vote);
     Pong pong;
     pong.view = {
         .name = "a",
@@ -35,7 +35,7 @@ class MemberThatListens final : public Answerer {
     reply(pong);
   }
 
-  std::promise<Testimony> told;
+  std::promise<WitnessVote> told;
 
  private:
   bool was_told_ = false;
@@ -55,7 +55,7 @@ TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
                       network, clock,
                       [&](const WitnessReport& report) { last = report; });
   EXPECT_EQ(witness.Trouble(), "a:1: no answer yet");
-  std::future<Testimony> told = a.told.get_future();
+  std::future<WitnessVote> told = a.told.get_future();
   ASSERT_TRUE(witness.Start().ok());
   EXPECT_EQ(told.get().quorum, 2);
   network.Detach("a:1");

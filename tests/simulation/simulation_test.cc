@@ -237,7 +237,9 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
   PlayScript("long_copy");
 }
 
-TEST(Simulation, AMirrorAppliesEachCommandOnce) { PlayScript("mirror"); }
+TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {
+  PlayScript("external_replica");
+}
 
 TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }
 

@@ -149,9 +149,9 @@ std::string StatusJson(const Survey& survey) {
   return absl::StrCat("{\"group\":", JsonString(group.group),
                       ",\"master\":", JsonString(group.master),
                       ",\"master_address\":", JsonString(group.master_address),
-                      ",\"epoch\":", group.epoch,
-                      ",\"obstacle\":", JsonString(survey.obstacle()),
-                      ",\"nodes\":{", absl::StrJoin(nodes, ","), "}}\n");
+                      ",\"epoch\":", group.epoch, ",\"unavailable_reason\":",
+                      JsonString(survey.unavailable_reason()), ",\"nodes\":{",
+                      absl::StrJoin(nodes, ","), "}}\n");
 }
 
 bool IsShown(const Event& event, const Arguments& arguments) {
@@ -221,7 +221,7 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
   std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
-  return survey.obstacle().empty();
+  return survey.unavailable_reason().empty();
 }
 
 Answer ShowInfo(Client& client, const Arguments& arguments) {
@@ -255,9 +255,11 @@ Answer Explain(Client& client, const Arguments&) {
     if (report && (newest == nullptr || report->epoch > newest->epoch))
       newest = &*report;
   }
-  if (judge == nullptr) return absl::UnavailableError(survey.obstacle());
-  if (!survey.obstacle().empty())
-    std::cout << "The group takes no writes: " << survey.obstacle() << "\n\n";
+  if (judge == nullptr)
+    return absl::UnavailableError(survey.unavailable_reason());
+  if (!survey.unavailable_reason().empty())
+    std::cout << "The group takes no writes: " << survey.unavailable_reason()
+              << "\n\n";
   const Topology& group = survey.topology;
   if (newest == nullptr) {
     std::cout << "No node in reach remembers a failover.\n";

@@ -41,11 +41,11 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
   if (report->torn_bytes > 0)
     std::cout << "left out: an unfinished command of "
               << Bytes(report->torn_bytes) << " at the end\n";
-  // An export fails if keys are deleted meanwhile. A mirror deletes none.
+  // An export fails if keys are deleted meanwhile. An external replica deletes none.
   const auto freeze = [](Transaction& data) {
-    return SetMirror(data, {MirrorState::Phase::kFollowing});
+    return SetExternalReplica(data, {ExternalReplicaState::Phase::kFollowing});
   };
-  const auto frozen = Hooks(**store).UpdateMirror(freeze, {});
+  const auto frozen = Hooks(**store).UpdateFromSource(freeze, {});
   return frozen.ok() ? ExportRdb(**store, rdb).status() : frozen.status();
 }
 

@@ -49,10 +49,10 @@ class HookedNode : public Node {
       absl::Span<const KeyName> keys, std::string_view queue,
       std::function<void()> wake) = 0;
 
-  // As Update with all_keys, but never forwarded. The body may write to a mirror, may read one
+  // As Update with all_keys, but never forwarded. The body may write to an external replica, may read one
   // that is loading, and finds keys and fields that have expired.
-  virtual absl::StatusOr<Receipt> UpdateMirror(Transaction::Body body,
-                                               TransactOptions options) = 0;
+  virtual absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
+                                                   TransactOptions options) = 0;
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
@@ -67,11 +67,11 @@ bool OverMemoryLimit(Transaction& transaction);
 // any other status. A replica's port forwards LPOP as a procedure, and must still reply.
 std::optional<std::string> UnconfirmedResultOf(const absl::Status& status);
 
-// A store can be the *mirror* of another system, such as a Redis that it follows. That
-// system alone then decides what exists: a mirror deletes no expired keys (though readers do
-// not see them), ignores max_memory, and refuses writes (Reason::kMirror) except those of
-// UpdateMirror. The state is stored and replicated like a key.
-struct MirrorState {
+// A store can be the *external replica* of another system, such as a Redis that it follows. That
+// system alone then decides what exists: an external replica deletes no expired keys (though readers do
+// not see them), ignores max_memory, and refuses writes (Reason::kExternalReplica) except those of
+// UpdateFromSource. The state is stored and replicated like a key.
+struct ExternalReplicaState {
   enum class Phase {
     kOff,
     kLoading,  // the copy is incomplete, so reads get Reason::kLoading
@@ -83,9 +83,10 @@ struct MirrorState {
 };
 
 // The new state is in the same record as the writes, so after any crash or failover the
-// position tells exactly what the data contain. REQUIRES: a transaction of UpdateMirror.
-MirrorState GetMirror(Transaction& transaction);
-absl::Status SetMirror(Transaction& transaction, const MirrorState& state);
+// position tells exactly what the data contain. REQUIRES: a transaction of UpdateFromSource.
+ExternalReplicaState GetExternalReplica(Transaction& transaction);
+absl::Status SetExternalReplica(Transaction& transaction,
+                                const ExternalReplicaState& state);
 
 // A TCP port of the application on which a node is reached, too. The application accepts the
 // connections, and gives those of gRPC to the node. So vigil-server gets by with Redis' port.

@@ -6,7 +6,7 @@
 //   ...                                 // stop Redis' writers, and wait for status().offset
 //   follower->Promote();                // the store takes writes
 //
-// Until it is promoted, the store is a mirror of that Redis: it serves reads
+// Until it is promoted, the store is an external replica of that Redis: it serves reads
 // and refuses writes. The store itself records whom it follows, and how far. So attach a
 // follower to each node of a group whenever it is opened. Whichever node is master then
 // resumes, and each of Redis' writes is applied exactly once.

@@ -31,13 +31,15 @@ absl::Status Membership::Place(const Config& config) {
   const bool stores = !folder_.data_dir().empty();
   if (!stores)
     process_.Notice("dir is not writable, so this server stores nothing");
-  const absl::StatusOr<Seat> saved = folder_.Load();
+  const absl::StatusOr<PlacementState> saved = folder_.Load();
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
-  const Seat seat = files_.SeatNow(saved.value_or(Seat{}));
-  placement_.emplace(seat, files_.SettingsFor(seat, stores));
+  const PlacementState placement_state =
+      files_.PlacementStateNow(saved.value_or(PlacementState{}));
+  placement_.emplace(placement_state,
+                     files_.SettingsFor(placement_state, stores));
 
   if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
-  if (placement_->seat().undecided)
+  if (placement_->state().undecided)
     process_.Notice(
         "This server has no data. It waits up to five seconds for the other "
         "servers that its files name");
@@ -69,29 +71,29 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
       (move_ && move_->old == OldData::kNone && !folder_.data_dir().empty());
   if (absl::Status s = placement_ ? absl::OkStatus() : Place(config); !s.ok())
     return s;
-  const Seat& seat = placement_->seat();
+  const PlacementState& placement_state = placement_->state();
   Options options = OptionsFor(config);
   // The nodes compare it with the address that the master gives itself.
   if (std::string& initial = options.sentinel.initial_master;
       const auto master = Look(initial))
     initial = master->address;
   if (const std::optional<Move> move = std::exchange(move_, std::nullopt)) {
-    const auto aside = folder_.Replace(seat, options, move->old);
+    const auto aside = folder_.Replace(placement_state, options, move->old);
     if (!aside.ok()) return aside.status();
     if (!aside->empty())
       process_.Warn("This server joins another group. Its former data are in " +
                     *aside + ", which you may remove");
   }
-  if (absl::Status s = folder_.Save(seat); !s.ok()) return s;
+  if (absl::Status s = folder_.Save(placement_state); !s.ok()) return s;
   if (reads_redis_files) {
     const auto joins = [&] {
-      return !seat.seed().empty() || seat.follows_redis;
+      return !placement_state.seed().empty() || placement_state.follows_redis;
     };
     if (auto s = AdoptRedisFiles(config, options, joins, process_); !s.ok())
       return s;
   }
   if (!is_private())
-    options.security = access_.Prepare(seat, folder_.secret_file());
+    options.security = access_.Prepare(placement_state, folder_.secret_file());
   if (access_
           .has_open_master()) {  // it takes no calls, so it must not get a vote
     options.autopilot.reset();
@@ -130,7 +132,7 @@ void Membership::Leave(Node& node) {
       continue;
     placement_->OnLeft(replica.address);
     return WarnOnce("Cannot remember the successor",
-                    folder_.Save(placement_->seat()));
+                    folder_.Save(placement_->state()));
   }
 }
 
@@ -159,15 +161,15 @@ void Membership::Attach(Service& service) {
 }
 
 void Membership::Show(Service& service) {
-  const bool leaves = move_ && !placement_->seat().master.empty();
+  const bool leaves = move_ && !placement_->state().master.empty();
   service.SetStandby(
-      {.master = placement_->seat().master,
+      {.master = placement_->state().master,
        .refusal = placement_->pending() || leaves ? Reason::kNotMaster
                   : placement_->awaits_replicas() || access_.is_shut_out()
                       ? Reason::kNoReplicas
                       : Reason::kNone,
        .lacks_quorum = placement_->lacks_quorum(),
-       .established = placement_->seat().established});
+       .established = placement_->state().established});
 }
 
 void Membership::Tick(Service& service) {
@@ -181,7 +183,7 @@ void Membership::Tick(Service& service) {
   const Placement before = *placement_;
   const std::string claimed_by = TakeClaim();
   // What it has promised that no failover loses, only an operator may give up.
-  const bool must_be_empty = !claimed_by.empty() && !before.seat().ordered &&
+  const bool must_be_empty = !claimed_by.empty() && !before.state().ordered &&
                              IsQuorum(service.options()->ack);
   if (must_be_empty && status.keys != 0) {
     WarnOnce("This server does not rejoin its former group",
@@ -210,8 +212,8 @@ absl::Status Membership::ReplicaOf(Service& service,
   const Placement before = *placement_;
   placement_->OnOrder(target, SystemClock().Mono(), watched);
   const absl::Status done = Advance(service, before);
-  const bool is_old = master && before.seat().master == target &&
-                      !placement_->pending() && !before.seat().follows_redis;
+  const bool is_old = master && before.state().master == target &&
+                      !placement_->pending() && !before.state().follows_redis;
   return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
 }
 
@@ -226,13 +228,13 @@ absl::Status Membership::Advance(Service& service, const Placement& fallback) {
   if (!done.ok() && step.kind != Placement::Step::kRefuse)
     placement_ = fallback;
   Show(service);
-  if (move_) return done;  // the seat belongs in the new directory
-  if (const auto rewritten = files_.Rewrite(placement_->seat(), own)) {
+  if (move_) return done;  // the placement state belongs in the new directory
+  if (const auto rewritten = files_.Rewrite(placement_->state(), own)) {
     if (rewritten->ok()) placement_->OnFileRewritten();
     WarnOnce("The config file does not name the present master", *rewritten);
   }
   WarnOnce("Cannot remember the present master",
-           folder_.Save(placement_->seat()));
+           folder_.Save(placement_->state()));
   return done;
 }
 

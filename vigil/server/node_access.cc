@@ -82,11 +82,11 @@ std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   return connection->has_no_password();
 }
 
-SecurityOptions NodeAccess::Prepare(const Seat& seat,
+SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
                                     const std::string& secret_file) {
   const Config present = config();
-  master_ = Endpoint::Parse(seat.master);
-  voted_ = seat.voted;
+  master_ = Endpoint::Parse(placement_state.master);
+  voted_ = placement_state.voted;
   shut_out_ = false;
   if (const std::string why = WhyLocked(present, master_.has_value());
       !why.empty())

@@ -17,7 +17,7 @@
 #include "vigil/redis/config/config.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/peers/secret_change.h"
-#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/placement_state.h"
 #include "vigil/server/port/port_switch.h"
 #include "vigil/server/process/process.h"
 
@@ -29,7 +29,8 @@ class NodeAccess {
       : port_(port), process_(process), config_(given) {}
 
   // For a node that is about to be opened.
-  SecurityOptions Prepare(const Seat& seat, const std::string& secret_file);
+  SecurityOptions Prepare(const PlacementState& placement_state,
+                          const std::string& secret_file);
   // kFailedPrecondition: the node, just opened, cannot work with its group.
   absl::Status Start(Node& node);
   // As Host::set_access.

@@ -104,18 +104,19 @@ absl::Status NodeFolder::Create() {
   return SyncDirectory(path_.parent_path());
 }
 
-absl::StatusOr<Seat> NodeFolder::Load() {
+absl::StatusOr<PlacementState> NodeFolder::Load() {
   const auto file = ReadFile(path_ / "placement");
   if (!file.ok()) return file.status();
-  auto seat = Seat::Decode(*file);
-  if (seat.ok()) saved_ = *seat;
-  return seat;
+  auto placement_state = PlacementState::Decode(*file);
+  if (placement_state.ok()) saved_ = *placement_state;
+  return placement_state;
 }
 
-absl::Status NodeFolder::Save(const Seat& seat) {
-  if (!stores_ || seat == saved_) return absl::OkStatus();
-  const absl::Status written = ReplaceFile(path_ / "placement", seat.Encode());
-  if (written.ok()) saved_ = seat;
+absl::Status NodeFolder::Save(const PlacementState& placement_state) {
+  if (!stores_ || placement_state == saved_) return absl::OkStatus();
+  const absl::Status written =
+      ReplaceFile(path_ / "placement", placement_state.Encode());
+  if (written.ok()) saved_ = placement_state;
   return written;
 }
 
@@ -125,8 +126,8 @@ absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
   return node.admin().Backup(Sibling(".backup"), work);
 }
 
-absl::StatusOr<std::string> NodeFolder::Replace(const Seat& seat,
-                                                Options options, OldData old) {
+absl::StatusOr<std::string> NodeFolder::Replace(
+    const PlacementState& placement_state, Options options, OldData old) {
   if (!stores_) return "";
   NodeFolder next(Sibling(".new"));
   RemoveFolder(next.path_);
@@ -134,7 +135,7 @@ absl::StatusOr<std::string> NodeFolder::Replace(const Seat& seat,
   options.data_dir = next.data_dir();
   if (made.ok() && old == OldData::kTakeAlong)
     made = RestoreBackup(Sibling(".backup"), options).status();
-  if (made.ok()) made = next.Save(seat);
+  if (made.ok()) made = next.Save(placement_state);
   if (!made.ok()) return made;
 
   const fs::path aside = Sibling(absl::FormatTime(

@@ -1,7 +1,7 @@
 // NodeFolder: what a server keeps in `dir`, which others may share.
 //
 //   vigil-6379/data        the node's data_dir
-//   vigil-6379/placement   its Seat
+//   vigil-6379/placement   its PlacementState
 //   vigil-6379/private     its group's secret; only the owner may look in
 //
 // The running server holds a lock on the folder. By that a new server tells the
@@ -19,7 +19,7 @@
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/net/sockets.h"
-#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/placement_state.h"
 
 namespace vigil::redis {
 
@@ -39,8 +39,8 @@ class NodeFolder {
   absl::Status Acquire(const Config& config);
 
   // kNotFound: none was saved.
-  absl::StatusOr<Seat> Load();
-  absl::Status Save(const Seat& seat);
+  absl::StatusOr<PlacementState> Load();
+  absl::Status Save(const PlacementState& placement_state);
 
   // A node cannot change its group, so these two replace the folder. In between,
   // close the node. First, to take its data along:
@@ -48,8 +48,8 @@ class NodeFolder {
   // `options` are the new node's. Returns where the old folder is now; empty: it
   // was removed.
   enum class OldData { kTakeAlong, kSetAside, kNone };
-  absl::StatusOr<std::string> Replace(const Seat& seat, Options options,
-                                      OldData old);
+  absl::StatusOr<std::string> Replace(const PlacementState& placement_state,
+                                      Options options, OldData old);
 
  private:
   explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}
@@ -63,7 +63,7 @@ class NodeFolder {
   const std::filesystem::path path_;
   Descriptor lock_{-1};
   bool stores_ = true;
-  Seat saved_;
+  PlacementState saved_;
 };
 
 }  // namespace vigil::redis

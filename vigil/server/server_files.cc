@@ -23,7 +23,8 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
   if (!voters_.empty() && !addresses_.IsOwn(voters_.front())) voters_.clear();
 }
 
-Seat ServerFiles::SeatNow(Seat seat) const {
+PlacementState ServerFiles::PlacementStateNow(
+    PlacementState placement_state) const {
   // Of the hosts under which others may know this server, the best is last.
   std::vector<std::string> hosts;
   if (master_) hosts.push_back(LocalHostTowards(*master_));
@@ -31,20 +32,21 @@ Seat ServerFiles::SeatNow(Seat seat) const {
   for (const Endpoint& server : monitor_.value_or(MonitorConfig{}).servers) {
     if (addresses_.IsOwn(server)) hosts.push_back(server.host);
   }
-  if (const auto last = Endpoint::Parse(seat.address))
+  if (const auto last = Endpoint::Parse(placement_state.address))
     hosts.push_back(last->host);
   std::erase_if(hosts, [&](const std::string& host) {
     return host.empty() || IsLoopback(host) || !addresses_.IsOwnHost(host);
   });
   const Endpoint address{addresses_.OwnHost(hosts.empty() ? "" : hosts.back()),
                          std::max(1, addresses_.announced_port())};
-  seat.address = address.ToString();
-  if (seat.name.empty()) seat.name = NodeNameOf(MachineName(), address);
-  return seat;
+  placement_state.address = address.ToString();
+  if (placement_state.name.empty())
+    placement_state.name = NodeNameOf(MachineName(), address);
+  return placement_state;
 }
 
-Placement::Settings ServerFiles::SettingsFor(const Seat& seat,
-                                             bool stores) const {
+Placement::Settings ServerFiles::SettingsFor(
+    const PlacementState& placement_state, bool stores) const {
   Placement::Settings settings{
       .strict = IsQuorum(host_.config.PortOptions().ack),
       .stores = stores,
@@ -53,7 +55,7 @@ Placement::Settings ServerFiles::SettingsFor(const Seat& seat,
   servers.insert(servers.end(), voters_.begin(), voters_.end());
   for (const Endpoint& server : servers) {
     const std::string hint =
-        addresses_.IsOwn(server) ? seat.address : server.ToString();
+        addresses_.IsOwn(server) ? placement_state.address : server.ToString();
     if (std::ranges::count(settings.hints, hint) == 0)
       settings.hints.push_back(hint);
   }
@@ -63,20 +65,20 @@ Placement::Settings ServerFiles::SettingsFor(const Seat& seat,
 void ServerFiles::AddGroupOptions(const Placement& placement,
                                   Options& options) const {
   constexpr int kOtherVotersMax = 6;
-  const Seat& seat = placement.seat();
+  const PlacementState& placement_state = placement.state();
   const bool available = !placement.settings().strict;
-  options.node_id = seat.name;
-  options.members = {{seat.name, seat.address}};
-  options.listen =
-      Endpoint{Endpoint::Parse(seat.address)->host, addresses_.port()}
-          .ToString();
+  options.node_id = placement_state.name;
+  options.members = {{placement_state.name, placement_state.address}};
+  options.listen = Endpoint{Endpoint::Parse(placement_state.address)->host,
+                            addresses_.port()}
+                       .ToString();
   options.min_replicas_to_write =
       std::min(options.min_replicas_to_write, kOtherVotersMax);
-  if (!seat.seed().empty()) options.join = {seat.seed()};
+  if (!placement_state.seed().empty()) options.join = {placement_state.seed()};
   options.autopilot = AutopilotOptions{.await_witness = available};
   if (available) {
     options.sentinel.unclean_election_after = kGracePeriod;
-    options.sentinel.initial_master = seat.initial_master();
+    options.sentinel.initial_master = placement_state.initial_master();
   }
   if (monitor_) {
     const OptionChanges times = TimesOf(*monitor_);
@@ -85,12 +87,13 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   }
 }
 
-std::optional<absl::Status> ServerFiles::Rewrite(const Seat& seat,
-                                                 const ServerFacts& own) {
-  const std::optional<Endpoint> master = Endpoint::Parse(seat.master);
+std::optional<absl::Status> ServerFiles::Rewrite(
+    const PlacementState& placement_state, const ServerFacts& own) {
+  const std::optional<Endpoint> master =
+      Endpoint::Parse(placement_state.master);
   std::vector<Endpoint> voters = master ? std::vector<Endpoint>{} : voters_;
   if (!master && own.SharesVotes()) {
-    voters = {*Endpoint::Parse(seat.address)};
+    voters = {*Endpoint::Parse(placement_state.address)};
     for (const MemberStatus& member : own.members) {
       if (Votes(member.kind) && member.name != own.name)
         voters.push_back(RedisAddressOf(member));

@@ -22,14 +22,16 @@ class ServerFiles {
 
   const Addresses& addresses() const { return addresses_; }
   // The saved one, or an empty one, at the server's present address.
-  Seat SeatNow(Seat seat) const;
-  Placement::Settings SettingsFor(const Seat& seat, bool stores) const;
+  PlacementState PlacementStateNow(PlacementState placement_state) const;
+  Placement::Settings SettingsFor(const PlacementState& placement_state,
+                                  bool stores) const;
   // Makes `options` those of a node in a group.
   void AddGroupOptions(const Placement& placement, Options& options) const;
 
-  // Saves the seat's master as `replicaof`. The file of a master gets the voters instead, so that
+  // Saves the placement state's master as `replicaof`. The file of a master gets the voters instead, so that
   // it founds no second group if it loses its disk. nullopt: nothing is new.
-  std::optional<absl::Status> Rewrite(const Seat& seat, const ServerFacts& own);
+  std::optional<absl::Status> Rewrite(const PlacementState& placement_state,
+                                      const ServerFacts& own);
 
  private:
   const ServerHost& host_;

@@ -50,7 +50,8 @@ bool Follows(const NodeStatus& replica, const NodeStatus& master,
          link->held_index >= index && replica.linked && !replica.syncing &&
          replica.role.epoch == master.role.epoch &&
          replica.members_version == master.members_version &&
-         replica.kind != MemberKind::kNewcomer && replica.obstacle.empty();
+         replica.kind != MemberKind::kNewcomer &&
+         replica.unavailable_reason.empty();
 }
 
 }  // namespace
@@ -124,7 +125,7 @@ struct Group::Parts {
         return false;
       if (member->kind != MemberKind::kReadReplica) margin += in_reach ? 1 : -1;
     }
-    return margin > 0 && status.obstacle.empty() &&
+    return margin > 0 && status.unavailable_reason.empty() &&
            status.members_change.empty();
   }
 
@@ -201,7 +202,7 @@ int Group::WaitForMaster() {
   for (int node = 0; node < size(); ++node)
     absl::StrAppend(&why, "\nnode ", node, ": ",
                     parts_->at(node).latest->running()
-                        ? (*this)[node].status().obstacle
+                        ? (*this)[node].status().unavailable_reason
                         : "down",
                     "\n", log(node));
   Throw(why);

@@ -172,7 +172,8 @@ class Site {
                (*node)->Exists(key).value_or(false);
       };
       if (node == nullptr || Eventually(writes)) continue;
-      ADD_FAILURE() << (*node)->status().obstacle << "\n" << node->LogText();
+      ADD_FAILURE() << (*node)->status().unavailable_reason << "\n"
+                    << node->LogText();
       return false;
     }
     return true;
@@ -336,7 +337,7 @@ TEST(NetworkNames, ANodeSaysWhereItListensAndWhyEachPeerIsDown) {
     EXPECT_TRUE(site.SeesDown(0, "b", "Connection refused"));
     EXPECT_TRUE(site.SeesDown(0, "c", "DNS gives no address for 'c.test'"));
     EXPECT_TRUE(a.AwaitLog("+sdown replica c c.test 7001 (DNS"));
-    EXPECT_THAT(a->status().obstacle, HasSubstr("c is down (DNS"));
+    EXPECT_THAT(a->status().unavailable_reason, HasSubstr("c is down (DNS"));
   });
 }
 

@@ -20,12 +20,14 @@ using test::LiveGroup;
 using testing::HasSubstr;
 using testing::Not;
 
-testing::AssertionResult ObstacleBecomes(const Node& node,
-                                         const std::string& words) {
-  if (Eventually(
-          [&] { return absl::StrContains(node.status().obstacle, words); }))
+testing::AssertionResult UnavailableReasonBecomes(const Node& node,
+                                                  const std::string& words) {
+  if (Eventually([&] {
+        return absl::StrContains(node.status().unavailable_reason, words);
+      }))
     return testing::AssertionSuccess();
-  return testing::AssertionFailure() << "it is: " << node.status().obstacle;
+  return testing::AssertionFailure()
+         << "it is: " << node.status().unavailable_reason;
 }
 
 // As behind a NAT that does not lead back inside.
@@ -45,10 +47,11 @@ TEST(Network, TheLastSurvivorKnowsThatNothingWasAppliedAndWhy) {
   LiveGroup group(2);
   Node& survivor = *group.replicas()[0];
   ASSERT_TRUE(survivor.Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  EXPECT_TRUE(Eventually([&] { return survivor.status().obstacle.empty(); }));
+  EXPECT_TRUE(
+      Eventually([&] { return survivor.status().unavailable_reason.empty(); }));
   group.Close(group.master_index());
-  EXPECT_TRUE(ObstacleBecomes(survivor, "too few votes"));
-  EXPECT_TRUE(ObstacleBecomes(survivor, "Connection refused"));
+  EXPECT_TRUE(UnavailableReasonBecomes(survivor, "too few votes"));
+  EXPECT_TRUE(UnavailableReasonBecomes(survivor, "Connection refused"));
   const absl::Status set =
       survivor.Set("k", "w", {.timeout = absl::Milliseconds(200)}).status();
   EXPECT_TRUE(absl::IsUnavailable(set)) << set;
@@ -56,16 +59,17 @@ TEST(Network, TheLastSurvivorKnowsThatNothingWasAppliedAndWhy) {
   EXPECT_THAT(absl::AsciiStrToLower(set.message()), Not(HasSubstr("unknown")));
 }
 
-TEST(Network, AMasterThatRefusesWritesSaysWhyInItsObstacle) {
+TEST(Network, AMasterThatRefusesWritesSaysWhyInItsUnavailableReason) {
   Group group(3, test::OnDisk([](Options& options) {
                 options.min_replicas_to_write = 2;
               }));
   Node& master = test::Master(group);
-  EXPECT_TRUE(Eventually([&] { return master.status().obstacle.empty(); }));
+  EXPECT_TRUE(
+      Eventually([&] { return master.status().unavailable_reason.empty(); }));
   group.Stop(group.replicas()[0]);
-  EXPECT_TRUE(ObstacleBecomes(master, "min_replicas_to_write"));
+  EXPECT_TRUE(UnavailableReasonBecomes(master, "min_replicas_to_write"));
   group.Stop(group.replicas()[1]);
-  EXPECT_TRUE(ObstacleBecomes(master, "too few members are in reach"));
+  EXPECT_TRUE(UnavailableReasonBecomes(master, "too few members are in reach"));
 }
 
 // Regression test: it and a member that had been away elected a master without the
@@ -91,15 +95,15 @@ TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
   fs::remove_all(dir);
   fs::rename(dir + ".copy", dir);
   group.Restart(old);
-  ASSERT_TRUE(ObstacleBecomes(group[old], "an old copy"));
+  ASSERT_TRUE(UnavailableReasonBecomes(group[old], "an old copy"));
 
   group.Stop(old);
   group.Stop(master);
   group.Restart(old);
   group.Restart(away);
   EXPECT_THAT(group[old].status().refusal, HasSubstr("an old copy"));
-  EXPECT_TRUE(ObstacleBecomes(group[away], "gone for good"));
-  EXPECT_TRUE(ObstacleBecomes(group[away], "has an old copy"));
+  EXPECT_TRUE(UnavailableReasonBecomes(group[away], "gone for good"));
+  EXPECT_TRUE(UnavailableReasonBecomes(group[away], "has an old copy"));
 
   group.Restart(master);
   EXPECT_TRUE(

@@ -111,9 +111,9 @@ TEST_F(AdminAccess, NoClientActsAsAMember) {
   joins.security.secrets = {kOperators};
   LiveNode impostor(joins);
   EXPECT_TRUE(Eventually([&] {
-    return impostor->status().obstacle.find("does not make a member") !=
-           std::string::npos;
-  })) << impostor->status().obstacle;
+    return impostor->status().unavailable_reason.find(
+               "does not make a member") != std::string::npos;
+  })) << impostor->status().unavailable_reason;
   EXPECT_TRUE((*node_)->status().replicas.empty());
 }
 

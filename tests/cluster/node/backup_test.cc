@@ -100,7 +100,8 @@ TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
       if (i != left) group.Stop(i);
     }
     Node& node = group[left];
-    EXPECT_TRUE(Eventually([&] { return !node.status().obstacle.empty(); }));
+    EXPECT_TRUE(
+        Eventually([&] { return !node.status().unavailable_reason.empty(); }));
     data = DataOf(node);
     const absl::Status made = node.admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;

@@ -38,7 +38,8 @@ void RestartAndPromote(Group& group, int i) {
   Node& node = group[i];
   ASSERT_TRUE(Eventually([&] {
     const NodeStatus status = node.status();
-    return status.kind == MemberKind::kMember && status.obstacle.empty();
+    return status.kind == MemberKind::kMember &&
+           status.unavailable_reason.empty();
   }));
   ASSERT_EQ(node.admin().Failover(group.options(i).node_id), absl::OkStatus());
 }

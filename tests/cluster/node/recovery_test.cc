@@ -22,7 +22,7 @@ bool TakesQuorumWrites(Node& node) {
 
 bool SaysItWaitsFor(Node& node, const std::string& whom) {
   return Eventually([&] {
-    return node.status().obstacle.starts_with("waiting for " + whom);
+    return node.status().unavailable_reason.starts_with("waiting for " + whom);
   });
 }
 
@@ -60,7 +60,8 @@ TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
     options.members = {options.members[i]};
   }
   for (int i : group.replicas()) group.Restart(i);
-  ASSERT_TRUE(SaysItWaitsFor(master, "Recover")) << master.status().obstacle;
+  ASSERT_TRUE(SaysItWaitsFor(master, "Recover"))
+      << master.status().unavailable_reason;
   EXPECT_TRUE(master.Set("weak", "v").ok());
 
   const auto made = master.admin().Recover();

@@ -123,7 +123,7 @@ TEST(NodeSteering, AMemberMovesWhileItIsDownAndCountsAgain) {
   EXPECT_EQ(group.live(mover)->status().full_syncs, 0u);
   EXPECT_TRUE(Eventually([&] {
     const NodeStatus status = master.status();
-    return status.candidates.at(mover).obstacle.empty() &&
+    return status.candidates.at(mover).ineligible_reason.empty() &&
            MemberSeenBy(*group.live(mover), name).address == address;
   }));
 }

@@ -24,7 +24,7 @@ TEST(Witness, LetsOneOfTwoMembersGoOn) {
 
   Node& survivor = *group.replicas()[0];
   group.Close(group.master_index());
-  ASSERT_GE(group.AwaitNextMaster(), 0) << survivor.status().obstacle;
+  ASSERT_GE(group.AwaitNextMaster(), 0) << survivor.status().unavailable_reason;
   EXPECT_TRUE(survivor.Get("before").ok());
   EXPECT_TRUE(survivor.Set("alone", "v").ok());
   EXPECT_FALSE(

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/engine/model/collection_run.h"
-#include "tests/engine/model/mirror_run.h"
+#include "tests/engine/model/external_replica_run.h"
 #include "tests/engine/model/model_run.h"
 
 namespace vigil::engine {
@@ -60,12 +60,12 @@ TEST(CollectionModel, AgreesWithTheEngine) {
     EXPECT_GT(sum[what], kRuns / 2) << what;
 }
 
-TEST(MirrorModel, DataAndOffsetAlwaysAgree) {
+TEST(ExternalReplicaModel, DataAndOffsetAlwaysAgree) {
   constexpr uint64_t kRuns = 10;
   const auto [first, last] = ChosenSeeds(kRuns);
   uint64_t full_syncs = 0, rewinds = 0;
   for (uint64_t seed = first; seed <= last; ++seed) {
-    MirrorRun run(seed);
+    ExternalReplicaRun run(seed);
     ASSERT_EQ(run.Run(/*steps=*/600), "") << Repeat(seed);
     full_syncs += run.replica().full_syncs();
     rewinds += run.replica().rewinds();

@@ -36,7 +36,7 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
       Ping{.introduction = Formed("a", {kTwo, 9})},
       Ping{.awaited = kTwo},
       Ping{.handover = HandoverRequest{kTwo, "b"}},
-      Ping{.testimony = Testimony{}},
+      Ping{.witness_vote = WitnessVote{}},
       VoteRequest{true, 8},
       FenceRequest{kTwo},
       PromoteRequest{.epoch = kTwo,
@@ -56,16 +56,16 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
   }
 }
 
-TEST(Wire, ATestimonyKeepsEveryField) {
-  const Testimony sent{2,         absl::Milliseconds(1250),
-                       IdOf("b"), Master("b", kTwo),
-                       kOne,      IdOf("c"),
-                       IdOf("a")};
+TEST(Wire, AWitnessVoteKeepsEveryField) {
+  const WitnessVote sent{2,         absl::Milliseconds(1250),
+                         IdOf("b"), Master("b", kTwo),
+                         kOne,      IdOf("c"),
+                         IdOf("a")};
   v1::Question proto;
-  ToProto(From("w", Ping{.testimony = sent}), &proto);
+  ToProto(From("w", Ping{.witness_vote = sent}), &proto);
   const auto [quorum, valid_for, supported, master, recovery, addressee,
               ousted] =
-      std::get<Ping>(FromProto(proto).value().body).testimony.value();
+      std::get<Ping>(FromProto(proto).value().body).witness_vote.value();
   EXPECT_EQ(quorum, sent.quorum);
   EXPECT_EQ(valid_for, sent.valid_for);
   EXPECT_EQ(supported, sent.supported);

@@ -37,7 +37,7 @@ MemberView OtherMaster(const std::vector<std::string>& names,
 }
 
 TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
-  Testimonies heard;
+  WitnessVotes heard;
   heard.Hear({1}, {.quorum = 5, .supported = {7}}, At(0));
   EXPECT_FALSE(heard.Support({7}));
   heard.Hear({2}, {.quorum = 2, .supported = {7}}, At(0));
@@ -45,8 +45,8 @@ TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
 }
 
 TEST(Witnesses, OneThatRestartsUnderANewIdentityCountsOnce) {
-  Testimonies heard;
-  const Testimony says{.quorum = 2, .supported = {7}};
+  WitnessVotes heard;
+  const WitnessVote says{.quorum = 2, .supported = {7}};
   heard.Hear({1}, says, At(0));
   heard.Hear({2}, says, At(1));
   EXPECT_FALSE(heard.Support({7}) || heard.GiveUp({8}));
@@ -84,7 +84,7 @@ struct InitialMaster : testing::Test {
 
   const Options options_ = Initial();
   Topology topology_{options_, At(0)};
-  Testimonies heard_;
+  WitnessVotes heard_;
   Outbox outbox_{options_};
 };
 

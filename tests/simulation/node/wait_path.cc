@@ -29,7 +29,7 @@ void WaitPath::Await(const engine::MadeCall& pop, const WaitStep& step,
 }
 
 bool WaitPath::WouldAnswer(const Wait& wait) const {
-  const auto result = engine_.Rehearse(wait.pop.mutation());
+  const auto result = engine_.DryRun(wait.pop.mutation());
   return result.ok() && !result->tuple.empty();
 }
 

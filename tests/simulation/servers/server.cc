@@ -10,21 +10,25 @@ using redis::ServerFacts;
 
 void Server::Start() {
   if (serves()) return;
-  redis::Seat seat = seat_.value_or(redis::Seat{node_.name()});
-  seat.address = address();
-  placement_.emplace(seat, redis::Placement::Settings{
-                               .strict = !world_.profile.unclean_elections,
-                               .replicaof = replicaof,
-                               .hints = hints,
-                               .down_after = world_.profile.down_after});
-  if (!seat_) placement_->Begin(std::bind_front(&Server::Look, this));
+  redis::PlacementState placement_state =
+      placement_state_.value_or(redis::PlacementState{node_.name()});
+  placement_state.address = address();
+  placement_.emplace(
+      placement_state,
+      redis::Placement::Settings{.strict = !world_.profile.unclean_elections,
+                                 .replicaof = replicaof,
+                                 .hints = hints,
+                                 .down_after = world_.profile.down_after});
+  if (!placement_state_)
+    placement_->Begin(std::bind_front(&Server::Look, this));
   Open();
 }
 
 void Server::Open(bool forks) {
-  seat_ = placement_->seat();
+  placement_state_ = placement_->state();
   step_ = {};
-  node_.placed = {seat_->seed(), seat_->initial_master(), forks};
+  node_.placed = {placement_state_->seed(), placement_state_->initial_master(),
+                  forks};
   node_.Start();
   placement_->OnOpened(opened_at_ = world_.scheduler.now());
   node_.Post(world_.random.Between({}, absl::Milliseconds(100)),
@@ -47,14 +51,14 @@ void Server::Terminate() {
     if (!own.is_master() || !own.HasVoter(member.name) || !Look(member.address))
       continue;
     placement_->OnLeft(member.address);
-    seat_ = placement_->seat();
+    placement_state_ = placement_->state();
   }
 }
 
 void Server::Wipe() {
   Kill();
   node_.Wipe();
-  seat_.reset();
+  placement_state_.reset();
 }
 
 bool Server::Order(const std::string& master, bool watched) {
@@ -86,7 +90,7 @@ ServerFacts Server::facts() const {
       .members_version = view.configuration.version,
       .pending = placement_->pending() || step_.kind == Step::kReplace,
       .has_keys = node_.engine().status().keys > 0,
-      .established = placement_->seat().established,
+      .established = placement_->state().established,
       .uptime = world_.scheduler.now() - opened_at_};
   if (view.linked || node_.member().core().is_settled_master())
     facts.master = view.master;
@@ -114,7 +118,7 @@ std::optional<ServerFacts> Server::Look(const std::string& at) const {
 const Server* Server::YieldsTo() const {
   if (!serves() || step_.kind != Step::kReplace || !facts().is_master())
     return nullptr;
-  const Server* const target = find_(placement_->seat().master);
+  const Server* const target = find_(placement_->state().master);
   return target != nullptr && target->serves()
              ? find_(target->facts().master_address)
              : nullptr;
@@ -131,16 +135,16 @@ void Server::Tick() {
                       [this] { Execute(std::exchange(step_, {})); });
   }
   if (rewrites) {
-    replicaof = placement_->seat().master;
+    replicaof = placement_->state().master;
     placement_->OnFileRewritten();
   }
-  seat_ = placement_->seat();
+  placement_state_ = placement_->state();
 }
 
 void Server::Execute(const Step& step) {
   world_.trace.Say(node_.name(),
                    absl::StrCat("STEP ", step.kind, " ", step.text,
-                                "; replicaof ", placement_->seat().master));
+                                "; replicaof ", placement_->state().master));
   const MonoTime deadline = node_.clock().Mono() + absl::Seconds(5);
   if (step.kind == Step::kHandOver)
     node_.monitor().AskFailover(step.text, deadline, /*leaving=*/false,

@@ -58,7 +58,7 @@ class Server {
   World& world_;
   Process& node_;
   const Find find_;
-  std::optional<redis::Seat> seat_;  // on its disk
+  std::optional<redis::PlacementState> placement_state_;  // on its disk
   std::optional<redis::Placement> placement_;
   Step step_;  // decided, and not carried out yet
   MonoTime opened_at_;

@@ -120,7 +120,8 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .message_bytes = kSmallMessage,
                         .memory_only = true};
   }
-  if (name == "mirror") return FaultProfile{.script = Script::kMirror};
+  if (name == "external_replica")
+    return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
     return FaultProfile{.script = Script::kRollingUpgrade, .readers = 1};
   }

@@ -34,7 +34,7 @@ enum class Script {
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
-  kMirror,
+  kExternalReplica,
   kRollingUpgrade,
   kFailedPromotion
 };

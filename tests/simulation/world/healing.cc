@@ -184,7 +184,7 @@ void Healing::Operate() {
   const FaultProfile& profile = world_.profile;
   if (world_.majority_wiped && !profile.unclean_elections &&
       (!profile.memory_only || profile.rejoins) &&
-      processes_[0]->monitor().status().obstacle.starts_with(
+      processes_[0]->monitor().status().unavailable_reason.starts_with(
           profile.memory_only ? "waiting for Recover"
                               : "waiting for the lost data_dir")) {
     Recover();

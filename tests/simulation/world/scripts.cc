@@ -46,7 +46,7 @@ void Scripts::Play() {
       return ChangeAlone(*master);
     case Script::kLongCopy:
       return CopyLong(*master);
-    case Script::kMirror:
+    case Script::kExternalReplica:
       return FollowOverFailovers(*master);
     case Script::kRollingUpgrade:
       return UpgradeInTurn(*master);

@@ -63,8 +63,8 @@ NodeState StateOf(const Node& node) {
           .dropped_writes = s.dropped_writes,
           .keys = s.keys,
           .health = s.health.ok() ? "" : s.health.ToString(),
-          .obstacle = absl::StrCat(s.refusal, s.refusal.empty() ? "" : "; ",
-                                   s.obstacle),
+          .unavailable_reason = absl::StrCat(
+              s.refusal, s.refusal.empty() ? "" : "; ", s.unavailable_reason),
           .member = s.kind == MemberKind::kMember};
 }
 

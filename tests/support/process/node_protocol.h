@@ -102,14 +102,15 @@ struct NodeState {
   uint64_t rewinds = 0;
   uint64_t dropped_writes = 0;
   uint64_t keys = 0;
-  std::string health;    // empty: OK
-  std::string obstacle;  // why it is refused, or why there is no master
-  bool member = false;   // not a newcomer
+  std::string health;  // empty: OK
+  std::string
+      unavailable_reason;  // why it is refused, or why there is no master
+  bool member = false;     // not a newcomer
   auto Fields() {
     return std::tie(master, epoch, master_name, last_index, persisted_index,
                     commit_index, lag, linked, syncing, in_full_sync,
-                    full_syncs, rewinds, dropped_writes, keys, health, obstacle,
-                    member);
+                    full_syncs, rewinds, dropped_writes, keys, health,
+                    unavailable_reason, member);
   }
 
   // Whether it is a replica that follows its master.

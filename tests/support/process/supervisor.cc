@@ -206,7 +206,8 @@ std::string Supervisor::Describe() const {
                     ", commit ", s.commit_index, s.linked ? ", linked" : "",
                     s.syncing ? ", syncing" : "");
     if (!s.health.empty()) absl::StrAppend(&text, ", ", s.health);
-    if (!s.obstacle.empty()) absl::StrAppend(&text, ", ", s.obstacle);
+    if (!s.unavailable_reason.empty())
+      absl::StrAppend(&text, ", ", s.unavailable_reason);
   }
   return text;
 }

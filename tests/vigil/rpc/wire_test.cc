@@ -129,14 +129,14 @@ TEST(StatusTable, HasARowForEachMember) {
 }
 
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
-  const NodeStatus sent{.obstacle = "\xc3\xa4",
+  const NodeStatus sent{.unavailable_reason = "\xc3\xa4",
                         .lineage = "\xff",
                         .works = {{}},
                         .big_keys = {{.key = "\xff"}}};
   const Request like = StatusRequest{};
   const auto got =
       std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
-  EXPECT_EQ(got.obstacle, "\xc3\xa4");
+  EXPECT_EQ(got.unavailable_reason, "\xc3\xa4");
   EXPECT_EQ(got.lineage, "\\xff");
   EXPECT_EQ(got.big_keys.at(0).key, "\xff");
   EXPECT_EQ(got.works.at(0).eta, absl::InfiniteDuration());

@@ -114,16 +114,16 @@ TEST(Placement, ARealRedisNeverReplacesAServersOwnKeys) {
   const ServerFacts redis{.name = "c", .address = "c", .is_redis = true};
   ServerFacts promoted = kAlone;
   promoted.has_keys = true;
-  ServerFacts mirror = promoted;
-  mirror.source = "a";
+  ServerFacts external_replica = promoted;
+  external_replica.source = "a";
   Check([](Placement& b) { b.OnOrder("c", {}); }, {
       {"it founds a group first", kEmpty, {redis}, kReplace},
       {"no keys", kAlone, {redis}, kFollowRedis},
-      {"Redis has failed over", mirror, {redis}, kFollowRedis},
-      {"another mirror was promoted", mirror, {kOther}, kReplace},
+      {"Redis has failed over", external_replica, {redis}, kFollowRedis},
+      {"another external replica was promoted", external_replica, {kOther}, kReplace},
       {"keys of its own", promoted, {redis}, kRefuse},
       {"a replica", kReader, {redis}, kRefuse}});
-  Check([](Placement& b) { b.OnOrder("", {}); }, {{"NO ONE", mirror, {}, kLeaveRedis}});
+  Check([](Placement& b) { b.OnOrder("", {}); }, {{"NO ONE", external_replica, {}, kLeaveRedis}});
 }
 
 TEST(Placement, Claims) {
@@ -158,7 +158,7 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
     b.Begin(Among({}));
     b.OnOpened({});
     b.Decide(kEmpty, Among(others), MonoTime{} + waited);
-    return b.seat().undecided ? "waits" : b.seat().master;
+    return b.state().undecided ? "waits" : b.state().master;
   };
   EXPECT_EQ(begin({}, {}), "");
   EXPECT_EQ(begin({"b", "c"}, {}), "waits");
@@ -187,22 +187,23 @@ TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
   EXPECT_FALSE(b.pending());
 }
 
-TEST(Seat, IsReadAsItWasWritten) {
-  const Seat seat{"b-1",
-                  "b:1",
-                  "a:1",
-                  "c:1",
-                  true,
-                  true,
-                  true,
-                  true,
-                  true,
-                  "d:1",
-                  absl::Seconds(25)};
-  EXPECT_EQ(Seat::Decode({"", seat.Encode()}).value(), seat);
+TEST(PlacementState, IsReadAsItWasWritten) {
+  const PlacementState placement_state{"b-1",
+                                       "b:1",
+                                       "a:1",
+                                       "c:1",
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       "d:1",
+                                       absl::Seconds(25)};
+  EXPECT_EQ(PlacementState::Decode({"", placement_state.Encode()}).value(),
+            placement_state);
 }
 
-TEST(Seat, Names) {
+TEST(PlacementState, Names) {
   EXPECT_EQ(NodeNameOf("pod", {"::1", 1}), "pod-__1-1");
   EXPECT_EQ(NodeNameOf("pod", {"a.internal", 1}), "a.internal-1");
   const std::string machine(63, 'm');

@@ -146,7 +146,7 @@ class ClientImpl final : public Client {
 
   Topology topology() const override {
     if (!guard_.forked()) return parts_->poller().topology();
-    return {.obstacle = std::string(OpenedBeforeFork().message())};
+    return {.unavailable_reason = std::string(OpenedBeforeFork().message())};
   }
   uint64_t callback_exceptions() const override {
     return parts_->callbacks().exceptions();

@@ -1,4 +1,4 @@
-// GroupPoller: polls every node of a group (service/long_polls.h), and tells the
+// GroupPoller: polls every node of a group (rpc/long_polls.h), and tells the
 // client and its application what it learns. The shell of GroupView.
 //
 // Time: the machine's monotonic clock.

@@ -22,7 +22,7 @@ bool Differs(const Topology& a, const Topology& b) {
            x.sdown_count == y.sdown_count && x.ready == y.ready;
   };
   return a.master != b.master || a.epoch != b.epoch ||
-         a.obstacle.empty() != b.obstacle.empty() ||
+         a.unavailable_reason.empty() != b.unavailable_reason.empty() ||
          !std::ranges::equal(a.nodes, b.nodes, same);
 }
 
@@ -167,9 +167,9 @@ Topology GroupView::topology() const {
               .master = best_.master,
               .master_address = best_.master_address,
               .epoch = best_.master.empty() ? 0 : best_.epoch,
-              .obstacle = best_.obstacle};
+              .unavailable_reason = best_.unavailable_reason};
   if (const absl::Status nobody = NobodyAnswers(); !nobody.ok())
-    to.obstacle = std::string(nobody.message());
+    to.unavailable_reason = std::string(nobody.message());
   std::vector<const admin::NodeReport*> answering;
   for (const MemberStatus& node : Nodes()) {
     const Choice choice = Choose({node.name});
@@ -207,9 +207,9 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   if (const auto any = BestInReach(); target.or_any && any != peers_.end())
     return {any->first};
   if (answers) {
-    return {absl::UnavailableError(absl::StrCat(
-                "'", name,
-                "' is no longer the master: ", it->second.report->obstacle)),
+    return {absl::UnavailableError(
+                absl::StrCat("'", name, "' is no longer the master: ",
+                             it->second.report->unavailable_reason)),
             true};
   }
   if (it != peers_.end()) {
@@ -226,8 +226,8 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   if (absl::Status nobody = NobodyAnswers(); !nobody.ok())
     return {std::move(nobody), true};
   if (!named)
-    return {absl::UnavailableError(
-                absl::StrCat("the group has no master: ", best_.obstacle)),
+    return {absl::UnavailableError(absl::StrCat("the group has no master: ",
+                                                best_.unavailable_reason)),
             true};
   return {
       absl::NotFoundError(absl::StrCat("the group has no node '", name, "'"))};

@@ -32,8 +32,8 @@ absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   return proposal;
 }
 
-absl::StatusOr<admin::RehearseReply> RemoteTransaction::Ask(
-    const admin::RehearseRequest& request) {
+absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
+    const admin::DryRunRequest& request) {
   size_t bytes = 0;
   for (const auto& command : {request.proposal, request.step})
     bytes += command != nullptr ? BytesOf(*command) : 0;
@@ -46,7 +46,7 @@ absl::StatusOr<admin::RehearseReply> RemoteTransaction::Ask(
   }
   absl::StatusOr<admin::Reply> answer = call_(request);
   if (!answer.ok()) return answer.status();
-  auto& reply = std::get<admin::RehearseReply>(*answer);
+  auto& reply = std::get<admin::DryRunReply>(*answer);
   if (reply.proposal == nullptr || reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");
   // After a failover or a swap, equal versions prove nothing.
@@ -58,12 +58,12 @@ absl::StatusOr<admin::RehearseReply> RemoteTransaction::Ask(
   return std::move(reply);
 }
 
-bool RemoteTransaction::Step(admin::RehearseRequest request) {
+bool RemoteTransaction::Step(admin::DryRunRequest request) {
   if (!failure_.ok()) return false;
   request.keys = keys_;
   request.all_keys = options_.all_keys;
   request.proposal = last_.proposal;
-  absl::StatusOr<admin::RehearseReply> reply = Ask(request);
+  absl::StatusOr<admin::DryRunReply> reply = Ask(request);
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
@@ -108,7 +108,7 @@ absl::StatusOr<Outcome> RemoteTransaction::ExecuteCommand(
             "the transaction is read_only; nothing was applied"));
   }
   // What it writes comes back with it, so that no later read of that can fail.
-  admin::RehearseRequest request{.step = CopyCommand(command)};
+  admin::DryRunRequest request{.step = CopyCommand(command)};
   ForEachKey(command, [&](const KeyName& key) {
     if (writes) request.reads.push_back({std::string(key.name), key.database});
   });

@@ -1,5 +1,5 @@
 // RemoteTransaction: one run of the body of a client's Update. A client has neither the data
-// nor the rules of the types, so the master rehearses each step (rpc/rehearsal.h).
+// nor the rules of the types, so the master makes a dry run of each step (rpc/dry_run.h).
 //
 //   Run ─▶ fetches the declared keys
 //     body: Get ─────────────▶   what was fetched
@@ -71,9 +71,8 @@ class RemoteTransaction final : public RunningTransaction {
   absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
   // Returns false if the run has failed, now or before.
-  bool Step(admin::RehearseRequest request);
-  absl::StatusOr<admin::RehearseReply> Ask(
-      const admin::RehearseRequest& request);
+  bool Step(admin::DryRunRequest request);
+  absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
   template <typename Result>
   Result Refuse() {
     Fail(admin::NotForClients());
@@ -84,7 +83,7 @@ class RemoteTransaction final : public RunningTransaction {
   const CallMaster call_;
   std::vector<admin::NamedKey> keys_;
   std::map<admin::NamedKey, Fetched> fetched_;
-  admin::RehearseReply last_;
+  admin::DryRunReply last_;
   absl::Status failure_;  // of a step
   bool popped_ = false;
 };

@@ -31,7 +31,7 @@ Survey::Survey(const NodeStatus& own)
     : topology{.group = own.server.group,
                .master = own.role.master,
                .epoch = own.role.epoch,
-               .obstacle = own.obstacle} {
+               .unavailable_reason = own.unavailable_reason} {
   // A private store has a name only as a master.
   const std::string& name =
       own.server.node_id.empty() ? own.role.master : own.server.node_id;
@@ -46,20 +46,23 @@ const NodeStatus* Survey::Find(const std::string& name) const {
   return it != nodes.end() && it->second.ok() ? &*it->second : nullptr;
 }
 
-std::string Survey::obstacle() const {
-  if (const NodeStatus* master = Find(topology.master)) return master->obstacle;
-  return topology.obstacle.empty() ? "the master is not in reach from here"
-                                   : topology.obstacle;
+std::string Survey::unavailable_reason() const {
+  if (const NodeStatus* master = Find(topology.master))
+    return master->unavailable_reason;
+  return topology.unavailable_reason.empty()
+             ? "the master is not in reach from here"
+             : topology.unavailable_reason;
 }
 
 bool Survey::conclusive() const {
   const auto answered = [](const auto& each) { return each.second.ok(); };
   return Find(topology.master) != nullptr ||
-         (!topology.obstacle.empty() && std::ranges::any_of(nodes, answered));
+         (!topology.unavailable_reason.empty() &&
+          std::ranges::any_of(nodes, answered));
 }
 
 std::string Survey::Advice() const {
-  const std::string why = obstacle();
+  const std::string why = unavailable_reason();
   if (why.empty()) return {};
   std::vector<std::string> down;
   size_t voters = 0;

@@ -22,7 +22,7 @@ struct Survey {
   // Null: the node has not answered.
   const NodeStatus* Find(const std::string& name) const;
   // Why the group takes no writes, in full. Empty: it takes them.
-  std::string obstacle() const;
+  std::string unavailable_reason() const;
   // The same in two short sentences: who is missing, and what to do.
   std::string Advice() const;
   // False: the group may be well, but its master does not answer here.

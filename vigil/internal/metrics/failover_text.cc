@@ -8,10 +8,11 @@
 namespace vigil {
 
 std::string ToString(const Candidate& candidate) {
-  return absl::StrCat(
-      candidate.name, " at ", candidate.epoch, "/", candidate.index,
-      ", priority ", candidate.priority, ": ",
-      candidate.obstacle.empty() ? "can be promoted" : candidate.obstacle);
+  return absl::StrCat(candidate.name, " at ", candidate.epoch, "/",
+                      candidate.index, ", priority ", candidate.priority, ": ",
+                      candidate.ineligible_reason.empty()
+                          ? "can be promoted"
+                          : candidate.ineligible_reason);
 }
 
 std::string ToString(const FailoverReport& report) {

@@ -201,7 +201,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kReplication);
   lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
-  lines.AddWords("failover_obstacle", s.obstacle);
+  lines.AddWords("failover_obstacle", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
   lines.AddWords("master_refusal", s.refusal);
 }

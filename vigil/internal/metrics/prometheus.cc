@@ -81,7 +81,7 @@ void ExposeNode(const NodeStatus& s, Exposition& out) {
   out.Add(Gauge("writable",
                 "Whether a master takes this node's writes, and can bring them "
                 "to a quorum."),
-          s.obstacle.empty());
+          s.unavailable_reason.empty());
   out.Add(Gauge("storage_healthy", "Whether the disk works and has room."),
           s.health.ok());
 }
@@ -135,7 +135,7 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
           }));
   out.Add(Gauge("promotable_members",
                 "Members that could take the master's place."),
-          std::ranges::count(s.candidates, "", &Candidate::obstacle));
+          std::ranges::count(s.candidates, "", &Candidate::ineligible_reason));
   out.Add(
       Gauge("possible_loss",
             "Whether the master was promoted without all that a quorum held."),

@@ -268,7 +268,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("failover", s.failover);
   row("last_failover", s.last_failover);
   row("candidates", s.candidates);
-  row("obstacle", s.obstacle);
+  row("unavailable_reason", s.unavailable_reason);
   row("possible_loss", s.possible_loss);
 }
 

@@ -190,7 +190,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
                                     const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   std::optional<engine::Entry> entry =
       parts_->engine->Get(key, options.database);
@@ -204,7 +204,7 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
     std::string_view key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto entry = parts_->engine->GetPinned(key, options.database);
   if (!entry) return NotFound(had_data);
@@ -227,7 +227,7 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
   Values values(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   parts_->engine->VisitMany(
       keys, options.database, [&](size_t i, const engine::EntryView& entry) {
         values.Put(i, {.data = entry.value,
@@ -254,7 +254,7 @@ absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
                                       const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
     return true;
   if (!SawAll(had_data)) return NoData();
@@ -265,7 +265,7 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
                                           const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   const auto info = parts_->engine->Inspect(key, options.database);
   if (!info) return NotFound(had_data);
@@ -284,7 +284,7 @@ absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
                                      const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
     NoteRead(key, options);
     return true;
@@ -319,7 +319,7 @@ absl::StatusOr<std::string> NodeImpl::RandomKey(
     const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_mirror()) return NoData();
+  if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
   auto key = parts_->engine->RandomKey(options.database);
   if (!key) return NotFound(had_data);
@@ -369,7 +369,7 @@ NodeStatus NodeImpl::status() const {
   NodeStatus refused;
   refused.role = role();
   refused.health = guard_.Refusal();
-  refused.obstacle = std::string(refused.health.message());
+  refused.unavailable_reason = std::string(refused.health.message());
   return refused;
 }
 

@@ -103,11 +103,12 @@ class NodeImpl final : public HookedNode {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Transact(keys, body, options, manual_flush);
   }
-  absl::StatusOr<Receipt> UpdateMirror(Transaction::Body body,
-                                       TransactOptions options) override {
+  absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
+                                           TransactOptions options) override {
     if (guard_.refuses()) return guard_.Refusal();
     options.all_keys = true;
-    return parts_->transactions->Update({}, body, options, /*mirrors=*/true);
+    return parts_->transactions->Update({}, body, options,
+                                        /*from_source=*/true);
   }
   absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                           absl::AnyInvocable<void(absl::Status)> done) override;

@@ -459,10 +459,12 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
     role_published_.WaitPast(seen,
                              std::min(deadline, clock.Mono() + kPollInterval));
   }
-  const std::string obstacle = CollectReport(*this).obstacle;
-  return absl::DeadlineExceededError(
-      "the node is not ready: " +
-      (obstacle.empty() ? "it has not caught up with a master" : obstacle));
+  const std::string unavailable_reason =
+      CollectReport(*this).unavailable_reason;
+  return absl::DeadlineExceededError("the node is not ready: " +
+                                     (unavailable_reason.empty()
+                                          ? "it has not caught up with a master"
+                                          : unavailable_reason));
 }
 
 bool NodeParts::ApplyOptions(const Options& changed,

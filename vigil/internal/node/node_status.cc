@@ -54,7 +54,7 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now,
 
 void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   to.failover = from.failover;
-  to.obstacle = from.obstacle;
+  to.unavailable_reason = from.unavailable_reason;
   to.possible_loss = from.possible_loss;
   for (const sentinel::PeerReport& peer : from.peers) {
     to.peers.push_back(
@@ -97,8 +97,8 @@ void ReportProfiles(const sentinel::Status& from, const Options& options,
 
 // What a sentinel does not see: the group has a master, and yet this node's writes
 // fail.
-std::string ObstacleOfNode(const replication::ReplicatorStatus& from,
-                           const Options& options) {
+std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
+                                    const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
     if (!from.view.healthy)
       return "this node has a failed disk, or a transaction or a thread of it "
@@ -206,7 +206,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportFailover(monitor, parts.clock.Wall(), to);
   ReportProfiles(monitor, *options, to);
   if (parts.network) to.server.port = parts.network->port();
-  if (to.obstacle.empty()) to.obstacle = ObstacleOfNode(from, *options);
+  if (to.unavailable_reason.empty())
+    to.unavailable_reason = UnavailableReasonOfNode(from, *options);
   return to;
 }
 
@@ -219,7 +220,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   ReportMembers(from, status);
   ReportSentinel(monitor, status);
   ReportProfiles(monitor, options, status);
-  if (status.obstacle.empty()) status.obstacle = ObstacleOfNode(from, options);
+  if (status.unavailable_reason.empty())
+    status.unavailable_reason = UnavailableReasonOfNode(from, options);
   admin::NodeReport to{
       .group = options.group,
       .name = options.node_id,
@@ -230,8 +232,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
       .epoch_leader = from.view.epoch.leader.value,
       .members = std::move(status.members),
       .members_version = status.members_version,
-      .obstacle = status.obstacle,
-      .ready = status.obstacle.empty() && from.view.healthy &&
+      .unavailable_reason = status.unavailable_reason,
+      .ready = status.unavailable_reason.empty() && from.view.healthy &&
                status.kind != MemberKind::kNewcomer &&
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),

@@ -36,7 +36,7 @@ struct Transactions::Call {
   TransactOptions options;
   absl::InlinedVector<KeyName, 8> keys;
   absl::Status valid;
-  bool mirrors = false;  // these two as in TransactionScope
+  bool from_source = false;  // these two as in TransactionScope
   bool manual_flush = false;
   // Of the last run of the body: what it returned, and the Ack that it needs.
   absl::Status verdict;
@@ -84,7 +84,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                               .mode = mode,
                               .busy_after = call.options.busy_after,
                               .gate = call.gate,
-                              .mirrors = call.mirrors,
+                              .from_source = call.from_source,
                               .manual_flush = call.manual_flush},
                              run, deadline);
   if (given_up) return 0;
@@ -93,8 +93,9 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
 
 absl::Status Transactions::RunReadOnly(Call& call) {
   const auto check_data = [&] {
-    const bool loads = call.mirrors && ports_.engine.mirror_phase() ==
-                                           engine::MirrorPhase::kLoading;
+    const bool loads =
+        call.from_source && ports_.engine.external_replica_phase() ==
+                                engine::ExternalReplicaPhase::kLoading;
     return loads ? absl::OkStatus() : ports_.check_data();
   };
   if (absl::Status s = check_data(); !s.ok()) return s;
@@ -117,7 +118,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
-       .mirrors = call.mirrors},
+       .from_source = call.from_source},
       [&](MonoTime deadline, uint64_t gate) {
         call.gate = gate;
         absl::StatusOr<uint64_t> index =
@@ -153,9 +154,9 @@ absl::StatusOr<TransactResult> Transactions::Transact(
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
                                              Transaction::Body body,
                                              const TransactOptions& options,
-                                             bool mirrors) {
+                                             bool from_source) {
   Call call(keys, body, options, ports_);
-  call.mirrors = mirrors;
+  call.from_source = from_source;
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
@@ -164,7 +165,7 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
   const MonoTime deadline = ports_.clock.Mono() + options.timeout;
   absl::StatusOr<Written> written =
       RunOnMaster(call, options.timeout, OnFull::kWait);
-  if (!mirrors &&
+  if (!from_source &&
       ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
@@ -173,9 +174,9 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
 }
 
 // Makes a Proposal on a replica: Run() within a read of FreshnessAfter(), then Take().
-class Transactions::Rehearsal {
+class Transactions::DryRunner {
  public:
-  Rehearsal(Transactions& owner, Call& call, MonoTime deadline)
+  DryRunner(Transactions& owner, Call& call, MonoTime deadline)
       : owner_(owner), call_(call), deadline_(deadline) {}
 
   static Freshness FreshnessAfter(int losses) {
@@ -216,20 +217,20 @@ class Transactions::Rehearsal {
 
 absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
                                                    MonoTime deadline) {
-  Rehearsal rehearsal(*this, call, deadline);
+  DryRunner dry_run(*this, call, deadline);
   const auto propose = [&](int losses) {
     std::exception_ptr thrown;  // must not unwind the reader
     const auto run = [&] {
       try {
-        rehearsal.Run();
+        dry_run.Run();
       } catch (...) {
         thrown = std::current_exception();
       }
     };
     const absl::StatusOr<ReadPoint> point = ports_.reader.Read(
-        Rehearsal::FreshnessAfter(losses), run, rehearsal.left());
+        DryRunner::FreshnessAfter(losses), run, dry_run.left());
     if (thrown) std::rethrow_exception(thrown);
-    return rehearsal.Take(point);
+    return dry_run.Take(point);
   };
   return ProposeUntilAccepted(
       propose,
@@ -252,7 +253,7 @@ class Transactions::AsyncUpdate final
         body_(std::move(body)),
         done_(std::move(done)),
         call_(keys, guarded_, options, owner.ports_),
-        rehearsal_(owner, call_, clock_.Mono() + options.timeout) {
+        dry_run_(owner, call_, clock_.Mono() + options.timeout) {
     if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
     names_.reserve(keys.size());
     for (auto& key : call_.keys) key.name = names_.emplace_back(key.name);
@@ -261,8 +262,8 @@ class Transactions::AsyncUpdate final
   Call& call() { return call_; }
   void Attempt() {
     Await(async_.Read(
-        Rehearsal::FreshnessAfter(loop_.losses()), [this] { rehearsal_.Run(); },
-        rehearsal_.left(),
+        DryRunner::FreshnessAfter(loop_.losses()), [this] { dry_run_.Run(); },
+        dry_run_.left(),
         std::bind_front(&AsyncUpdate::OnRead, shared_from_this())));
   }
   void Finish(absl::StatusOr<Receipt> result) {
@@ -284,14 +285,14 @@ class Transactions::AsyncUpdate final
     if (cancelled_)
       return Finish(
           absl::CancelledError("the call was cancelled; nothing was applied"));
-    proposal_ = rehearsal_.Take(point);
-    const auto batch = loop_.BatchOf(proposal_, rehearsal_.left());
+    proposal_ = dry_run_.Take(point);
+    const auto batch = loop_.BatchOf(proposal_, dry_run_.left());
     if (!batch.ok()) return Finish(batch.status());
     Await(commands_.Begin(
         *batch, std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
   }
   void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
-    const auto result = loop_.After(*proposal_, outcome, rehearsal_.left());
+    const auto result = loop_.After(*proposal_, outcome, dry_run_.left());
     result ? Finish(*result) : BackOff();
   }
   // It is too short to need cancelling.
@@ -335,7 +336,7 @@ class Transactions::AsyncUpdate final
   Async::Done<Receipt> done_;
   std::vector<std::string> names_;
   Call call_;
-  Rehearsal rehearsal_;
+  DryRunner dry_run_;
   ProposalLoop loop_;
   absl::StatusOr<Proposal> proposal_;
   Mutex mu_;

@@ -38,7 +38,7 @@ class Transactions {
 
   explicit Transactions(Ports ports) : ports_(std::move(ports)) {}
 
-  // The last arguments are for TransactInLoop and UpdateMirror (hooks.h).
+  // The last arguments are for TransactInLoop and UpdateFromSource (hooks.h).
   absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
                                           Transaction::Body body,
                                           const TransactOptions& options,
@@ -46,7 +46,7 @@ class Transactions {
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
                                  Transaction::Body body,
                                  const TransactOptions& options,
-                                 bool mirrors = false);
+                                 bool from_source = false);
 
   // As Async::Update. `async` is that of the same node.
   AsyncOperation Begin(Async& async, absl::Span<const KeyName> keys,
@@ -55,7 +55,7 @@ class Transactions {
 
  private:
   struct Call;
-  class Rehearsal;
+  class DryRunner;
   class AsyncUpdate;
 
   // Runs the body. An error is the engine's; the body's is in call.verdict.

@@ -29,7 +29,7 @@ class DataPresence {
                const Options& options)
       : engine_(engine),
         replicator_(replicator),
-        mirror_phase_(engine.mirror_phase()),
+        external_replica_phase_(engine.external_replica_phase()),
         frees_data_(!options.serve_during_full_sync),
         awaits_data_(engine.last_index() == 0) {}
 
@@ -37,12 +37,12 @@ class DataPresence {
   // data.
   bool HasData() const {
     return !AwaitsData() && !(frees_data_ && engine_.loading()) &&
-           !loads_mirror();
+           !loads_from_source();
   }
 
   // Then even a key that is found may be incomplete.
-  bool loads_mirror() const {
-    return mirror_phase_ == engine::MirrorPhase::kLoading;
+  bool loads_from_source() const {
+    return external_replica_phase_ == engine::ExternalReplicaPhase::kLoading;
   }
 
   // Whether a lookup has seen all keys. `had_data` is what HasData() said before
@@ -54,7 +54,7 @@ class DataPresence {
     return NoData();
   }
   absl::Status NoData() const {
-    if (!awaits_data_ && !loads_mirror()) return DataNotLoaded();
+    if (!awaits_data_ && !loads_from_source()) return DataNotLoaded();
     return engine::WithReason(
         Reason::kLoading,
         absl::UnavailableError(
@@ -83,7 +83,7 @@ class DataPresence {
 
   const engine::Engine& engine_;
   const replication::Replicator& replicator_;
-  const std::atomic<engine::MirrorPhase>& mirror_phase_;
+  const std::atomic<engine::ExternalReplicaPhase>& external_replica_phase_;
   const bool frees_data_;  // for a full sync
   // The group may have data that this node has not received yet.
   mutable std::atomic<bool> awaits_data_;

@@ -126,7 +126,8 @@ std::optional<ReadThrough::Result> ReadThrough::WithoutLoad(
 std::optional<ReadThrough::Result> ReadThrough::Find(std::string_view key,
                                                      int database) const {
   if (!engine::IsDatabase(database, databases_) ||
-      ports_.engine.mirror_phase() == engine::MirrorPhase::kLoading)
+      ports_.engine.external_replica_phase() ==
+          engine::ExternalReplicaPhase::kLoading)
     return std::nullopt;
   std::optional<engine::Entry> entry = ports_.engine.Get(key, database);
   if (!entry) return std::nullopt;

@@ -60,7 +60,7 @@ struct NodeReport {
   std::vector<MemberStatus> members = {};
   uint64_t members_version = 0;
   std::vector<std::string> sdown = {};  // names
-  std::string obstacle = {};
+  std::string unavailable_reason = {};
   bool ready = false;  // it has the group's data, and takes writes
   uint64_t command_bytes_max = 0;
   bool leads = false;     // it is master, if only an interim one
@@ -209,7 +209,7 @@ struct FoundKey {
 
 using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
 
-struct RehearseReply {
+struct DryRunReply {
   SharedCommand proposal = {};  // a kBatch, with this step
   // Of the step: its outcome (write/outcome.h), or its error with the Reason.
   std::string outcome = {};
@@ -221,10 +221,10 @@ struct RehearseReply {
   uint64_t swapped_at = 0;  // index of the last swap of databases
 };
 
-// A step of a client's transaction (rehearsal.h).
-struct RehearseRequest {
-  static constexpr Method kMethod{"Rehearse", Access::kWrite};
-  using Reply = RehearseReply;
+// A step of a client's transaction (dry_run.h).
+struct DryRunRequest {
+  static constexpr Method kMethod{"DryRun", Access::kWrite};
+  using Reply = DryRunReply;
   std::vector<NamedKey> keys = {};  // that it has declared
   bool all_keys = false;
   SharedCommand proposal = {};  // of the last reply
@@ -311,12 +311,12 @@ using Request =
                  RecoverRequest, GetOptionsRequest, SetOptionsRequest,
                  HealthRequest, ListDroppedRequest, QueryRequest,
                  AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>,
-                 ChangesRequest, RehearseRequest>;
+                 ChangesRequest, DryRunRequest>;
 using Reply =
     std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
                  InspectReply, ScanReply, KeyCountReply, RecoveryReport,
                  GetOptionsReply, HealthReply, ListDroppedReply, QueryReply,
-                 AwaitReply, ChangesReply, RehearseReply>;
+                 AwaitReply, ChangesReply, DryRunReply>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -75,7 +75,8 @@ VIGIL_FIELDS(NamedCounter, F(key), F(value))
 VIGIL_FIELDS(RoleView, F(role), F(epoch), F(master), F(master_address),
              F(reason))
 VIGIL_FIELDS(MemberStatus, F(name), F(address), F(kind), F(labels), F(version))
-VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority), F(obstacle))
+VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority),
+             F(ineligible_reason))
 VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
              F(ended), F(took), F(cause), F(candidates), F(steps))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
@@ -110,7 +111,7 @@ VIGIL_FIELDS(Empty, )
 VIGIL_FIELDS(StatusRequest, )
 VIGIL_FIELDS(NodeReport, F(group), F(name), F(address), F(master),
              F(master_address), F(epoch), F(epoch_leader), F(members),
-             F(members_version), F(sdown), F(obstacle), F(ready),
+             F(members_version), F(sdown), F(unavailable_reason), F(ready),
              F(command_bytes_max), F(leads), F(protocol))
 VIGIL_FIELDS(PollRequest, F(run), F(version), F(next_event))
 VIGIL_FIELDS(PollReply, F(run), F(version), F(next_event), F(events), F(report))
@@ -150,9 +151,9 @@ VIGIL_FIELDS(ChangesRequest, F(watches), F(session), F(wait))
 VIGIL_FIELDS(ChangesReply, F(batches))
 VIGIL_FIELDS(NamedKey, F(key), F(database))
 VIGIL_FIELDS(FoundKey, F(info), F(data))
-VIGIL_FIELDS(RehearseRequest, F(keys), F(all_keys), F(proposal), F(step),
+VIGIL_FIELDS(DryRunRequest, F(keys), F(all_keys), F(proposal), F(step),
              F(reads))
-VIGIL_FIELDS(RehearseReply, F(proposal), F(outcome), F(refusal), F(reason),
+VIGIL_FIELDS(DryRunReply, F(proposal), F(outcome), F(refusal), F(reason),
              F(found), F(now), F(point), F(swapped_at))
 VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
 VIGIL_FIELDS(BackupRequest, F(dir))

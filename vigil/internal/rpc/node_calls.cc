@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/mutation/mutation.h"
 #include "vigil/internal/option_table.h"
-#include "vigil/internal/rpc/rehearsal.h"
+#include "vigil/internal/rpc/dry_run.h"
 #include "vigil/types/handle.h"
 
 namespace vigil::admin {
@@ -123,11 +123,11 @@ absl::StatusOr<Reply> NodeCalls::operator()(const QueryRequest& request) const {
 }
 
 absl::StatusOr<Reply> NodeCalls::operator()(
-    const RehearseRequest& request) const {
+    const DryRunRequest& request) const {
   const uint64_t swapped_at = engine.last_swap_index();
-  absl::StatusOr<RehearseReply> reply;
+  absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      Freshness::Local(), [&] { reply = Rehearse(request, engine, databases); },
+      Freshness::Local(), [&] { reply = DryRun(request, engine, databases); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
   // The master looks for swaps only after `point`.

@@ -21,7 +21,7 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const ScanRequest& request) const;
   absl::StatusOr<Reply> operator()(const KeyCountRequest& request) const;
   absl::StatusOr<Reply> operator()(const QueryRequest& request) const;
-  absl::StatusOr<Reply> operator()(const RehearseRequest& request) const;
+  absl::StatusOr<Reply> operator()(const DryRunRequest& request) const;
   absl::StatusOr<Reply> operator()(const ChangeMembersRequest& request) const;
   absl::StatusOr<Reply> operator()(const BackupRequest& request) const;
   absl::StatusOr<Reply> operator()(const FailoverRequest& request) const;
@@ -31,7 +31,7 @@ struct NodeCalls {
   absl::StatusOr<Reply> operator()(const ListDroppedRequest&) const;
 
   Node& node;
-  engine::Engine& engine;  // for rehearsals only
+  engine::Engine& engine;  // for dry runs only
   int databases;
   uint64_t run;  // as in PollReply
   absl::Duration timeout;

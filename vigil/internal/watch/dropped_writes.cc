@@ -84,7 +84,7 @@ bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase &&
          effect.type == engine::RecordType::kSet &&
          !replication::IsWrite(effect) &&
-         !effect.key.starts_with(engine::kMirrorKey);
+         !effect.key.starts_with(engine::kExternalReplicaKey);
 }
 
 // The writes of one tail, in their order.

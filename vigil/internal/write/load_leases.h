@@ -8,7 +8,7 @@
 //                                that names the key
 //
 // A write revokes *before* it is applied. So a fill either finds its lease gone, or
-// is applied first, and then overwritten. LoadLeases are in memory only, and end with
+// is applied first, and then overwritten. Leases are in memory only, and end with
 // the opening of the write gate in which they were given: another master may have
 // taken writes since. To lose a lease is always safe; its value is not stored.
 //

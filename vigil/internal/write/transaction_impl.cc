@@ -160,17 +160,19 @@ bool OverMemoryLimit(Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).engine().OverMemoryLimit();
 }
 
-MirrorState GetMirror(Transaction& transaction) {
+ExternalReplicaState GetExternalReplica(Transaction& transaction) {
   auto [phase, position] =
-      static_cast<TransactionImpl&>(transaction).engine().mirror();
-  return {static_cast<MirrorState::Phase>(phase), std::move(position)};
+      static_cast<TransactionImpl&>(transaction).engine().external_replica();
+  return {static_cast<ExternalReplicaState::Phase>(phase), std::move(position)};
 }
 
-absl::Status SetMirror(Transaction& transaction, const MirrorState& state) {
+absl::Status SetExternalReplica(Transaction& transaction,
+                                const ExternalReplicaState& state) {
   return static_cast<TransactionImpl&>(transaction)
       .engine()
-      .SetMirror(
-          {static_cast<engine::MirrorPhase>(state.phase), state.position});
+      .SetExternalReplica(
+          {static_cast<engine::ExternalReplicaPhase>(state.phase),
+           state.position});
 }
 
 }  // namespace vigil

@@ -155,7 +155,7 @@ bool TurnWaiter::WouldAnswer(const Command& command) const {
   const absl::Status ran = CatchOutOfMemory([&] {
     const auto result = command.kind == Command::Kind::kRead
                             ? engine_.Query(rule)
-                            : engine_.Rehearse(rule);
+                            : engine_.DryRun(rule);
     found = result.ok() && !result->tuple.empty();
     return result.status();
   });

@@ -1,7 +1,7 @@
 // TurnWaiter: tells a waiting call (wait_loop.h) when another attempt is worthwhile.
 //
 // A wait stands in the engine's queues (wait_queues.h). When it is woken, its rule is
-// rehearsed on this node's data, without effect. So a replica asks its master, and a client
+// tried in a dry run on this node's data, without effect. So a replica asks its master, and a client
 // its node, only if there is something to get. Once told, a pop keeps its place until the
 // key changes, or the whole queue would be sent after one element.
 //

@@ -12,8 +12,8 @@ namespace vigil {
 
 absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
                                             OnFull on_full, MonoTime deadline,
-                                            bool mirrors) {
-  absl::StatusOr<Epoch> epoch = TryAdmit(command, mirrors);
+                                            bool from_source) {
+  absl::StatusOr<Epoch> epoch = TryAdmit(command, from_source);
   const auto at_bound = [&] {
     return !epoch.ok() && engine::IsBackPressure(epoch.status());
   };
@@ -23,7 +23,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
     std::optional<WaitMeter::Wait> wait;
     if (clock_.Mono() < deadline) wait.emplace(delays_);
     port_.AwaitCommits(deadline, [&] {
-      epoch = TryAdmit(command, mirrors);
+      epoch = TryAdmit(command, from_source);
       if (!at_bound()) return true;
       port_.AskQuorum();
       return false;
@@ -35,7 +35,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
 
 // Counts every refusal but that for a bound, which may yet be waited out.
 absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
-                                               bool mirrors) {
+                                               bool from_source) {
   if (closed_) {
     return absl::CancelledError(
         "the node is being destroyed; nothing was applied");
@@ -46,9 +46,9 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
     Count(epoch.status(), command);
     return epoch;
   }
-  // A mirror refuses all other writes, and for a better reason.
-  if (terms.lacks_replicas && !mirrors &&
-      engine_.mirror_phase() == engine::MirrorPhase::kOff) {
+  // An external replica refuses all other writes, and for a better reason.
+  if (terms.lacks_replicas && !from_source &&
+      engine_.external_replica_phase() == engine::ExternalReplicaPhase::kOff) {
     CountRefusal(&RefusedWrites::replicas);
     return engine::WithReason(
         Reason::kNoReplicas,

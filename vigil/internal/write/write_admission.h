@@ -52,9 +52,9 @@ class WriteAdmission {
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
 
   // Returns the epoch to write in, or the error that refuses the write.
-  // min_replicas_to_write does not hold for a write that `mirrors`: its source has it, too.
+  // min_replicas_to_write does not hold for a write that is `from_source`: its source has it, too.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
-                              MonoTime deadline, bool mirrors);
+                              MonoTime deadline, bool from_source);
   // Checks only the role and the Ack, for a write that is in the log already.
   // Up to `applied`, an isolated master still answers for what is committed.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
@@ -75,7 +75,7 @@ class WriteAdmission {
   BackPressureStatus back_pressure(const BackPressureStatus& of_engine) const;
 
  private:
-  absl::StatusOr<Epoch> TryAdmit(const Command& command, bool mirrors);
+  absl::StatusOr<Epoch> TryAdmit(const Command& command, bool from_source);
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;
   void CountRefusal(uint64_t RefusedWrites::*reason);

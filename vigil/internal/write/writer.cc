@@ -76,14 +76,14 @@ absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
   written.deadline = clock_.Mono() + command.timeout;
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
-  absl::StatusOr<Epoch> epoch =
-      admission_.Admit(command, mode.on_full, written.deadline, mode.mirrors);
+  absl::StatusOr<Epoch> epoch = admission_.Admit(
+      command, mode.on_full, written.deadline, mode.from_source);
   // Admit() may have waited while this node became master again. Nothing is
   // applied yet, so the write can still begin in the new epoch.
   if (epoch.ok() && engine_.gate() != gate) {
     gate = engine_.gate();
-    epoch =
-        admission_.Admit(command, mode.on_full, written.deadline, mode.mirrors);
+    epoch = admission_.Admit(command, mode.on_full, written.deadline,
+                             mode.from_source);
   }
   if (!epoch.ok()) return epoch.status();
   // With a deadline in the past, the engine does not wait.

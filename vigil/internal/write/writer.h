@@ -41,7 +41,7 @@ struct WriteMode {
   // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
   // then the write is sent like one that nobody waits for.
   bool defer_send = false;
-  bool mirrors = false;  // of a transaction
+  bool from_source = false;  // of a transaction
 };
 
 // A write that was decided. The receipt of `outcome` is known after the wait

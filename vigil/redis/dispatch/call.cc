@@ -19,7 +19,7 @@ std::string ErrorOf(const absl::Status& status) {
   const std::string message(status.message());
   switch (ReasonOf(status)) {
     case Reason::kNotMaster:
-    case Reason::kMirror:
+    case Reason::kExternalReplica:
       return std::string(kReadOnlyError);
     case Reason::kReadOnly:
       return std::string(kReadOnlyScriptError);

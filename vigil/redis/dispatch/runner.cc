@@ -144,7 +144,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
   }
   if ((plan.flags & kWrite) == 0 &&
       (reason == Reason::kNotMaster || reason == Reason::kNoReplicas ||
-       reason == Reason::kNoQuorum || reason == Reason::kMirror)) {
+       reason == Reason::kNoQuorum || reason == Reason::kExternalReplica)) {
     context.refusal = result.status();
     options.read_only = true;
     options.ack = Ack::kMemory;

@@ -90,7 +90,7 @@ class Service {
     Reason refusal = Reason::kNone;
     bool lacks_quorum =
         false;  // no other server has voted yet, so quorum writes are refused
-    bool established = false;  // for INFO; see Seat
+    bool established = false;  // for INFO; see PlacementState
   };
   void SetStandby(Standby standby);
   Reason refusal(Ack ack = Ack::kMemory) const;

@@ -27,8 +27,8 @@ struct LoadPlan {
   ImportOptions options = {.ack = Ack::kMemory};
   // Also write the keys whose time is over.
   bool keep_expired = false;
-  // If set, each write is made in the transaction that this runs, such as one with
-  // TransactOptions::mirrors. That transaction decides the time-out.
+  // If set, each write is made in the transaction that this runs, such as one of
+  // UpdateFromSource. That transaction decides the time-out.
   std::function<absl::Status(Items<KeyName>, Transaction::Body)> transact = {};
   std::function<void(const std::string& name, const std::string& value)>
       on_auxiliary = {};

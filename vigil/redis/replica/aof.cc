@@ -31,11 +31,11 @@ absl::StatusOr<std::vector<std::string>> ListAofFiles(const std::string& path) {
   return files;
 }
 
-// The offset of the mirror's bookmark is that within the present file.
+// The source offset is that within the present file.
 class AofLoader {
  public:
-  AofLoader(Mirror& mirror, const AofOptions& options)
-      : mirror_(mirror), options_(options) {}
+  AofLoader(ExternalReplica& external_replica, const AofOptions& options)
+      : external_replica_(external_replica), options_(options) {}
 
   absl::StatusOr<AofReport> Load(const std::vector<std::string>& paths) {
     for (const std::string& path : paths) {
@@ -55,19 +55,21 @@ class AofLoader {
   }
 
  private:
-  uint64_t offset() const { return mirror_.bookmark().point.offset; }
+  uint64_t offset() const {
+    return external_replica_.source_offset().point.offset;
+  }
 
   // Since Redis 7 there are at least two files.
   absl::Status LoadPreamble(std::FILE& file, bool is_only_file) {
     const int first = std::ungetc(std::fgetc(&file), &file);
     if (first == 'R' || first == 'V') {  // REDIS, VALKEY
-      const absl::Status loaded =
-          mirror_.LoadRdb(file, {.on_unsupported = options_.on_unsupported,
-                                 .on_progress = options_.on_progress});
+      const absl::Status loaded = external_replica_.LoadRdb(
+          file, {.on_unsupported = options_.on_unsupported,
+                 .on_progress = options_.on_progress});
       if (!loaded.ok()) return loaded;
     }
-    return mirror_.MoveTo(
-        {.phase = Bookmark::kLoading,
+    return external_replica_.MoveTo(
+        {.phase = SourceOffset::kLoading,
          .point = {.offset = static_cast<uint64_t>(std::ftell(&file))},
          .from_redis_6 = is_only_file});
   }
@@ -111,9 +113,9 @@ class AofLoader {
     return applied.ok() ? unit.status() : applied;
   }
 
-  Mirror& mirror_;
+  ExternalReplica& external_replica_;
   const AofOptions& options_;
-  CommandReplayer replayer_{mirror_, options_.on_unsupported};
+  CommandReplayer replayer_{external_replica_, options_.on_unsupported};
   AofReport report_;
 };
 
@@ -124,15 +126,16 @@ absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
                                   const AofOptions& options) {
   const auto files = redis::ListAofFiles(path);
   if (!files.ok()) return files.status();
-  const auto present = redis::Bookmark::Of(node);
+  const auto present = redis::SourceOffset::Of(node);
   if (!present.ok()) return present.status();
-  if (present->phase == redis::Bookmark::kFollowing || !present->source.empty())
+  if (present->phase == redis::SourceOffset::kFollowing ||
+      !present->source.empty())
     return absl::FailedPreconditionError("the store follows another system");
-  redis::Mirror mirror(node, *present, {});
-  if (absl::Status s = mirror.BeginLoading(); !s.ok()) return s;
-  const auto report = redis::AofLoader(mirror, options).Load(*files);
-  const absl::Status ended = mirror.Write(
-      [&](Transaction& data, redis::Bookmark& next) {
+  redis::ExternalReplica external_replica(node, *present, {});
+  if (absl::Status s = external_replica.BeginLoading(); !s.ok()) return s;
+  const auto report = redis::AofLoader(external_replica, options).Load(*files);
+  const absl::Status ended = external_replica.Write(
+      [&](Transaction& data, redis::SourceOffset& next) {
         next = {};
         return report.ok() ? absl::OkStatus() : data.FlushAll().status();
       },

@@ -40,10 +40,11 @@ absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
 
 }  // namespace
 
-CommandReplayer::CommandReplayer(Mirror& mirror, OnUnsupported on_unsupported)
-    : mirror_(mirror),
+CommandReplayer::CommandReplayer(ExternalReplica& external_replica,
+                                 OnUnsupported on_unsupported)
+    : external_replica_(external_replica),
       on_unsupported_(std::move(on_unsupported)),
-      service_(&mirror.node(), {}) {
+      service_(&external_replica.node(), {}) {
   AddAllCommands(service_.commands());
   service_.commands().Add(
       "hash",
@@ -63,7 +64,7 @@ absl::Status CommandReplayer::Apply(std::vector<Unit> units) {
 }
 
 absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
-  const auto run_all = [&](Transaction& data, Bookmark& next) {
+  const auto run_all = [&](Transaction& data, SourceOffset& next) {
     if (next.database < 0 || next.database >= service_.limits().databases)
       return CannotReplay({"SELECT", std::to_string(next.database)},
                           "there is no such database");
@@ -79,7 +80,7 @@ absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
     return absl::OkStatus();
   };
   if (units.size() <= kUnitsPerRecord) {
-    const absl::Status status = mirror_.Write(run_all);
+    const absl::Status status = external_replica_.Write(run_all);
     const bool fewer_may_do =
         absl::IsUnimplemented(status) || ReasonOf(status) == Reason::kTooLarge;
     if (!fewer_may_do || units.size() == 1) return status;
@@ -102,7 +103,7 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   const auto read = [&](const CommandWords& each) {
     return Read(each, context);
   };
-  if (IsAmbiguous(words, mirror_.bookmark().from_redis_6, read))
+  if (IsAmbiguous(words, external_replica_.source_offset().from_redis_6, read))
     return CannotReplay(words, "the data do not determine its result");
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();

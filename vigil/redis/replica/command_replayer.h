@@ -1,6 +1,6 @@
-// CommandReplayer: applies Redis' command stream to a Mirror, with the commands of the Redis port.
+// CommandReplayer: applies Redis' command stream to an ExternalReplica, with the commands of the Redis port.
 //
-// Thread-safety: thread-compatible. Lifetime: the mirror outlives it.
+// Thread-safety: thread-compatible. Lifetime: the external replica outlives it.
 #ifndef VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 #define VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 
@@ -12,7 +12,7 @@
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/replica/command_stream.h"
-#include "vigil/redis/replica/mirror.h"
+#include "vigil/redis/replica/external_replica.h"
 #include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::redis {
@@ -22,13 +22,14 @@ using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 class CommandReplayer {
  public:
   // `on_unsupported` is told of the functions that are left out.
-  explicit CommandReplayer(Mirror& mirror, OnUnsupported on_unsupported = {});
+  explicit CommandReplayer(ExternalReplica& external_replica,
+                           OnUnsupported on_unsupported = {});
 
-  // Adds the bytes of each unit that it applies to the bookmark's offset. After an error the
-  // bookmark stands before the unit that has failed.
+  // Adds the bytes of each unit that it applies to the source offset. After an error the
+  // source offset stands before the unit that has failed.
   //   kUnimplemented    a command is unknown or ambiguous, or fails although it did not in Redis
   //   kInvalidArgument  Reason::kTooLarge: the effects of a unit do not fit into a record
-  //   others            as Mirror::Write
+  //   others            as ExternalReplica::Write
   absl::Status Apply(std::vector<Unit> units);
 
  private:
@@ -36,7 +37,7 @@ class CommandReplayer {
   absl::Status Run(const CommandWords& words, Context& context);
   Response Read(const CommandWords& words, Context& context);
 
-  Mirror& mirror_;
+  ExternalReplica& external_replica_;
   const OnUnsupported on_unsupported_;
   Service service_;  // its own: no command is renamed, and no user restricted
 };

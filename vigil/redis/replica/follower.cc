@@ -1,4 +1,4 @@
-// RedisFollower: keeps a MasterLink running while its node is the master of a mirror.
+// RedisFollower: keeps a MasterLink running while its node is the master of an external replica.
 #include "vigil/redis/follower.h"
 
 #include <algorithm>
@@ -52,21 +52,22 @@ class Follower final : public RedisFollower {
       return absl::InvalidArgumentError("source is '" + source +
                                         "'; allowed: host:port");
     return Change([&](Transaction& data) {
-      Bookmark bookmark = Bookmark::In(data);
-      if (bookmark.phase == Bookmark::kOff) {
+      SourceOffset source_offset = SourceOffset::In(data);
+      if (source_offset.phase == SourceOffset::kOff) {
         if (absl::Status s = CheckEmpty(node_, data); !s.ok()) return s;
-        bookmark.phase = Bookmark::kLoading;
+        source_offset.phase = SourceOffset::kLoading;
       }
-      bookmark.source = source;
-      return bookmark.StoreIn(data);
+      source_offset.source = source;
+      return source_offset.StoreIn(data);
     });
   }
 
   absl::Status Promote() override {
     return Change([](Transaction& data) {
-      const Bookmark bookmark = Bookmark::In(data);
-      if (bookmark.phase != Bookmark::kLoading && !bookmark.stopped)
-        return Bookmark().StoreIn(data);
+      const SourceOffset source_offset = SourceOffset::In(data);
+      if (source_offset.phase != SourceOffset::kLoading &&
+          !source_offset.stopped)
+        return SourceOffset().StoreIn(data);
       return absl::FailedPreconditionError(
           "the copy of Redis' data is incomplete until a full sync succeeds");
     });
@@ -78,17 +79,18 @@ class Follower final : public RedisFollower {
   }
 
   RedisFollowerStatus status() const override {
-    const Bookmark bookmark = Bookmark::Of(node_).value_or(Bookmark());
-    if (bookmark.source.empty()) return {};
+    const SourceOffset source_offset =
+        SourceOffset::Of(node_).value_or(SourceOffset());
+    if (source_offset.source.empty()) return {};
     const MutexLock lock(mutex_);
-    return {.source = bookmark.source,
-            .has_copy = bookmark.phase == Bookmark::kFollowing,
-            .offset = bookmark.point.offset,
+    return {.source = source_offset.source,
+            .has_copy = source_offset.phase == SourceOffset::kFollowing,
+            .offset = source_offset.point.offset,
             .linked = !unlinked_at_,
             .unlinked_for = unlinked_at_ ? clock_.Mono() - *unlinked_at_
                                          : absl::ZeroDuration(),
             .error = error_,
-            .stopped = bookmark.stopped || NeedsFullSync(error_)};
+            .stopped = source_offset.stopped || NeedsFullSync(error_)};
   }
 
  private:
@@ -97,7 +99,7 @@ class Follower final : public RedisFollower {
                         ? Ack::kQuorum
                         : Ack::kQuorumDurable;
     absl::Status changed =
-        Hooks(node_).UpdateMirror(body, {.ack = ack}).status();
+        Hooks(node_).UpdateFromSource(body, {.ack = ack}).status();
     // After a time-out it may be applied, too.
     if (!absl::IsFailedPrecondition(changed)) changed.Update(Restart());
     return changed;
@@ -124,22 +126,24 @@ class Follower final : public RedisFollower {
   }
 
   // nullopt: this node has nothing to do. An error: that is not known yet.
-  std::optional<absl::StatusOr<Bookmark>> ToFollow() const {
+  std::optional<absl::StatusOr<SourceOffset>> ToFollow() const {
     if (node_.role().role != NodeRole::kMaster) return std::nullopt;
-    absl::StatusOr<Bookmark> bookmark = Bookmark::Of(node_);
-    if (bookmark.ok() && bookmark->source.empty()) return std::nullopt;
-    return bookmark;
+    absl::StatusOr<SourceOffset> source_offset = SourceOffset::Of(node_);
+    if (source_offset.ok() && source_offset->source.empty())
+      return std::nullopt;
+    return source_offset;
   }
 
   void Run(const std::stop_token& run) {
     absl::Duration resync_pause = kFollowPeriod;
     for (uint64_t seen = cancelled_.Seen(); !run.stop_requested();
          seen = cancelled_.Seen()) {
-      const auto bookmark = ToFollow();
-      if (!bookmark) return;
+      const auto source_offset = ToFollow();
+      if (!source_offset) return;
       const MonoTime began = clock_.Mono();
-      const absl::Status ended =
-          bookmark->ok() ? RunLink(**bookmark, run) : bookmark->status();
+      const absl::Status ended = source_offset->ok()
+                                     ? RunLink(**source_offset, run)
+                                     : source_offset->status();
       const auto report = [&](const std::string& next) {
         Report(run, absl::StrCat(ended.message(), "; ", next), false, ended);
       };
@@ -150,35 +154,35 @@ class Follower final : public RedisFollower {
         pause = std::exchange(resync_pause,
                               std::min(2 * resync_pause, kResyncPauseMax));
         report("a full sync follows in " + absl::FormatDuration(pause));
-      } else if (bookmark->ok()) {
+      } else if (source_offset->ok()) {
         report("trying again");
       }
       cancelled_.WaitPast(seen, clock_.Mono() + pause);
     }
   }
 
-  absl::Status RunLink(const Bookmark& bookmark,
+  absl::Status RunLink(const SourceOffset& source_offset,
                        const std::stop_token& run) try {
     const RedisFollowerOptions options = GetOptions();
     auto source = RespClient::Open(
-        Endpoint::Parse(bookmark.source).value_or(Endpoint{}),
+        Endpoint::Parse(source_offset.source).value_or(Endpoint{}),
         {options.user, options.password, options.tls}, {kFollowPeriod});
     if (!source.ok()) return source.status();
     const std::stop_callback interrupt(run, [&] { source->Interrupt(); });
-    Mirror mirror(node_, bookmark, run);
+    ExternalReplica external_replica(node_, source_offset, run);
     const auto report = [&](const std::string& news, bool linked) {
-      Report(run, bookmark.source + ": " + news, linked, absl::OkStatus());
+      Report(run, source_offset.source + ": " + news, linked, absl::OkStatus());
     };
     const auto warn = [this](const RdbUnsupported& part) {
       Log(LogSeverity::kWarning, "not supported: " + part.ToString());
     };
     const absl::Status ended =
-        MasterLink(*source, mirror, options, report, warn).Run();
+        MasterLink(*source, external_replica, options, report, warn).Run();
     if (!NeedsFullSync(ended)) return ended;
-    Bookmark last = mirror.bookmark();
+    SourceOffset last = external_replica.source_offset();
     last.point.id.clear();
     last.stopped = true;
-    const absl::Status noted = mirror.MoveTo(last);
+    const absl::Status noted = external_replica.MoveTo(last);
     return noted.ok() ? ended : noted;
   } catch (const std::bad_alloc&) {
     return absl::ResourceExhaustedError("out of memory");

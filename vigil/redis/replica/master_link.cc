@@ -16,14 +16,14 @@
 
 namespace vigil::redis {
 
-MasterLink::MasterLink(RespClient& redis, Mirror& mirror,
+MasterLink::MasterLink(RespClient& redis, ExternalReplica& external_replica,
                        const RedisFollowerOptions& options, Report report,
                        OnUnsupported on_unsupported)
     : redis_(redis),
-      mirror_(mirror),
+      external_replica_(external_replica),
       report_(std::move(report)),
       on_unsupported_(std::move(on_unsupported)),
-      psync_(mirror.bookmark().point, options.announced_host,
+      psync_(external_replica.source_offset().point, options.announced_host,
              options.announced_port) {}
 
 absl::Status MasterLink::Run() {
@@ -56,7 +56,8 @@ absl::Status MasterLink::Take(Psync::Step step) {
   if (!step.status.ok()) return step.status;
   // After each read, which also answers REPLCONF GETACK.
   if (psync_.is_streaming())
-    step.request += Psync::Acknowledgement(mirror_.bookmark().point.offset);
+    step.request +=
+        Psync::Acknowledgement(external_replica_.source_offset().point.offset);
   return redis_.Send(step.request);
 }
 
@@ -64,7 +65,8 @@ absl::Status MasterLink::Spool(std::string_view bytes) {
   if (bytes.empty()) return absl::OkStatus();
   if (snapshot_ == nullptr) {
     report_("receiving a snapshot", false);
-    std::filesystem::path folder = mirror_.node().admin().GetOptions().data_dir;
+    std::filesystem::path folder =
+        external_replica_.node().admin().GetOptions().data_dir;
     if (std::error_code unused; folder.empty())
       folder = std::filesystem::temp_directory_path(unused);
     std::string path = folder / "redis-snapshot-XXXXXX";
@@ -87,16 +89,17 @@ absl::Status MasterLink::LoadSnapshot() {
   options.on_progress = [this, is_alive = true](const RdbProgress&) mutable {
     // Redis takes an empty line for a sign of life. If it has died, the copy matters all the more.
     is_alive = is_alive && redis_.Send("\n").ok();
-    return mirror_.is_cancelled() ? absl::CancelledError("") : absl::OkStatus();
+    return external_replica_.is_cancelled() ? absl::CancelledError("")
+                                            : absl::OkStatus();
   };
-  const absl::Status checked = mirror_.LoadRdb(*file, options);
+  const absl::Status checked = external_replica_.LoadRdb(*file, options);
   // Each attempt costs Redis a fork.
   if (absl::IsFailedPrecondition(checked) || absl::IsDataLoss(checked))
     return absl::UnimplementedError(checked.message());
   if (!checked.ok()) return checked;
-  if (absl::Status s = mirror_.BeginLoading(); !s.ok()) return s;
+  if (absl::Status s = external_replica_.BeginLoading(); !s.ok()) return s;
   const absl::Status loaded =
-      mirror_.LoadRdb(*file, {.on_progress = options.on_progress});
+      external_replica_.LoadRdb(*file, {.on_progress = options.on_progress});
   return absl::IsInvalidArgument(loaded)
              ? absl::UnimplementedError(loaded.message())
              : loaded;
@@ -106,10 +109,10 @@ absl::Status MasterLink::Start(const ReplicationPoint& point, bool is_full) {
   if (is_full) {
     if (absl::Status s = LoadSnapshot(); !s.ok()) return s;
   }
-  Bookmark next = mirror_.bookmark();
-  next.phase = Bookmark::kFollowing;
+  SourceOffset next = external_replica_.source_offset();
+  next.phase = SourceOffset::kFollowing;
   next.point = point;
-  const absl::Status moved = mirror_.MoveTo(next);
+  const absl::Status moved = external_replica_.MoveTo(next);
   if (moved.ok())
     report_(absl::StrCat(is_full ? "loaded the snapshot" : "resumed",
                          " at offset ", point.offset),

@@ -1,6 +1,6 @@
 // MasterLink: one connection to the Redis that a store follows; the shell around Psync.
 //
-//   socket ─▶ Psync ─┬─ snapshot ─▶ a file without a name ─▶ LoadSnapshot ─┬─▶ Mirror
+//   socket ─▶ Psync ─┬─ snapshot ─▶ a file without a name ─▶ LoadSnapshot ─┬─▶ ExternalReplica
 //                    └─ units ─────────────────────────────▶ CommandReplayer ─────┘
 //
 // The store keeps its former copy until all of the snapshot has arrived, and has been checked.
@@ -26,7 +26,7 @@ class MasterLink {
   // Is told what the link begins to do, and whether Redis' writes are now arriving.
   using Report = std::function<void(const std::string& news, bool linked)>;
 
-  MasterLink(RespClient& redis, Mirror& mirror,
+  MasterLink(RespClient& redis, ExternalReplica& external_replica,
              const RedisFollowerOptions& options, Report report,
              OnUnsupported on_unsupported);
 
@@ -42,11 +42,11 @@ class MasterLink {
   absl::Status Start(const ReplicationPoint& point, bool is_full);
 
   RespClient& redis_;
-  Mirror& mirror_;
+  ExternalReplica& external_replica_;
   const Report report_;
   const OnUnsupported on_unsupported_;
   Psync psync_;
-  CommandReplayer replayer_{mirror_, on_unsupported_};
+  CommandReplayer replayer_{external_replica_, on_unsupported_};
   InputFile snapshot_;
 };
 

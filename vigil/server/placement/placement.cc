@@ -18,27 +18,27 @@ std::optional<ServerFacts> MasterBehind(std::optional<ServerFacts> server,
 
 }  // namespace
 
-Placement::Placement(Seat seat, Settings settings)
-    : seat_(std::move(seat)), settings_(std::move(settings)) {
-  const bool edited = std::exchange(seat_.file_master, settings_.replicaof) !=
+Placement::Placement(PlacementState state, Settings settings)
+    : state_(std::move(state)), settings_(std::move(settings)) {
+  const bool edited = std::exchange(state_.file_master, settings_.replicaof) !=
                       settings_.replicaof;
-  seat_.ordered |= edited;
+  state_.ordered |= edited;
   // Voters elect their master. If they cannot, the files say who it is, as in Redis.
-  if (edited || (seat_.voted && !seat_.ordered))
-    seat_.master = settings_.replicaof;
+  if (edited || (state_.voted && !state_.ordered))
+    state_.master = settings_.replicaof;
 }
 
 void Placement::Begin(Look look) {
-  seat_.ordered = false;  // a first file is no edit
-  seat_.undecided = seat_.master.empty();
-  if (seat_.undecided) FoundOrJoin(look, absl::ZeroDuration());
+  state_.ordered = false;  // a first file is no edit
+  state_.undecided = state_.master.empty();
+  if (state_.undecided) FoundOrJoin(look, absl::ZeroDuration());
 }
 
 Placement::Step Placement::FoundOrJoin(Look look, absl::Duration waited) {
   bool is_first =
-      settings_.hints.empty() || settings_.hints.front() == seat_.address;
+      settings_.hints.empty() || settings_.hints.front() == state_.address;
   for (const std::string& hint : settings_.hints) {
-    if (hint == seat_.address) continue;
+    if (hint == state_.address) continue;
     const std::optional<ServerFacts> other = look(hint);
     is_first &= other.has_value();
     if (other && IsHintedGroup(hint, *other)) return Join(hint);
@@ -53,12 +53,12 @@ bool Placement::IsHintedGroup(const std::string& hint,
     return std::ranges::count(settings_.hints, each.address) > 0;
   };
   return !other.lineage.empty() &&
-         (hint == settings_.hints.front() || other.Lists(seat_.name) ||
+         (hint == settings_.hints.front() || other.Lists(state_.name) ||
           std::ranges::count_if(other.members, is_hinted) > 1);
 }
 
 void Placement::OnOpened(MonoTime now) {
-  seed_ = seat_.seed();
+  seed_ = state_.seed();
   opened_at_ = keys_since_ = ordered_at_ = apart_since_ = had_master_at_ = now;
 }
 
@@ -66,29 +66,29 @@ void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
   watched_ = watched;
   order_is_from_start_ &= pending();
   // Operators repeat an order until it is obeyed.
-  if (!seat_.ordered || seat_.master != master)
+  if (!state_.ordered || state_.master != master)
     ordered_at_ = apart_since_ = now;
-  seat_.master = master;
-  seat_.ordered = true;
+  state_.master = master;
+  state_.ordered = true;
   starting_ = follows_target_ = lost_master_ = false;
   claimed_by_.clear();
 }
 
 void Placement::OnClaim(const std::string& by) {
-  if (!seat_.ordered) claimed_by_ = by;
+  if (!state_.ordered) claimed_by_ = by;
 }
 
 bool Placement::pending() const {
   return !claimed_by_.empty() ||
-         (seat_.ordered && !seat_.master.empty() && !follows_target_);
+         (state_.ordered && !state_.master.empty() && !follows_target_);
 }
 
 // Redis would have refused writes for down_after. This group has taken them, and so spends that
 // time at the next start instead, if this server is the only one to return.
 void Placement::OnLeft(const std::string& voter) {
   if (settings_.strict || settings_.down_after <= kGracePeriod) return;
-  seat_.successor = voter;
-  seat_.successor_wait = settings_.down_after - kGracePeriod;
+  state_.successor = voter;
+  state_.successor_wait = settings_.down_after - kGracePeriod;
 }
 
 Placement::Step Placement::Decide(const ServerFacts& own, Look look,
@@ -96,34 +96,34 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   const std::string claimed_by = std::exchange(claimed_by_, "");
   // Charts write a new file for each start. To a voter it names only a seed.
   if (std::exchange(starting_, false) && own.SharesVotes())
-    seat_.ordered = false;
+    state_.ordered = false;
   if (own.has_master()) {
     had_master_at_ = now;
-    seat_.successor.clear();
+    state_.successor.clear();
   }
   if (!own.is_master() || !own.has_keys) keys_since_ = now;
-  seat_.established |= now - keys_since_ >= kEstablishedAfter;
-  if (seat_.ordered || !own.lineage.empty()) seat_.undecided = false;
+  state_.established |= now - keys_since_ >= kEstablishedAfter;
+  if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
   if (const auto step = DecideAboutRedis(own, look)) return *step;
-  if (seat_.ordered && seat_.master.empty()) return Promote(own);
+  if (state_.ordered && state_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
-  seat_.voted |= own.SharesVotes();
-  if (seat_.ordered) return ObeyOrder(own, look, now);
+  state_.voted |= own.SharesVotes();
+  if (state_.ordered) return ObeyOrder(own, look, now);
   if (!claimed_by.empty()) {
     const std::optional<ServerFacts> other = look(claimed_by);
     if (other && YieldsTo(own, *other, now)) return Join(claimed_by);
   }
   if (now - opened_at_ < kGracePeriod && IsSuperseded(own, look))
     return Join(seed_);
-  if (!seat_.successor.empty() && seat_.master.empty() &&
-      now - opened_at_ >= seat_.successor_wait) {
-    seat_.successor.clear();
+  if (!state_.successor.empty() && state_.master.empty() &&
+      now - opened_at_ >= state_.successor_wait) {
+    state_.successor.clear();
     return {Step::kReopen};
   }
   if (!own.has_master()) return ObeyLine(own, look, now);
   // The operator's spelling stays until the master changes.
   if (last_master_.empty()) last_master_ = own.master;
-  if (own.master != last_master_ || own.is_master() != seat_.master.empty())
+  if (own.master != last_master_ || own.is_master() != state_.master.empty())
     NoteMaster(own);
   return {};
 }
@@ -132,7 +132,7 @@ bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
                          MonoTime now) const {
   if (claimer.pending || claimer.lineage.empty()) return false;
   // It may be about to find that it is superseded.
-  if (seat_.established && own.has_keys && claimer.uptime < 2 * kGracePeriod)
+  if (state_.established && own.has_keys && claimer.uptime < 2 * kGracePeriod)
     return false;
   if (claimer.lineage != own.lineage) return true;
   // As in Redis, whoever has ordered the fork gets time to tell the others.
@@ -153,23 +153,23 @@ bool Placement::IsSuperseded(const ServerFacts& own, Look look) const {
 std::optional<Placement::Step> Placement::DecideAboutRedis(
     const ServerFacts& own, Look look) {
   // The data say whom they follow, so that no stale file undoes a promotion.
-  seat_.follows_redis = own.is_master() && !own.source.empty();
-  if (seat_.follows_redis && !seat_.ordered) {
-    seat_.master = own.source;
+  state_.follows_redis = own.is_master() && !own.source.empty();
+  if (state_.follows_redis && !state_.ordered) {
+    state_.master = own.source;
     return Step{};
   }
-  if (seat_.follows_redis && seat_.master.empty()) {
-    seat_.ordered = seat_.follows_redis = false;
+  if (state_.follows_redis && state_.master.empty()) {
+    state_.ordered = state_.follows_redis = false;
     return Step{Step::kLeaveRedis};
   }
   const bool is_new =
       own.lineage.empty() && !own.has_master() && !own.SharesVotes();
-  if (seat_.master.empty() || !(seat_.ordered || is_new)) return std::nullopt;
-  if (const auto target = look(seat_.master); !target || !target->is_redis)
+  if (state_.master.empty() || !(state_.ordered || is_new)) return std::nullopt;
+  if (const auto target = look(state_.master); !target || !target->is_redis)
     return std::nullopt;
   if (is_new) {
-    const Step found = seed_.empty() ? Step{} : Join(seat_.master);
-    seat_.ordered = seat_.follows_redis = true;
+    const Step found = seed_.empty() ? Step{} : Join(state_.master);
+    state_.ordered = state_.follows_redis = true;
     return found;
   }
   // After a migration, that Redis has old data, and its Sentinels may still give orders.
@@ -184,34 +184,34 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
                     ". This server takes no writes. Send it REPLICAOF NO ONE, "
                     "or start it without its folder"};
   }
-  seat_.ordered = false;
-  seat_.follows_redis = true;
-  return Step{Step::kFollowRedis, seat_.master};
+  state_.ordered = false;
+  state_.follows_redis = true;
+  return Step{Step::kFollowRedis, state_.master};
 }
 
 Placement::Step Placement::Join(const std::string& master) {
-  seat_.master = master;
-  seat_.voted = seat_.undecided = seat_.follows_redis = false;
-  seat_.established = false;
-  seat_.successor.clear();
+  state_.master = master;
+  state_.voted = state_.undecided = state_.follows_redis = false;
+  state_.established = false;
+  state_.successor.clear();
   last_master_.clear();
   return {Step::kReplace};
 }
 
 Placement::Step Placement::Refuse(std::string why) {
-  seat_.ordered = false;
-  seat_.master = seed_;
+  state_.ordered = false;
+  state_.master = seed_;
   return {Step::kRefuse, std::move(why)};
 }
 
 void Placement::NoteMaster(const ServerFacts& own) {
-  seat_.ordered = false;
-  seat_.master = own.is_master() ? "" : own.master_address;
+  state_.ordered = false;
+  state_.master = own.is_master() ? "" : own.master_address;
   last_master_ = own.master;
 }
 
 Placement::Step Placement::Promote(const ServerFacts& own) {
-  seat_.ordered = false;
+  state_.ordered = false;
   if (own.is_master()) return {};
   // Once the sentinels are gone, this is how an operator gets a copy to play with.
   const bool detaches = !watched_ && !settings_.strict && own.has_master();
@@ -231,7 +231,7 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
   if (own.HasVoter(own.name) && !detaches) return {};  // it is electing itself
   // A takeover would depose a master that lives, which Redis leaves alone.
   if (settings_.stores) {
-    seat_.voted = false;
+    state_.voted = false;
     return {Step::kFork};
   }
   if (!own.has_master() && !settings_.strict) return {Step::kTakeOver};
@@ -242,11 +242,11 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
 Placement::Step Placement::Seek(const ServerFacts& own, Look look,
                                 MonoTime now) {
   // Its former group may have found its node.
-  if (seat_.undecided)
+  if (state_.undecided)
     return own.members.empty() ? FoundOrJoin(look, now - had_master_at_)
                                : Step{};
-  if (seat_.master != seed_) return Join(seat_.master);
-  if (seat_.ordered || seed_.empty() || own.has_master() ||
+  if (state_.master != seed_) return Join(state_.master);
+  if (state_.ordered || seed_.empty() || own.has_master() ||
       settings_.hints.empty())
     return {};
   if (const auto seed = look(seed_); seed && !seed->lineage.empty()) return {};
@@ -260,7 +260,7 @@ Placement::Step Placement::Seek(const ServerFacts& own, Look look,
 
 Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
                                      MonoTime now) {
-  const std::optional<ServerFacts> target = look(seat_.master);
+  const std::optional<ServerFacts> target = look(state_.master);
   // A failover overrules the order to follow a server that is down, as in Redis.
   lost_master_ |= own.SharesVotes() && !own.has_master();
   if (lost_master_ && own.is_master() && !target) {
@@ -275,7 +275,7 @@ Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
   follows_target_ = together && !own.is_master();
   if (follows_target_) {
     // A target that has no vote may yet be promoted, by a fork. Then this server goes with it.
-    if (own.HasVoter(target->name) || own.SharesVotes()) seat_.ordered = false;
+    if (own.HasVoter(target->name) || own.SharesVotes()) state_.ordered = false;
     last_master_ = own.master;
   } else if (const auto master = was_pending && !together
                                      ? MasterBehind(target, look)
@@ -292,7 +292,7 @@ Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
     return {Step::kHandOver, target->name};
   }
   apart_since_ = now;
-  if (is_kin && !own.has_master() && seed_ != seat_.master && settings_.stores)
+  if (is_kin && !own.has_master() && seed_ != state_.master && settings_.stores)
     return {Step::kReopen};
   return {};
 }
@@ -304,7 +304,7 @@ Placement::Step Placement::Approach(const ServerFacts& own,
   const bool is_kin = master.lineage == own.lineage;
   if (is_kin &&
       (own.SharesVotes() || (master.Lists(own.name) && !own.is_master()))) {
-    if (!own.has_master() && seed_ != seat_.master && settings_.stores)
+    if (!own.has_master() && seed_ != state_.master && settings_.stores)
       return {Step::kReopen};
     if (now - apart_since_ < kGracePeriod) return {};
   }
@@ -315,12 +315,12 @@ Placement::Step Placement::Approach(const ServerFacts& own,
     return Refuse(
         "this server votes in another group; remove it there first, with "
         "vigil-cli member remove");
-  return Join(seat_.master);
+  return Join(state_.master);
 }
 
 Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
                                     MonoTime now) {
-  if (seat_.master.empty() || (settings_.strict && own.HasVoter(own.name)))
+  if (state_.master.empty() || (settings_.strict && own.HasVoter(own.name)))
     return {};
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience = own.HasVoter(own.name)
@@ -328,20 +328,20 @@ Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
                                       : kGracePeriod;
   const auto master = now - had_master_at_ < patience
                           ? std::nullopt
-                          : MasterBehind(look(seat_.master), look);
+                          : MasterBehind(look(state_.master), look);
   if (!master || (master->lineage == own.lineage && master->Lists(own.name))) {
     apart_since_ = now;
     return {};
   }
   // Its node may be about to find that master, which has only just appeared.
   if (master->lineage == own.lineage)
-    return now - apart_since_ < kGracePeriod ? Step{} : Join(seat_.master);
+    return now - apart_since_ < kGracePeriod ? Step{} : Join(state_.master);
   // Where nothing is stored, a master that restarts is meant to be empty.
   const bool is_wiped_member =
       own.Lists(master->name) && !master->SharesVotes() && !master->established;
   return is_wiped_member && (settings_.stores || own.SharesVotes())
              ? Step{}
-             : Join(seat_.master);
+             : Join(state_.master);
 }
 
 }  // namespace vigil::redis

@@ -32,14 +32,14 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
-#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/placement_state.h"
 #include "vigil/server/placement/server_facts.h"
 
 namespace vigil::redis {
 
 // How long servers wait for others that start at about the same time.
 inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
-// For Seat::established. As long as the autopilot waits for a member that is down.
+// For PlacementState::established. As long as the autopilot waits for a member that is down.
 inline constexpr absl::Duration kEstablishedAfter = absl::Minutes(1);
 
 class Placement {
@@ -61,7 +61,7 @@ class Placement {
       kTakeOver,
       kFollowRedis,  // at the address `text`
       kLeaveRedis,
-      // For these the node is closed, and opened as seat() says:
+      // For these the node is closed, and opened as state() says:
       kReopen,
       kReplace,  // with an empty directory, to join or to found
       kFork,     // with a copy of its data, as a new group
@@ -75,7 +75,7 @@ class Placement {
       absl::FunctionRef<std::optional<ServerFacts>(const std::string&)>;
 
   // At the start of the process.
-  Placement(Seat seat, Settings settings);
+  Placement(PlacementState state, Settings settings);
   // For a server without a directory, before its node is opened.
   void Begin(Look look);
   void OnOpened(MonoTime now);
@@ -86,19 +86,19 @@ class Placement {
   void OnClaim(const std::string& by);
   // The process ends, and its node has closed as master. `voter`: the address of one that runs on.
   void OnLeft(const std::string& voter);
-  void OnFileRewritten() { seat_.file_master = seat_.master; }
+  void OnFileRewritten() { state_.file_master = state_.master; }
   void SetDownAfter(absl::Duration time) { settings_.down_after = time; }
 
   // Call it several times a second. REQUIRES: other servers can see pending().
   Step Decide(const ServerFacts& own, Look look, MonoTime now);
 
-  const Seat& seat() const { return seat_; }
+  const PlacementState& state() const { return state_; }
   const Settings& settings() const { return settings_; }
   // It is to follow a server that it does not follow yet, and takes no writes.
   bool pending() const;
   // A founder beside which nobody has voted yet may be a member without its disk. So it takes no
   // quorum writes, and in strict mode none at all.
-  bool lacks_quorum() const { return seat_.master.empty() && !seat_.voted; }
+  bool lacks_quorum() const { return state_.master.empty() && !state_.voted; }
   bool awaits_replicas() const { return settings_.strict && lacks_quorum(); }
 
  private:
@@ -118,7 +118,7 @@ class Placement {
                 MonoTime now);
   Step ObeyLine(const ServerFacts& own, Look look, MonoTime now);
 
-  Seat seat_;
+  PlacementState state_;
   Settings settings_;
   std::string seed_;  // when the node was opened
   std::string claimed_by_;

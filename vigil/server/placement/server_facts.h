@@ -27,7 +27,7 @@ struct ServerFacts {
   std::string source = {};
   bool has_keys = false;
   // Known only of the others.
-  bool established = false;  // see Seat
+  bool established = false;  // see PlacementState
   absl::Duration uptime = {};
 
   static ServerFacts Of(const NodeStatus& status,

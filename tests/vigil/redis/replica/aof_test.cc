@@ -148,7 +148,7 @@ TEST_F(Aof, TheStoreMustBeEmptyAndServesNobodyMeanwhile) {
     EXPECT_EQ(ReasonOf(node_->Touch("n").status()), Reason::kLoading);
     EXPECT_EQ(ReasonOf(node_->RandomKey().status()), Reason::kLoading);
     EXPECT_EQ(ReasonOf(node_->List("l").Size().status()), Reason::kLoading);
-    EXPECT_EQ(ReasonOf(node_->Set("n", "").status()), Reason::kMirror);
+    EXPECT_EQ(ReasonOf(node_->Set("n", "").status()), Reason::kExternalReplica);
     return absl::OkStatus();
   };
   ASSERT_EQ(Load(StreamOf("incr n; rpush l a"), {.on_progress = look}),

@@ -108,7 +108,8 @@ TEST(RedisFollowerInAGroup, TheNextMasterResumesWhereItsDataEnd) {
                     .Read(
                         Freshness::Linearizable(), [] {}, absl::Minutes(1))
                     .ok());
-    EXPECT_EQ(ReasonOf(group[replica].Set("k", "").status()), Reason::kMirror);
+    EXPECT_EQ(ReasonOf(group[replica].Set("k", "").status()),
+              Reason::kExternalReplica);
   }
   group.Isolate(first);
   source.Replicate("incr n");  // which the failover loses

@@ -1,6 +1,6 @@
-// Seat: what a server remembers of its placement, beside its data. Pure.
-#ifndef VIGIL_SERVER_PLACEMENT_SEAT_H_
-#define VIGIL_SERVER_PLACEMENT_SEAT_H_
+// PlacementState: what a server remembers of its placement, beside its data. Pure.
+#ifndef VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_
+#define VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_
 
 #include <string>
 
@@ -12,7 +12,7 @@
 namespace vigil::redis {
 
 // Addresses are "host:port".
-struct Seat {
+struct PlacementState {
   std::string name = {};     // of its node
   std::string address = {};  // at the last start
   // Its `replicaof`, as commands and failovers have changed it. Empty: none.
@@ -48,9 +48,10 @@ struct Seat {
   }
 
   std::string Encode() const;
-  static absl::StatusOr<Seat> Decode(const ConfigFile& file);
+  static absl::StatusOr<PlacementState> Decode(const ConfigFile& file);
 
-  friend bool operator==(const Seat&, const Seat&) = default;
+  friend bool operator==(const PlacementState&,
+                         const PlacementState&) = default;
 };
 
 // The name of a new node. A server that has lost its disk gets its old one, and a stranger
@@ -59,4 +60,4 @@ std::string NodeNameOf(const std::string& machine, const Endpoint& address);
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_SERVER_PLACEMENT_SEAT_H_
+#endif  // VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_

@@ -1,10 +1,10 @@
-// MirroredStream: an endless stream of commands for a mirror to follow, as it follows a Redis.
+// SourceStream: an endless stream of commands for an external replica to follow, as it follows a Redis.
 // The data are a function of the offset, so a command that is skipped or applied twice shows.
 //
 // It repeats: a flush, an import while the store is loading, further writes, and a promotion.
 // Each write appends its offset to a key. Every other key has expired long ago.
-#ifndef VIGIL_TESTS_SUPPORT_MIRRORED_STREAM_H_
-#define VIGIL_TESTS_SUPPORT_MIRRORED_STREAM_H_
+#ifndef VIGIL_TESTS_SUPPORT_SOURCE_STREAM_H_
+#define VIGIL_TESTS_SUPPORT_SOURCE_STREAM_H_
 
 #include <cstdint>
 #include <string>
@@ -15,12 +15,12 @@
 
 namespace vigil::engine {
 
-class MirroredStream {
+class SourceStream {
  public:
-  static MirrorPhase PhaseAt(uint64_t offset) {
-    if (offset % kPeriod == 0) return MirrorPhase::kOff;
-    return offset % kPeriod <= kKeys ? MirrorPhase::kLoading
-                                     : MirrorPhase::kFollowing;
+  static ExternalReplicaPhase PhaseAt(uint64_t offset) {
+    if (offset % kPeriod == 0) return ExternalReplicaPhase::kOff;
+    return offset % kPeriod <= kKeys ? ExternalReplicaPhase::kLoading
+                                     : ExternalReplicaPhase::kFollowing;
   }
 
   // Applies the command after the stored offset. Returns the index of its record.
@@ -32,18 +32,20 @@ class MirroredStream {
       Mutation write{
           .kind = Mutation::Kind::kAppend, .key = key, .value = value};
       write.database = kDatabase;
-      if (PhaseAt(offset) == MirrorPhase::kLoading) {
+      if (PhaseAt(offset) == ExternalReplicaPhase::kLoading) {
         write.kind = Mutation::Kind::kSet;
         if (Expires(offset % kKeys)) write.expires_at = {1};
       }
       absl::Status status =
           offset % kPeriod == 1 ? t->Flush({kDatabase}) : absl::OkStatus();
       status.Update(t->Mutate(write).status());
-      status.Update(t->SetMirror({PhaseAt(offset), absl::StrCat(offset)}));
+      status.Update(
+          t->SetExternalReplica({PhaseAt(offset), absl::StrCat(offset)}));
       return status;
     };
-    return engine.Transact({.all_keys = true, .gate = gate, .mirrors = true},
-                           apply, MonoTime{});
+    return engine.Transact(
+        {.all_keys = true, .gate = gate, .from_source = true}, apply,
+        MonoTime{});
   }
 
   struct Copy {
@@ -55,11 +57,11 @@ class MirroredStream {
     Copy copy;
     const auto compare = [&](Transaction* t) {
       copy.offset = OffsetIn(*t);
-      const MirrorPhase phase = PhaseAt(copy.offset);
-      if (t->mirror().phase != phase)
+      const ExternalReplicaPhase phase = PhaseAt(copy.offset);
+      if (t->external_replica().phase != phase)
         return absl::DataLossError("another phase");
       for (uint64_t key = 0; key < kKeys; ++key) {
-        if (phase == MirrorPhase::kOff && Expires(key)) continue;
+        if (phase == ExternalReplicaPhase::kOff && Expires(key)) continue;
         const auto entry = t->Get(absl::StrCat(key), kDatabase);
         const std::string value(entry ? entry->value : "");
         if (value != ValueAt(copy.offset, key))
@@ -70,11 +72,11 @@ class MirroredStream {
     };
     const auto read = engine.Transact({.all_keys = true,
                                        .mode = TransactionScope::Mode::kRead,
-                                       .mirrors = true},
+                                       .from_source = true},
                                       compare, MonoTime{});
     if (!read.ok())
-      copy.defect = absl::StrCat("mirror: at offset ", copy.offset, ", ",
-                                 read.status().message());
+      copy.defect = absl::StrCat("external replica: at offset ", copy.offset,
+                                 ", ", read.status().message());
     return copy;
   }
 
@@ -84,7 +86,7 @@ class MirroredStream {
 
   static bool Expires(uint64_t key) { return key % 2 == 1; }
   static uint64_t OffsetIn(Transaction& t) {
-    return std::stoull("0" + t.mirror().position);
+    return std::stoull("0" + t.external_replica().position);
   }
   static std::string ValueAt(uint64_t offset, uint64_t key) {
     std::string value;
@@ -98,4 +100,4 @@ class MirroredStream {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_TESTS_SUPPORT_MIRRORED_STREAM_H_
+#endif  // VIGIL_TESTS_SUPPORT_SOURCE_STREAM_H_

@@ -1,44 +1,44 @@
-#include "sentinel/detection/testimonies.h"
+#include "sentinel/detection/witness_votes.h"
 
 #include <algorithm>
 #include <climits>
 
 namespace vigil::sentinel {
 
-void Testimonies::Hear(NodeId witness, const Testimony& testimony,
-                       MonoTime now) {
+void WitnessVotes::Hear(NodeId witness, const WitnessVote& witness_vote,
+                        MonoTime now) {
   constexpr size_t kWitnessesMax = 32;
   watched_ = true;
   if (const auto known = heard_.find(witness); known != heard_.end()) {
-    known->second = {testimony, known->second.first, now};
+    known->second = {witness_vote, known->second.first, now};
   } else if (heard_.size() < kWitnessesMax) {
-    heard_[witness] = {testimony, now, now};
+    heard_[witness] = {witness_vote, now, now};
   }
 }
 
-void Testimonies::Expire(MonoTime now) {
+void WitnessVotes::Expire(MonoTime now) {
   std::erase_if(heard_, [now](const auto& each) {
     return now >= each.second.last + each.second.valid_for;
   });
 }
 
-absl::Duration Testimonies::validity() const {
+absl::Duration WitnessVotes::validity() const {
   absl::Duration longest;
   for (const auto& [witness, heard] : heard_)
     longest = std::max(longest, heard.valid_for);
   return longest;
 }
 
-Epoch Testimonies::recovery() const {
+Epoch WitnessVotes::recovery() const {
   Epoch newest;
   for (const auto& [witness, heard] : heard_)
     newest = std::max(newest, heard.recovery);
   return newest;
 }
 
-const replication::MemberView* Testimonies::Master() const {
+const replication::MemberView* WitnessVotes::Master() const {
   for (const auto& [witness, heard] : heard_) {
-    const auto names_it = [id = heard.supported](const Testimony& each) {
+    const auto names_it = [id = heard.supported](const WitnessVote& each) {
       return each.master && each.supported == id;
     };
     if (heard.master && !Oust(heard.supported) && Agree(names_it))
@@ -47,37 +47,37 @@ const replication::MemberView* Testimonies::Master() const {
   return nullptr;
 }
 
-bool Testimonies::Support(NodeId node) const {
+bool WitnessVotes::Support(NodeId node) const {
   if (Oust(node)) return false;
-  return Any([&](const Testimony& each) {
+  return Any([&](const WitnessVote& each) {
            return each.ousted && each.supported == node;
          }) ||
          AgreeToAct(
-             [&](const Testimony& each) { return each.supported == node; });
+             [&](const WitnessVote& each) { return each.supported == node; });
 }
 
-bool Testimonies::GiveUp(NodeId master) const {
-  return Oust(master) || AgreeToAct([&](const Testimony& each) {
+bool WitnessVotes::GiveUp(NodeId master) const {
+  return Oust(master) || AgreeToAct([&](const WitnessVote& each) {
            return each.supported && each.supported != master;
          });
 }
 
-bool Testimonies::Oust(NodeId master) const {
+bool WitnessVotes::Oust(NodeId master) const {
   return master &&
-         Any([&](const Testimony& each) { return each.ousted == master; });
+         Any([&](const WitnessVote& each) { return each.ousted == master; });
 }
 
-bool Testimonies::Any(Test says) const {
+bool WitnessVotes::Any(Test says) const {
   return std::ranges::any_of(
       heard_, [&](const auto& each) { return says(each.second); });
 }
 
-bool Testimonies::Agree(Test says) const {
+bool WitnessVotes::Agree(Test says) const {
   return IsEnough([&](const Heard& each) { return says(each); });
 }
 
 // Those that were heard before and after one moment are different processes.
-bool Testimonies::AgreeToAct(Test says) const {
+bool WitnessVotes::AgreeToAct(Test says) const {
   return std::ranges::any_of(heard_, [&](const auto& newest) {
     const MonoTime moment = newest.second.first;
     return IsEnough([&](const Heard& each) {
@@ -86,7 +86,8 @@ bool Testimonies::AgreeToAct(Test says) const {
   });
 }
 
-bool Testimonies::IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const {
+bool WitnessVotes::IsEnough(
+    absl::FunctionRef<bool(const Heard&)> counts) const {
   // As in Redis, where any of them could lead: one with an outdated count blocks nobody.
   int quorum = INT_MAX;
   int agreeing = 0;

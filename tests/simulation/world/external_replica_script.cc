@@ -1,17 +1,18 @@
-// The script "mirror": the group follows another system. Clients try to write all the time.
+// The script "external_replica": the group follows another system. Clients try to write all the time.
 #include "tests/simulation/world/scripts.h"
-#include "tests/support/mirrored_stream.h"
+#include "tests/support/source_stream.h"
 
 namespace vigil::simulation {
 namespace {
 
-using engine::MirroredStream;
+using engine::SourceStream;
 
 // As a RedisFollower does on each node that believes itself the master.
-void ApplyMirroredCommand(Process& node) {
+void ApplySourceCommand(Process& node) {
   const auto written = node.writes().writer().Apply(
-      {.ack = Ack::kMemory}, {.mirrors = true}, [&](MonoTime, uint64_t gate) {
-        return MirroredStream::Advance(node.engine(), gate);
+      {.ack = Ack::kMemory}, {.from_source = true},
+      [&](MonoTime, uint64_t gate) {
+        return SourceStream::Advance(node.engine(), gate);
       });
   if (written.ok()) node.writes().Await(*written, [](const auto&) {});
 }
@@ -23,11 +24,11 @@ void ApplyMirroredCommand(Process& node) {
 void Scripts::FollowOverFailovers(Process& first) {
   Process* master = &first;
   const auto follow_until = [&](absl::FunctionRef<bool()> done) {
-    return Await("mirror: the group does not go on", [&] {
+    return Await("external replica: the group does not go on", [&] {
       for (Process* node : All()) {
         if (!node->alive() || node->engine().loading()) continue;
-        ApplyMirroredCommand(*node);
-        world_.checks.Fail(MirroredStream::Inspect(node->engine()).defect);
+        ApplySourceCommand(*node);
+        world_.checks.Fail(SourceStream::Inspect(node->engine()).defect);
       }
       return done();
     });
@@ -61,15 +62,17 @@ void Scripts::FollowOverFailovers(Process& first) {
     if (!follow_until(is_back)) return;
   }
   const auto is_promoted = [&] {
-    return master->engine().mirror_phase() == engine::MirrorPhase::kOff;
+    return master->engine().external_replica_phase() ==
+           engine::ExternalReplicaPhase::kOff;
   };
   if (!follow_until(is_promoted)) return;
-  const uint64_t promoted_at = MirroredStream::Inspect(master->engine()).offset;
+  const uint64_t promoted_at = SourceStream::Inspect(master->engine()).offset;
   if (Merge(master->member().view().position) == nullptr) return;
   for (Process* node : All()) {
-    const auto [offset, defect] = MirroredStream::Inspect(node->engine());
-    world_.checks.Fail(
-        offset == promoted_at ? defect : "mirror: a node has another offset");
+    const auto [offset, defect] = SourceStream::Inspect(node->engine());
+    world_.checks.Fail(offset == promoted_at
+                           ? defect
+                           : "external replica: a node has another offset");
   }
 }
 

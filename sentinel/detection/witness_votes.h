@@ -1,9 +1,9 @@
-// Testimonies: what the witnesses have lately told this member. They *agree* if a majority of
+// WitnessVotes: what the witnesses have lately told this member. They *agree* if a majority of
 // those who speak says the same, and as many as one of those demands.
 //
 // Thread-safety: thread-compatible.
-#ifndef VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_
-#define VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_
+#ifndef VIGIL_SENTINEL_DETECTION_WITNESS_VOTES_H_
+#define VIGIL_SENTINEL_DETECTION_WITNESS_VOTES_H_
 
 #include <map>
 
@@ -13,9 +13,9 @@
 
 namespace vigil::sentinel {
 
-class Testimonies {
+class WitnessVotes {
  public:
-  void Hear(NodeId witness, const Testimony& testimony, MonoTime now);
+  void Hear(NodeId witness, const WitnessVote& witness_vote, MonoTime now);
   void Expire(MonoTime now);
 
   // Whether a witness has spoken since this node started.
@@ -33,12 +33,12 @@ class Testimonies {
   // An operator's word needs no agreement.
   bool Oust(NodeId master) const;
 
-  using Test = absl::FunctionRef<bool(const Testimony&)>;
+  using Test = absl::FunctionRef<bool(const WitnessVote&)>;
   bool Any(Test says) const;
   bool Agree(Test says) const;
 
  private:
-  struct Heard : Testimony {
+  struct Heard : WitnessVote {
     MonoTime first;
     MonoTime last;
   };
@@ -53,4 +53,4 @@ class Testimonies {
 
 }  // namespace vigil::sentinel
 
-#endif  // VIGIL_SENTINEL_DETECTION_TESTIMONIES_H_
+#endif  // VIGIL_SENTINEL_DETECTION_WITNESS_VOTES_H_

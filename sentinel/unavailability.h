@@ -1,7 +1,7 @@
 // Why the group has no master that can commit writes, as one sentinel sees it, in
 // words for the operator. Pure.
-#ifndef VIGIL_SENTINEL_OBSTACLE_H_
-#define VIGIL_SENTINEL_OBSTACLE_H_
+#ifndef VIGIL_SENTINEL_UNAVAILABILITY_H_
+#define VIGIL_SENTINEL_UNAVAILABILITY_H_
 
 #include <string>
 
@@ -16,9 +16,9 @@ inline constexpr char kRecoveryHint[] =
     "that are left (docs/operations.md: When a majority is gone for good)";
 
 // Empty: there is a standing master, and a commit quorum is in reach.
-std::string ObstacleOfGroup(const Topology& topology,
-                            const MasterHealth& health);
+std::string UnavailableReasonOfGroup(const Topology& topology,
+                                     const MasterHealth& health);
 
 }  // namespace vigil::sentinel
 
-#endif  // VIGIL_SENTINEL_OBSTACLE_H_
+#endif  // VIGIL_SENTINEL_UNAVAILABILITY_H_

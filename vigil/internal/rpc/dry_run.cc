@@ -1,4 +1,4 @@
-#include "vigil/internal/rpc/rehearsal.h"
+#include "vigil/internal/rpc/dry_run.h"
 
 #include <utility>
 #include <vector>
@@ -12,9 +12,8 @@
 namespace vigil::admin {
 namespace {
 
-absl::Status RehearseStep(const Command& step, int databases,
-                          engine::Transaction& transaction,
-                          RehearseReply& reply) {
+absl::Status DryRunStep(const Command& step, int databases,
+                        engine::Transaction& transaction, DryRunReply& reply) {
   const PreparedCommand prepared(step, databases,
                                  [&] { return transaction.now(); });
   if (!prepared.status().ok()) return prepared.status();
@@ -25,9 +24,8 @@ absl::Status RehearseStep(const Command& step, int databases,
   return absl::OkStatus();
 }
 
-absl::Status RehearseReads(const std::vector<NamedKey>& keys, int databases,
-                           engine::Transaction& transaction,
-                           RehearseReply& reply) {
+absl::Status DryRunReads(const std::vector<NamedKey>& keys, int databases,
+                         engine::Transaction& transaction, DryRunReply& reply) {
   size_t bytes = reply.outcome.size();
   for (const auto& [key, database] : keys) {
     FoundKey& found = reply.found.emplace_back();
@@ -44,20 +42,20 @@ absl::Status RehearseReads(const std::vector<NamedKey>& keys, int databases,
       " bytes at once; nothing was applied. Call a procedure instead"));
 }
 
-absl::Status RehearseIn(engine::Transaction& transaction,
-                        const RehearseRequest& request, int databases,
-                        RehearseReply& reply) {
+absl::Status DryRunIn(engine::Transaction& transaction,
+                      const DryRunRequest& request, int databases,
+                      DryRunReply& reply) {
   if (request.proposal != nullptr) {
     const PreparedCommand before(*request.proposal, databases,
                                  [&] { return transaction.now(); });
     if (absl::Status s = before.Resume(transaction); !s.ok()) return s;
   }
   if (request.step != nullptr) {
-    reply.refusal = RehearseStep(*request.step, databases, transaction, reply);
+    reply.refusal = DryRunStep(*request.step, databases, transaction, reply);
     reply.reason = static_cast<uint64_t>(engine::ReasonIn(reply.refusal));
   }
   const absl::Status read =
-      RehearseReads(request.reads, databases, transaction, reply);
+      DryRunReads(request.reads, databases, transaction, reply);
   if (!read.ok()) return read;
 
   // The time of the first step stands, even while nothing is written.
@@ -75,21 +73,21 @@ absl::Status RehearseIn(engine::Transaction& transaction,
 
 }  // namespace
 
-absl::StatusOr<RehearseReply> Rehearse(const RehearseRequest& request,
-                                       engine::Engine& engine, int databases) {
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
+                                   engine::Engine& engine, int databases) {
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     if (absl::Status s = CheckDatabase(database, databases); !s.ok()) return s;
     keys.push_back({key, database});
   }
-  RehearseReply reply;
+  DryRunReply reply;
   const absl::StatusOr<uint64_t> ran = engine.Transact(
       {.keys = keys,
        .all_keys = request.all_keys,
        .mode = engine::TransactionScope::Mode::kPropose},
       [&](engine::Transaction* transaction) {
         reply = {};
-        return RehearseIn(*transaction, request, databases, reply);
+        return DryRunIn(*transaction, request, databases, reply);
       },
       MonoTime{});
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();

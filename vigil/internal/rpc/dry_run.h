@@ -1,8 +1,8 @@
 // The master's side of a client's transaction (client/remote_transaction.h). It repeats
 // the proposal so far, takes one more step, and applies nothing. So it keeps no state and
 // holds no lock between two steps.
-#ifndef VIGIL_INTERNAL_RPC_REHEARSAL_H_
-#define VIGIL_INTERNAL_RPC_REHEARSAL_H_
+#ifndef VIGIL_INTERNAL_RPC_DRY_RUN_H_
+#define VIGIL_INTERNAL_RPC_DRY_RUN_H_
 
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
@@ -12,9 +12,9 @@ namespace vigil::admin {
 
 // Fills in all but `point` and `swapped_at`. An error fails the whole run; kAborted: a key that it has read
 // has changed.
-absl::StatusOr<RehearseReply> Rehearse(const RehearseRequest& request,
-                                       engine::Engine& engine, int databases);
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
+                                   engine::Engine& engine, int databases);
 
 }  // namespace vigil::admin
 
-#endif  // VIGIL_INTERNAL_RPC_REHEARSAL_H_
+#endif  // VIGIL_INTERNAL_RPC_DRY_RUN_H_

@@ -1,4 +1,4 @@
-#include "vigil/redis/replica/mirror.h"
+#include "vigil/redis/replica/external_replica.h"
 
 #include <string_view>
 
@@ -10,29 +10,29 @@
 
 namespace vigil::redis {
 
-Bookmark Bookmark::In(Transaction& data) {
-  const MirrorState state = GetMirror(data);
-  Bookmark bookmark{state.phase};
+SourceOffset SourceOffset::In(Transaction& data) {
+  const ExternalReplicaState state = GetExternalReplica(data);
+  SourceOffset source_offset{state.phase};
   std::string_view position = state.position;
-  if (state.phase != kOff) internal::Unpack(position, bookmark);
-  return bookmark;
+  if (state.phase != kOff) internal::Unpack(position, source_offset);
+  return source_offset;
 }
 
-absl::Status Bookmark::StoreIn(Transaction& data) const {
-  MirrorState state{phase};
+absl::Status SourceOffset::StoreIn(Transaction& data) const {
+  ExternalReplicaState state{phase};
   if (phase != kOff) internal::Pack(state.position, *this);
-  return SetMirror(data, state);
+  return SetExternalReplica(data, state);
 }
 
-absl::StatusOr<Bookmark> Bookmark::Of(Node& node) {
-  Bookmark bookmark;
+absl::StatusOr<SourceOffset> SourceOffset::Of(Node& node) {
+  SourceOffset source_offset;
   const auto read = [&](Transaction& data) {
-    bookmark = In(data);
+    source_offset = In(data);
     return absl::OkStatus();
   };
-  const auto ran = Hooks(node).UpdateMirror(read, {.read_only = true});
+  const auto ran = Hooks(node).UpdateFromSource(read, {.read_only = true});
   if (!ran.ok()) return ran.status();
-  return bookmark;
+  return source_offset;
 }
 
 absl::Status CheckEmpty(Node& node, Transaction& data) {
@@ -45,13 +45,14 @@ absl::Status CheckEmpty(Node& node, Transaction& data) {
   return absl::OkStatus();
 }
 
-absl::Status Mirror::Write(
-    absl::FunctionRef<absl::Status(Transaction&, Bookmark&)> body, Ack ack) {
-  Bookmark next;
+absl::Status ExternalReplica::Write(
+    absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
+    Ack ack) {
+  SourceOffset next;
   ++stamp_;
   const auto write = [&](Transaction& data) {
-    next = Bookmark::In(data);
-    if (next != bookmark_)
+    next = SourceOffset::In(data);
+    if (next != source_offset_)
       return absl::AbortedError("the store's source or master has changed");
     const absl::Status status = body(data, next);
     next.stamp = stamp_;
@@ -59,8 +60,8 @@ absl::Status Mirror::Write(
   };
   while (!cancel_.stop_requested()) {
     const absl::Status status =
-        Hooks(node_).UpdateMirror(write, {.ack = ack}).status();
-    if (status.ok()) bookmark_ = next;
+        Hooks(node_).UpdateFromSource(write, {.ack = ack}).status();
+    if (status.ok()) source_offset_ = next;
     if (ReasonOf(status) != Reason::kBackPressure) return status;
     absl::SleepFor(
         absl::Milliseconds(10));  // some bounds refuse without waiting
@@ -68,31 +69,31 @@ absl::Status Mirror::Write(
   return absl::CancelledError("cancelled");
 }
 
-absl::Status Mirror::MoveTo(const Bookmark& to) {
-  return Write([&](Transaction&, Bookmark& next) {
+absl::Status ExternalReplica::MoveTo(const SourceOffset& to) {
+  return Write([&](Transaction&, SourceOffset& next) {
     next = to;
     return absl::OkStatus();
   });
 }
 
-absl::Status Mirror::BeginLoading() {
-  return Write([this](Transaction& data, Bookmark& next) {
-    if (next.phase == Bookmark::kOff) {
+absl::Status ExternalReplica::BeginLoading() {
+  return Write([this](Transaction& data, SourceOffset& next) {
+    if (next.phase == SourceOffset::kOff) {
       if (absl::Status s = CheckEmpty(node_, data); !s.ok()) return s;
     }
-    next = {Bookmark::kLoading, next.source};
+    next = {SourceOffset::kLoading, next.source};
     return data.FlushAll().status();
   });
 }
 
-absl::Status Mirror::LoadRdb(std::FILE& file, ImportOptions options) {
+absl::Status ExternalReplica::LoadRdb(std::FILE& file, ImportOptions options) {
   int64_t database = 0;
   bool from_redis_6 = false;
   options.ack = Ack::kMemory;
   rdb::LoadPlan plan{rdb::LimitsOf(node_.admin().GetOptions()), options};
   plan.keep_expired = true;  // a later command may still prolong such a key
   plan.transact = [this](Items<KeyName>, Transaction::Body body) {
-    return Write([&](Transaction& data, Bookmark&) { return body(data); });
+    return Write([&](Transaction& data, SourceOffset&) { return body(data); });
   };
   // A replica passes its master's stream on as it is, without a first SELECT.
   plan.on_auxiliary = [&](const std::string& name, const std::string& value) {
@@ -103,7 +104,7 @@ absl::Status Mirror::LoadRdb(std::FILE& file, ImportOptions options) {
   rdb::FileSource source(&file);
   const absl::Status loaded = rdb::Load(source, node_, plan).status();
   if (!loaded.ok() || options.dry_run) return loaded;
-  Bookmark next = bookmark_;
+  SourceOffset next = source_offset_;
   next.database = static_cast<int>(database);
   next.from_redis_6 = from_redis_6;
   return MoveTo(next);

@@ -1,20 +1,20 @@
-// MirrorRun: an engine follows a MirroredStream under crashes, beside a replica. No engine has
+// ExternalReplicaRun: an engine follows a SourceStream under crashes, beside a replica. No engine has
 // threads, so a run depends only on its seed.
-#ifndef VIGIL_TESTS_ENGINE_MODEL_MIRROR_RUN_H_
-#define VIGIL_TESTS_ENGINE_MODEL_MIRROR_RUN_H_
+#ifndef VIGIL_TESTS_ENGINE_MODEL_EXTERNAL_REPLICA_RUN_H_
+#define VIGIL_TESTS_ENGINE_MODEL_EXTERNAL_REPLICA_RUN_H_
 
 #include <cstdint>
 #include <memory>
 #include <string>
 
 #include "tests/engine/model/model_replica.h"
-#include "tests/support/mirrored_stream.h"
+#include "tests/support/source_stream.h"
 
 namespace vigil::engine {
 
-class MirrorRun final : private ModelReplica::Model {
+class ExternalReplicaRun final : private ModelReplica::Model {
  public:
-  explicit MirrorRun(uint64_t seed) : random_(seed) { Open(); }
+  explicit ExternalReplicaRun(uint64_t seed) : random_(seed) { Open(); }
 
   // Returns the first difference; empty: there was none.
   std::string Run(int steps) {
@@ -29,7 +29,7 @@ class MirrorRun final : private ModelReplica::Model {
 
  private:
   static std::string Check(Engine& engine) {
-    const auto [offset, defect] = MirroredStream::Inspect(engine);
+    const auto [offset, defect] = SourceStream::Inspect(engine);
     return offset == engine.last_index() ? defect
                                          : "the records are not the commands";
   }
@@ -37,7 +37,7 @@ class MirrorRun final : private ModelReplica::Model {
     return Check(*replica_.follower());
   }
   void WriteAnything(Engine& replica) override {
-    MirroredStream::Advance(replica).IgnoreError();
+    SourceStream::Advance(replica).IgnoreError();
   }
 
   void Open() {
@@ -56,13 +56,14 @@ class MirrorRun final : private ModelReplica::Model {
     const absl::Status done = kind < 53 ? engine_->Checkpoint()
                               : kind < 58
                                   ? engine_->Persist()
-                                  : MirroredStream::Advance(*engine_).status();
+                                  : SourceStream::Advance(*engine_).status();
     return done.ok() ? "" : done.ToString();
   }
 
-  // Neither a client, nor expiry, nor eviction may change a mirror.
+  // Neither a client, nor expiry, nor eviction may change an external replica.
   std::string Intrude() {
-    if (engine_->mirror_phase() == MirrorPhase::kOff) return "";
+    if (engine_->external_replica_phase() == ExternalReplicaPhase::kOff)
+      return "";
     EngineOptions full = options_;
     full.max_memory = 1;
     full.eviction = Eviction::kSieve;
@@ -98,4 +99,4 @@ class MirrorRun final : private ModelReplica::Model {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_TESTS_ENGINE_MODEL_MIRROR_RUN_H_
+#endif  // VIGIL_TESTS_ENGINE_MODEL_EXTERNAL_REPLICA_RUN_H_

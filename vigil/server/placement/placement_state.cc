@@ -1,4 +1,4 @@
-#include "vigil/server/placement/seat.h"
+#include "vigil/server/placement/placement_state.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace vigil::redis {
 
-std::string Seat::Encode() const {
+std::string PlacementState::Encode() const {
   return absl::StrCat(
       "# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
       Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
@@ -22,43 +22,43 @@ std::string Seat::Encode() const {
                          absl::FormatDuration(successor_wait), "\n"));
 }
 
-absl::StatusOr<Seat> Seat::Decode(const ConfigFile& file) {
+absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
   const auto lines = SplitLines(file);
   if (!lines.ok()) return lines.status();
-  Seat seat;
+  PlacementState state;
   for (const ConfigLine& line : *lines) {
     if (line.values.size() != 1) return line.Error("wrong number of arguments");
     const std::string& value = line.values[0];
     if (line.name == "name") {
-      seat.name = value;
+      state.name = value;
     } else if (line.name == "address") {
-      seat.address = value;
+      state.address = value;
     } else if (line.name == "master") {
-      seat.master = value;
+      state.master = value;
     } else if (line.name == "file-master") {
-      seat.file_master = value;
+      state.file_master = value;
     } else if (line.name == "ordered") {
-      seat.ordered = value == "yes";
+      state.ordered = value == "yes";
     } else if (line.name == "undecided") {
-      seat.undecided = value == "yes";
+      state.undecided = value == "yes";
     } else if (line.name == "follows-redis") {
-      seat.follows_redis = value == "yes";
+      state.follows_redis = value == "yes";
     } else if (line.name == "established") {
-      seat.established = value == "yes";
+      state.established = value == "yes";
     } else if (line.name == "successor") {
-      seat.successor = value;
+      state.successor = value;
     } else if (line.name == "successor-wait") {
-      if (!absl::ParseDuration(value, &seat.successor_wait))
+      if (!absl::ParseDuration(value, &state.successor_wait))
         return line.Error("no time");
     } else if (line.name == "voted") {
-      seat.voted = value == "yes";
+      state.voted = value == "yes";
     } else {
       return line.Error("unknown; was it written by a newer version?");
     }
   }
-  if (seat.name.empty() || !Endpoint::Parse(seat.address))
+  if (state.name.empty() || !Endpoint::Parse(state.address))
     return absl::DataLossError(file.path + " does not name this server");
-  return seat;
+  return state;
 }
 
 std::string NodeNameOf(const std::string& machine, const Endpoint& address) {

@@ -1,4 +1,4 @@
-#include "sentinel/obstacle.h"
+#include "sentinel/unavailability.h"
 
 #include "absl/strings/str_cat.h"
 #include "sentinel/failover/ballot.h"
@@ -63,8 +63,8 @@ std::string WhyNoMaster(const Topology& topology, const MasterHealth& health) {
 
 }  // namespace
 
-std::string ObstacleOfGroup(const Topology& topology,
-                            const MasterHealth& health) {
+std::string UnavailableReasonOfGroup(const Topology& topology,
+                                     const MasterHealth& health) {
   const Instance* const master = topology.StandingMaster();
   if (master == nullptr) return WhyNoMaster(topology, health);
   if (master->view->interim) {

@@ -1,12 +1,12 @@
-// Mirror: writes to a store that is a copy of Redis' data.
+// ExternalReplica: writes to a store that is a copy of Redis' data.
 //
-// Each write moves the store's Bookmark, in the same record, and applies only if the bookmark
+// Each write moves the store's SourceOffset, in the same record, and applies only if the source offset
 // is still where this object has left it. So nothing is applied twice, out of order, or after a
 // promotion, whichever crashes and failovers come between two writes.
 //
 // Thread-safety: thread-compatible. Lifetime: the node outlives it.
-#ifndef VIGIL_REDIS_REPLICA_MIRROR_H_
-#define VIGIL_REDIS_REPLICA_MIRROR_H_
+#ifndef VIGIL_REDIS_REPLICA_EXTERNAL_REPLICA_H_
+#define VIGIL_REDIS_REPLICA_EXTERNAL_REPLICA_H_
 
 #include <cstdint>
 #include <cstdio>
@@ -25,50 +25,50 @@
 
 namespace vigil::redis {
 
-struct Bookmark {
-  using enum MirrorState::Phase;
+struct SourceOffset {
+  using enum ExternalReplicaState::Phase;
 
-  MirrorState::Phase phase = kOff;
+  ExternalReplicaState::Phase phase = kOff;
   std::string source = {};      // "host:port"; empty: files
   ReplicationPoint point = {};  // without an id, it takes a full sync to go on
   int database = 0;             // that the stream has selected
-  uint64_t stamp = 0;           // so that no two writes leave the same bookmark
+  uint64_t stamp = 0;  // so that no two writes leave the same source offset
   // Redis has data that this copy could not take. Only a full sync resets it.
   bool stopped = false;
   bool from_redis_6 = false;
 
-  // REQUIRES: a transaction of UpdateMirror.
-  static Bookmark In(Transaction& data);
+  // REQUIRES: a transaction of UpdateFromSource.
+  static SourceOffset In(Transaction& data);
   absl::Status StoreIn(Transaction& data) const;
-  static absl::StatusOr<Bookmark> Of(Node& node);
+  static absl::StatusOr<SourceOffset> Of(Node& node);
 
   static auto Members(auto& self) {
     return std::tie(self.source, self.point.id, self.point.offset,
                     self.database, self.stamp, self.stopped, self.from_redis_6);
   }
-  bool operator==(const Bookmark&) const = default;
+  bool operator==(const SourceOffset&) const = default;
 };
 
-// Only an empty store may become a mirror. Otherwise: kFailedPrecondition.
+// Only an empty store may become an external replica. Otherwise: kFailedPrecondition.
 absl::Status CheckEmpty(Node& node, Transaction& data);
 
-class Mirror {
+class ExternalReplica {
  public:
-  Mirror(Node& target, Bookmark present, std::stop_token cancel)
+  ExternalReplica(Node& target, SourceOffset present, std::stop_token cancel)
       : node_(target),
-        bookmark_(std::move(present)),
+        source_offset_(std::move(present)),
         cancel_(std::move(cancel)) {}
 
   bool is_cancelled() const { return cancel_.stop_requested(); }
   Node& node() const { return node_; }
-  const Bookmark& bookmark() const { return bookmark_; }
+  const SourceOffset& source_offset() const { return source_offset_; }
 
-  // One transaction, in which `body` may change the bookmark. It waits out back-pressure.
-  // kAborted: somebody else has moved the bookmark.
+  // One transaction, in which `body` may change the source offset. It waits out back-pressure.
+  // kAborted: somebody else has moved the source offset.
   absl::Status Write(
-      absl::FunctionRef<absl::Status(Transaction&, Bookmark&)> body,
+      absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
       Ack ack = Ack::kMemory);
-  absl::Status MoveTo(const Bookmark& to);
+  absl::Status MoveTo(const SourceOffset& to);
   // Empties the store, which then refuses reads until the phase is changed.
   absl::Status BeginLoading();
   // Reads `file` from its beginning to the end of its RDB data. Errors: as ImportRdb and Write.
@@ -76,11 +76,11 @@ class Mirror {
 
  private:
   Node& node_;
-  Bookmark bookmark_;
+  SourceOffset source_offset_;
   const std::stop_token cancel_;
   uint64_t stamp_ = RandomFromSystem();
 };
 
 }  // namespace vigil::redis
 
-#endif  // VIGIL_REDIS_REPLICA_MIRROR_H_
+#endif  // VIGIL_REDIS_REPLICA_EXTERNAL_REPLICA_H_
