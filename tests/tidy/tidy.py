@@ -103,6 +103,9 @@ NOT_IN_THE_LIBRARY = [
      r"|\bpthread_set(affinity_np|sched\w+)\b|\bLower\w+Priority\b"),
 ]
 
+# Classes that have the same job in each layer that defines them.
+IN_SEVERAL_LAYERS = ["Options", "OptionsChanged", "Topology", "Transaction", "Transport"]
+
 SLEEP = r"\b(sleep_for|sleep_until|SleepFor|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\("
 UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
 DISABLED = r"\bDISABLED_"
@@ -350,7 +353,8 @@ def thread_name(tree, source):
 
 
 def one_definition(tree, source):
-    # The linker would merge their inline functions, such as destructors, without a word.
+    # A name has one meaning. Within one namespace, the linker would also merge the inline
+    # functions of both classes, such as their destructors, without a word.
     if source.folder not in LAYERS or source.extension != "h":
         return
     namespace = ""
@@ -360,8 +364,9 @@ def one_definition(tree, source):
             namespace = name
             continue
         here = f"{source.path}:{number}"
-        if (first := tree.classes.setdefault((namespace, name), here)) != here:
-            yield number, f"{namespace}::{name} is also defined at {first}"
+        key = (namespace, name) if name in IN_SEVERAL_LAYERS else name
+        if (first := tree.classes.setdefault(key, here)) != here:
+            yield number, f"{name} is also defined at {first}"
 
 
 def anchors(path):

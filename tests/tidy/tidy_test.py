@@ -11,7 +11,9 @@ import tidy
 
 # rule: [(file, text, line of the violation)]
 SEEDED = {
-    "one-definition": [("engine/log/log.h", "class Log {};\nstruct Log {};\n", 2)],
+    "one-definition": [("engine/log/log.h", "class Log {};\nstruct Log {};\n", 2),
+                       ("sentinel/protocol/step.h",
+                        "namespace a {\nclass Step {};\n}\nnamespace b {\nclass Step {};\n}\n", 5)],
     "include-direction": [
         ("engine/log/log.h", '#include "engine/record/record.h"\n#include "replication/protocol/member.h"\n', 2),
         ("sentinel/step.cc", '#include "vigil/node.h"\n', 1),
