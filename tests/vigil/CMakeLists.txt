@@ -14,3 +14,8 @@ vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_
 
 add_subdirectory(collections)
 add_subdirectory(recipes)
+
+# g++ 12 warns of the constructor of its own std::stop_source.
+foreach(program IN ITEMS front_test recipes_test)
+  target_compile_options(${program} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endforeach()
