@@ -14,14 +14,23 @@ namespace {
 using recipes::InvalidOption;
 using recipes::QueueKeys;
 
+// They take some milliseconds together.
+constexpr int kLossesMax = 3;
+
 // Workers do the housekeeping, so a queue needs no thread.
 absl::StatusOr<Queue::Job> TryPop(Store& store, const QueueKeys& keys) {
   for (;;) {
     bool moved = false;
     absl::Status error;
     const auto move = [&](absl::Status (QueueKeys::*step)() const) {
-      const absl::Status status =
-          keys.Update(store, [&](const QueueKeys& t) { return (t.*step)(); });
+      int runs = 0;
+      const absl::Status status = keys.Update(store, [&](const QueueKeys& t) {
+        // In a busy queue this may go on losing. That must not hold up ready jobs.
+        if (++runs > kLossesMax &&
+            t.Count().value_or(Queue::Counts{}).ready > 0)
+          return absl::NotFoundError("");
+        return (t.*step)();
+      });
       moved |= status.ok();
       if (!absl::IsNotFound(status)) error.Update(status);
     };
