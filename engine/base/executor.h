@@ -3,9 +3,7 @@
 // order: so a node calls the application back, and a callback that takes its time delays
 // only other callbacks. With several, a task that waits holds up no other.
 //
-// No task is ever dropped, so whoever posts tasks must bound how many wait. For
-// the role, one task in the queue is enough, because it reports the latest
-// role. The number of operations is limited where they are accepted.
+// Until Stop() no task is dropped, so whoever posts tasks must bound how many wait.
 //
 // Thread-safety: thread-safe. Tasks run, and are destroyed, under no lock.
 // Invariant: for n waiting tasks, the first n idle workers have been woken.

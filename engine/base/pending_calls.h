@@ -39,7 +39,7 @@ class PendingCalls {
       }
       refusal = closed_;
     }
-    refusal.Update(absl::ResourceExhaustedError("too many questions at once"));
+    refusal.Update(absl::ResourceExhaustedError("too many calls at once"));
     done(refusal);
     return 0;
   }

@@ -27,7 +27,7 @@ internal::Operation OperationOf(const engine::Mutation& from);
 
 // Every node has this procedure. It appends its argument to its key.
 inline constexpr char kAppendProcedure[] = "append";
-// And this one, a mixed pop. It returns the first job of its first key, or nothing. With a job,
+// And this one, which pops and writes. It returns the first job of its first key, or nothing. With a job,
 // it stores its argument in its second key.
 inline constexpr char kBookProcedure[] = "book";
 // The new size of the value, after kAppendProcedure or a plain Append.

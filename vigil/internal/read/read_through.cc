@@ -308,8 +308,8 @@ void ReadThrough::Cancel(uint64_t call) {
 }
 
 void ReadThrough::Stop() {
-  calls_.Close(
-      NodeIsGone());  // first: a load that sees stopped_ answers nobody
+  // First, because a load that sees stopped_ answers nobody.
+  calls_.Close(NodeIsGone());
   {
     const MutexLock lock(mu_);
     stopped_ = true;
