@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/cluster/live_group.h"
+#include "tests/support/group.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "tests/vigil/redis/test_client.h"
 #include "vigil/redis.h"
@@ -182,6 +183,32 @@ TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {
   EXPECT_EQ(client.Arrived(), "");
   group_.Open(IndexOf(2));
   EXPECT_EQ(client.Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
+}
+
+TEST(RedisForwardingCutOff, APopThatWaitsForAMasterEndsWithItsClient) {
+  testing::Group group(3);
+  ASSERT_TRUE(group[group.master()]
+                  .List("q")
+                  .PushBack("j", {.ack = Ack::kQuorum})
+                  .ok());
+  const int number = group.replicas()[0];
+  Node& replica = group[number];
+  group.Isolate(number);
+  const auto unfinished = [&] {
+    const ForwardingStatus status = replica.status().forwarding;
+    return status.waiting + status.under_way;
+  };
+  Service service(&replica,
+                  {.write_timeout = absl::Hours(1), .forward_writes = true});
+  AddAllCommands(service.commands());
+  {
+    TestClient client(service);
+    client.Send("lpop q\r\n");
+    ASSERT_TRUE(test::Eventually([&] { return unfinished() == 1; }));
+  }
+  EXPECT_TRUE(test::Eventually([&] { return unfinished() == 0; }));
+  group.Heal();
+  EXPECT_EQ(*group[group.WaitForMaster()].List("q").Size(), 1u);
 }
 
 }  // namespace

@@ -98,21 +98,30 @@ bool AddCommand(Context& context, const RedisCommand& command,
   return command.make_portable(call, words);
 }
 
+bool MayTakeElements(const RedisCommand& command) {
+  return command.category == "scripting" || command.has(kBlocking) ||
+         command.name == "getdel" || command.name == "lmove" ||
+         command.name.ends_with("claim") ||
+         command.name.find("pop") != std::string::npos;
+}
+
 }  // namespace
 
-bool Forward(Job& job, Ack ack, absl::Duration timeout,
-             Async::Done<CallResult> done) {
+std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
+                                      Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
   if (job.context.user) request.rights = job.context.user->Rights();
   request.renamed = job.context.service.commands().renamed();
+  bool pops = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
-    if (entry.runs_within() &&
-        !AddCommand(job.context, *entry.command, entry.arguments, request))
-      return false;
+    if (!entry.runs_within()) continue;
+    if (!AddCommand(job.context, *entry.command, entry.arguments, request))
+      return std::nullopt;
+    pops |= MayTakeElements(*entry.command);
   }
   const std::optional<ReadPoint> read_at = AddWatched(job, request);
-  if (!read_at) return false;
+  if (!read_at) return std::nullopt;
   std::string bytes;
   internal::Pack(bytes, request);
   const Service& service = job.context.service;
@@ -123,10 +132,10 @@ bool Forward(Job& job, Ack ack, absl::Duration timeout,
                             .timeout = timeout,
                             .busy_after = scope.busy_after,
                             .read_at = *read_at};
-  return service.node()
-      ->async()
-      .Call(kForwardingProcedure, plan.keys, bytes, options, std::move(done))
-      .accepted();
+  const AsyncOperation call = service.node()->async().Call(
+      kForwardingProcedure, plan.keys, bytes, options, std::move(done));
+  if (!call.accepted()) return std::nullopt;
+  return pops ? call : AsyncOperation();
 }
 
 std::optional<RunResult> TakeAnswer(Job& job,

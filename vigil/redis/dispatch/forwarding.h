@@ -22,9 +22,10 @@ namespace vigil::redis {
 
 // --- On the replica.
 
-// Returns false if nothing was sent; `done` is not called then.
-bool Forward(Job& job, Ack ack, absl::Duration timeout,
-             Async::Done<CallResult> done);
+// Returns what to cancel if the client leaves: a pop that still waits for a master must not take
+// an element for nobody. nullopt: nothing was sent, and `done` is not called.
+std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
+                                      Async::Done<CallResult> done);
 // Leaves `job` as if it had run here. nullopt: the master could not run it, and applied nothing.
 std::optional<RunResult> TakeAnswer(Job& job,
                                     const absl::StatusOr<CallResult>& called);

@@ -52,6 +52,7 @@ Session::Session(Service& service, Peer peer, std::function<void()> wake,
 
 Session::~Session() {
   mailbox_->SetWake(nullptr);
+  if (forwarded_) forwarded_->Cancel();
   Reset();
   service_.clients().Remove(*mailbox_);
 }
@@ -273,8 +274,9 @@ void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
       result ? FinishJob(*job, *result, later) : RunOnWorker(job, later);
     });
   };
-  if (!Forward(*job, ack(), options_->write_timeout, std::move(answered)))
-    RunOnWorker(job, reply);
+  forwarded_ =
+      Forward(*job, ack(), options_->write_timeout, std::move(answered));
+  if (!forwarded_) RunOnWorker(job, reply);
 }
 
 void Session::RunOnWorker(std::shared_ptr<Job> job, Reply& reply) {

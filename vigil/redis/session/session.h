@@ -205,6 +205,7 @@ class Session {
   // Of the running command, if its write has not reached this Ack yet.
   std::optional<OutputBuffer::Write> unacknowledged_;
   Wait wait_;
+  std::optional<AsyncOperation> forwarded_;  // what Forward() has returned last
   std::unique_ptr<BlockingCommand> blocking_;  // if the running command is one
   uint64_t waits_ = 0;    // tells a late answer from the present wait's
   bool stranger_ = true;  // see Clients
