@@ -30,7 +30,7 @@ enum class Violation : uint8_t {
   kStaleRead,       // invariant 4
   kUnformedMaster,  // invariant 6
   kSecondLineage,   // an empty member leads although another one has data
-  kNoWayOn,         // progress.h: a state from which the group cannot go on
+  kNoWayOn,         // a state from which the group cannot go on
 };
 
 // What has passed between one member and the leader and master of one epoch.

@@ -71,7 +71,7 @@ struct Command {
     kFlushAll = 6,
     kSwapDatabases = 7,  // `database` and `other_database`
     kWait = 8,           // for the write of `receipt`
-    kLease = 9,          // for the key of `operation` (write/leases.h)
+    kLease = 9,          // for the key of `operation` (write/load_leases.h)
     kFill = 10,          // `operation`, if `lease` still holds
     kRead = 11,   // `operation`, a kRule that only reads; it is not forwarded
     kCall = 12,   // see ProcedureCall

@@ -1,5 +1,5 @@
 // LoadRequest: what a GetOrLoad, blocking or asynchronous, says to the master
-// (write/leases.h). Pure. Its commands refer to it.
+// (write/load_leases.h). Pure. Its commands refer to it.
 #ifndef VIGIL_INTERNAL_READ_LOAD_REQUEST_H_
 #define VIGIL_INTERNAL_READ_LOAD_REQUEST_H_
 

@@ -5,7 +5,7 @@
 //                              │ the first with this lease            ▲ all that joined
 //   a load:                    └▶ (Claim) ─▶ Fetch: loader ─▶ Fill ─▶ End
 //
-// Any write of the key ends its lease (write/leases.h). The value that is being
+// Any write of the key ends its lease (write/load_leases.h). The value that is being
 // loaded is then not stored, and later callers get another lease, and so do not wait
 // for it. Nor do they wait for a load that has outlasted a time-out: it may hang.
 // A time-out or Cancel() ends a call, not its load, for which others may be waiting.

@@ -40,7 +40,7 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
     return absl::InvalidArgumentError(
         "keys of the protected database are deleted only by name");
   }
-  // No scan finds the keys that are being loaded (write/leases.h).
+  // No scan finds the keys that are being loaded (write/load_leases.h).
   const internal::Request revoke{
       internal::Command::Kind::kRevokePrefix,
       {.ack = Ack::kMemory, .timeout = options.timeout}};

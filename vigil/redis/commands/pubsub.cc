@@ -1,4 +1,4 @@
-// The commands of the group "pubsub". session/channels.h has the way of a message.
+// The commands of the group "pubsub". pubsub/channels.h has the way of a message.
 #include <algorithm>
 #include <optional>
 #include <string>

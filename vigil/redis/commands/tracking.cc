@@ -1,4 +1,4 @@
-// The subcommands of CLIENT for client-side caching (session/tracking.h).
+// The subcommands of CLIENT for client-side caching (pubsub/tracking.h).
 #include <algorithm>
 #include <optional>
 #include <string>
