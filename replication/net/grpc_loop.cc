@@ -23,6 +23,35 @@ absl::Duration NextWatchdogPause(absl::Duration pause, uint64_t before,
   return std::clamp(many ? pause / 2 : pause * 2, kMin, 10 * kMin);
 }
 
+// A call of a method that no service has. gRPC 1.51 by itself leaves it unanswered.
+// It deletes itself at its end.
+class UnknownCall {
+ public:
+  static void Await(GrpcLoop& loop, grpc::AsyncGenericService& service) {
+    UnknownCall& call = *new UnknownCall(loop, service);
+    service.RequestCall(&call.context_, &call.stream_, loop.queue(),
+                        loop.queue(), &call.accepted_);
+  }
+
+ private:
+  UnknownCall(GrpcLoop& loop, grpc::AsyncGenericService& service)
+      : loop_(loop), service_(service) {}
+
+  void OnAccepted(bool ok) {
+    if (!ok) return delete this;  // the server is shut down
+    Await(loop_, service_);
+    stream_.Finish({grpc::UNIMPLEMENTED, "no such method"}, &finished_);
+  }
+
+  GrpcLoop& loop_;
+  grpc::AsyncGenericService& service_;
+  const GrpcLoop::ServerCall counted_{loop_};
+  grpc::GenericServerContext context_;
+  grpc::GenericServerAsyncReaderWriter stream_{&context_};
+  GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
+  GrpcEvent finished_{[this](bool) { delete this; }};
+};
+
 }  // namespace
 
 GrpcLoop::GrpcLoop()
@@ -49,9 +78,11 @@ GrpcLoop::~GrpcLoop() {
 
 bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
   for (GrpcService* service : services) builder_.RegisterService(service);
+  builder_.RegisterAsyncGenericService(&unknown_methods_);
   server_ = builder_.BuildAndStart();
   if (server_ == nullptr) return false;
   for (GrpcService* service : services) service->Serve(*this);
+  UnknownCall::Await(*this, unknown_methods_);
   return true;
 }
 

@@ -20,6 +20,7 @@
 #define VIGIL_REPLICATION_NET_GRPC_LOOP_H_
 
 #include <grpcpp/alarm.h>
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 
 #include <atomic>
@@ -92,6 +93,7 @@ class GrpcLoop {
   void RunPosted();
 
   Resolver resolver_;
+  grpc::AsyncGenericService unknown_methods_;
   grpc::ServerBuilder builder_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   // gRPC uses it until the queue has ended.

@@ -44,9 +44,10 @@ class UnaryChannelTest : public testing::Test {
     ASSERT_TRUE(loop_.StartServer({authenticator_.get(), &service_}));
   }
 
-  std::future<UnaryResult> Begin(std::string request) {
+  std::future<UnaryResult> Begin(std::string request,
+                                 const char* method = kEcho) {
     const auto result = std::make_shared<std::promise<UnaryResult>>();
-    channel_.Call(address_, kEcho, std::move(request), absl::Seconds(20),
+    channel_.Call(address_, method, std::move(request), absl::Seconds(20),
                   [result](const GrpcConnection&, UnaryResult got) {
                     result->set_value(std::move(got));
                   });
@@ -86,6 +87,15 @@ TEST_F(UnaryChannelTest, TheErrorOfAMethodIsARefusalAndKeepsItsReason) {
   const UnaryResult result = Begin("refuse").get();
   EXPECT_EQ(result.refusal.message(), "no");
   EXPECT_EQ(engine::ReasonIn(result.refusal), Reason::kLoading);
+}
+
+TEST_F(UnaryChannelTest, AnUnknownMethodIsRefusedAndNotLeftToItsDeadline) {
+  for (int call = 0; call < 2; ++call) {
+    const UnaryResult result = Begin("", "/test.Test/Unknown").get();
+    EXPECT_TRUE(absl::IsUnimplemented(result.reply.status()))
+        << result.reply.status();
+    EXPECT_FALSE(result.sent);
+  }
 }
 
 TEST_F(UnaryChannelTest, CloseCancelsWhatIsUnderWayAndTakesNoMore) {
