@@ -488,10 +488,10 @@ void ModelRun::ScanSome() {
     scanning_->missing.erase(key);
     if (Find(request.database, key) == nullptr)
       Check("Scan", "a key that is not there");
-    const std::string_view wanted = request.pattern == "user:*" ? "user:"
-                                    : request.pattern == "\\[k]\\**"
-                                        ? "[k]*"
-                                        : request.prefix;
+    const std::string wanted = request.pattern == "user:*" ? "user:"
+                               : request.pattern == "\\[k]\\**"
+                                   ? "[k]*"
+                                   : request.prefix;
     if (!key.starts_with(wanted)) Check("Scan", "a key that does not match");
   }
   request.cursor = page.cursor;
