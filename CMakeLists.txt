@@ -68,7 +68,8 @@ target_compile_options(vigil_warnings INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # GCC 12 at -O3 sees overlaps in std::string that are not there (GCC bug 105651).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
-  # These two, too, depend on what it has inlined, and are false alarms at -O3. Dev keeps them.
+  # These, too, depend on what it has inlined, and are false alarms at -O3. Dev keeps them.
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-array-bounds>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-stringop-overflow>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-maybe-uninitialized>
   # It takes the files of a unity build for headers, in which unnamed namespaces are a mistake.
