@@ -6,10 +6,12 @@
 // that pop must have got the job, unless
 //
 //   - it has died, or no answer of the master has reached it, so that the outcome is unknown; or
-//   - the masters of two epochs have popped for it, and it got the other job, without a quorum.
+//   - the masters of two epochs have popped for it, and it got the other job: without a quorum,
+//     or from a record whose loss a takeover has reported.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <set>
@@ -58,8 +60,12 @@ class DeliveredJobs {
       const bool with_quorum = IsQuorum(got.receipt.reached);
       const bool of_other_epoch =
           !got.job.empty() && got.receipt.epoch != op->at.epoch.number;
+      const auto answer_is_excused = [&](const Operation* other) {
+        return Names(got.receipt, other->at) && excused(other->at);
+      };
       if (taken.contains(op->at) && taken.at(op->at) != got.job &&
-          (with_quorum || !of_other_epoch))
+          (!of_other_epoch ||
+           (with_quorum && std::ranges::none_of(applied, answer_is_excused))))
         return absl::StrCat("jobs: the job that was popped at ",
                             ToString(op->at), " has vanished");
       if (with_quorum && Names(got.receipt, op->at) && !branch.Holds(op->at) &&
