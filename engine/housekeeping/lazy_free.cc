@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "engine/base/coding.h"
-#include "engine/tree/head.h"
-#include "engine/tree/page.h"
+#include "engine/record/head.h"
+#include "engine/record/page.h"
 
 namespace vigil::engine {
 namespace {

@@ -2,7 +2,7 @@
 //
 //   one record: the head goes, an orphan comes ─▶ more records, of some pages each
 //
-// The orphan (tree/head.h) is a cell like any other, so after a crash or a failover the
+// The orphan (record/head.h) is a cell like any other, so after a crash or a failover the
 // next master goes on.
 //
 // Thread-safety: thread-safe; the caller has no shard locked.

@@ -38,8 +38,8 @@
 #include "engine/mutation/mutation.h"
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
+#include "engine/record/head.h"
 #include "engine/record/record.h"
-#include "engine/tree/head.h"
 
 namespace vigil::engine {
 
@@ -282,7 +282,7 @@ class Shard {
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
   size_t collections() const { return collections_; }
-  // The database and the id of each (tree/head.h), including flushed ones.
+  // The database and the id of each (record/head.h), including flushed ones.
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
   ShardBytes bytes() const;

@@ -27,8 +27,8 @@
 #include "engine/mutation/memory_need.h"
 #include "engine/mutation/mutation.h"
 #include "engine/record/element_effect.h"
+#include "engine/record/head.h"
 #include "engine/record/record.h"
-#include "engine/tree/head.h"
 
 namespace vigil::engine {
 
@@ -78,7 +78,7 @@ class MutationBatch {
   void TakeEffectsOf(MutationBatch& later);
   void DropChangesOf(uint8_t database);
 
-  // --- For collections (tree/head.h). `present` is the key with the changes so far.
+  // --- For collections (record/head.h). `present` is the key with the changes so far.
   // A head or a page. It is logged as a patch if that is shorter.
   void Rewrite(Change&& change, const KeyState& present);
   // If the batch has changed the page already, only the size of `present` is used.

@@ -48,7 +48,7 @@ inline bool IsEvictable(uint8_t physical) {
   return physical < kProtectedDatabase;
 }
 
-// The pages of a database's collections (tree/head.h) are in a hidden one, which is
+// The pages of a database's collections (record/head.h) are in a hidden one, which is
 // flushed with it.
 inline constexpr uint8_t kPageDatabaseBit = 128;
 inline uint8_t PageDatabaseOf(uint8_t physical) {

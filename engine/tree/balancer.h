@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
-#include "engine/tree/page.h"
+#include "engine/record/page.h"
 #include "engine/tree/pager.h"
 
 namespace vigil::engine {

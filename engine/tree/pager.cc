@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "engine/base/reason.h"
-#include "engine/tree/page.h"
+#include "engine/record/page.h"
 
 namespace vigil::engine {
 

@@ -19,8 +19,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/record/head.h"
 #include "engine/record/patch.h"
-#include "engine/tree/head.h"
 
 namespace vigil::engine {
 

@@ -17,8 +17,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
+#include "engine/record/page.h"
 #include "engine/tree/balancer.h"
-#include "engine/tree/page.h"
 #include "engine/tree/pager.h"
 
 namespace vigil::engine {

@@ -11,8 +11,8 @@
 //
 // Pure. Lifetime: a view of the encoding.
 // Invariant: every other page is reachable from exactly one head or orphan.
-#ifndef VIGIL_ENGINE_TREE_HEAD_H_
-#define VIGIL_ENGINE_TREE_HEAD_H_
+#ifndef VIGIL_ENGINE_RECORD_HEAD_H_
+#define VIGIL_ENGINE_RECORD_HEAD_H_
 
 #include <array>
 #include <cstdint>
@@ -56,4 +56,4 @@ uint64_t IdOfPageZero(std::string_view key);
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_TREE_HEAD_H_
+#endif  // VIGIL_ENGINE_RECORD_HEAD_H_

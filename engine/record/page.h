@@ -10,8 +10,8 @@
 // changes it in one place.
 //
 // Pure. Errors: damaged bytes read as nonsense, but never beyond their end.
-#ifndef VIGIL_ENGINE_TREE_PAGE_H_
-#define VIGIL_ENGINE_TREE_PAGE_H_
+#ifndef VIGIL_ENGINE_RECORD_PAGE_H_
+#define VIGIL_ENGINE_RECORD_PAGE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -127,4 +127,4 @@ void ForEachChild(std::string_view page,
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_TREE_PAGE_H_
+#endif  // VIGIL_ENGINE_RECORD_PAGE_H_

@@ -1,4 +1,4 @@
-#include "engine/tree/page.h"
+#include "engine/record/page.h"
 
 namespace vigil::engine {
 

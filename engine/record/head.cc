@@ -1,9 +1,9 @@
-#include "engine/tree/head.h"
+#include "engine/record/head.h"
 
 #include "engine/base/coding.h"
 #include "engine/record/databases.h"
+#include "engine/record/page.h"
 #include "engine/record/tuple.h"
-#include "engine/tree/page.h"
 
 namespace vigil::engine {
 
