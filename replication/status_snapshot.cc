@@ -52,20 +52,26 @@ LogFacts StatusSnapshot::log_facts() const {
       .commit = commit_point_.index};
 }
 
-WriteTerms StatusSnapshot::write_terms() const {
+WriteTerms StatusSnapshot::AwaitTerms() const {
   MutexLock lock(mu_);
-  return {.epoch = interim_ ? Epoch{} : commit_point_.epoch,
-          .unreplicated = unreplicated_,
-          .good_replicas = status_.good_replicas,
-          .replicas_needed = replicas_needed_,
-          .lacks_replicas = status_.replicas_needed == replicas_needed_
-                                ? lacks_replicas_
-                                : status_.good_replicas < replicas_needed_};
+  return *terms_.TryLoad();
+}
+
+void StatusSnapshot::StoreTerms() {
+  terms_.Store(
+      {.epoch = interim_ ? Epoch{} : commit_point_.epoch,
+       .unreplicated = unreplicated_,
+       .good_replicas = status_.good_replicas,
+       .replicas_needed = replicas_needed_,
+       .lacks_replicas = status_.replicas_needed == replicas_needed_
+                             ? lacks_replicas_
+                             : status_.good_replicas < replicas_needed_});
 }
 
 void StatusSnapshot::SetReplicasNeeded(int replicas) {
   MutexLock lock(mu_);
   replicas_needed_ = replicas;
+  StoreTerms();
 }
 
 CommitPoint StatusSnapshot::commit_point() const {
@@ -87,12 +93,15 @@ CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
     unreplicated_ = master->unreplicated();
     durable_as_master_ = master->local_durable();
   }
-  return std::exchange(commit_point_, now);
+  const CommitPoint before = std::exchange(commit_point_, now);
+  StoreTerms();
+  return before;
 }
 
 void StatusSnapshot::EndEpoch() {
   MutexLock lock(mu_);
   commit_point_.epoch = {};
+  StoreTerms();
 }
 
 void StatusSnapshot::SetHistory(const History& history) {
@@ -112,6 +121,7 @@ StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
   status_ = std::move(status);
   history_ = history;
   lacks_replicas_ = lacks_replicas;
+  StoreTerms();
   return changes;
 }
 

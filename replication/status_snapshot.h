@@ -8,12 +8,14 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/base/seq_lock.h"
 #include "replication/core/master_core.h"
 #include "replication/core/unreplicated.h"
 #include "replication/protocol/commit_point.h"
@@ -58,8 +60,9 @@ struct WriteTerms {
 
 class StatusSnapshot {
  public:
-  explicit StatusSnapshot(int replicas_needed)
-      : replicas_needed_(replicas_needed) {}
+  explicit StatusSnapshot(int replicas_needed) {
+    SetReplicasNeeded(replicas_needed);
+  }
 
   // --- Any thread.
   // As of the last step, but with the position of a log that ends at
@@ -68,7 +71,11 @@ class StatusSnapshot {
   ReplicatorStatus status() const;
   History history() const;
   LogFacts log_facts() const;
-  WriteTerms write_terms() const;
+  // For every write: takes the lock only if it meets a change.
+  WriteTerms write_terms() const {
+    const std::optional<WriteTerms> terms = terms_.TryLoad();
+    return terms ? *terms : AwaitTerms();
+  }
   CommitPoint commit_point() const;
   EndedEpoch ended_epoch() const;
   bool isolated() const { return isolated_; }
@@ -108,8 +115,12 @@ class StatusSnapshot {
                     const History& history, bool lacks_replicas);
 
  private:
+  WriteTerms AwaitTerms() const;
+  void StoreTerms() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
   mutable Mutex mu_;
-  int replicas_needed_ ABSL_GUARDED_BY(mu_);
+  SeqLock<WriteTerms> terms_;  // written under mu_, read without it
+  int replicas_needed_ ABSL_GUARDED_BY(mu_) = 0;
   ReplicatorStatus status_ ABSL_GUARDED_BY(mu_);
   History history_ ABSL_GUARDED_BY(mu_);
   // On a replica: the master's commit index, in the epoch {}.
