@@ -137,7 +137,10 @@ void Log::WakeWriter() {
 
 void Log::Announce(bool manual_flush) {
   appended_.Notify();
-  if (!manual_flush || !HasCapacity()) WakeWriter();
+  if (writer_armed_ && (!manual_flush || !HasCapacity())) {
+    writer_armed_ = false;
+    WakeWriter();
+  }
   if (memory_only_ && progress_wakeups_) progress_signal_.Notify();
 }
 

@@ -89,7 +89,7 @@ class Log {
                   LogRing::Draft draft = {});
   // Wakes the threads that wait for new records. Call it after Append(), when
   // no shard is locked any more. `manual_flush`: but not the log writer, because the
-  // caller is going to persist them.
+  // caller is going to persist them. One locked instruction, unless it wakes a thread.
   void Announce(bool manual_flush = false);
   // Wakes the log writer before its poll interval ends or, without a storage,
   // the thread that follows progress(). For callers that wait for progress.
@@ -181,6 +181,9 @@ class Log {
   // AppendPersisted(), so a replica has no such thread.
   // REQUIRES: no other thread appends meanwhile.
   void set_writer(Worker* writer) { writer_ = writer; }
+  // Announce() wakes it only once after each call of this, which it makes before
+  // it looks for records.
+  void RearmWriter() { writer_armed_ = true; }
   Signal& persist_requested() const { return persist_requested_; }
   // Moves when persisted_index, durable_index or health changes, and when the
   // gate closes. Does not move in AppendPersisted(), whose caller knows of the
@@ -232,6 +235,7 @@ class Log {
   std::atomic<uint64_t> appended_bytes_{0};
   LogQuota quota_;
   // Also written without mu_.
+  std::atomic<bool> writer_armed_{true};
   std::atomic<bool> progress_wakeups_{false};
   std::atomic<bool> progress_polled_{false};
   std::atomic<uint64_t> requested_index_{0};  // by PersistNow()

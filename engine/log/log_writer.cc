@@ -18,6 +18,7 @@ LogWriter::LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer,
                      bool sync_each)
     : log_(log), blobs_(blobs), syncer_(syncer), sync_each_(sync_each) {
   log_.set_writer(&worker_);
+  log_.RearmWriter();
 }
 
 void LogWriter::Tick() {
@@ -41,6 +42,7 @@ MonoTime LogWriter::Run() {
   for (;;) {
     const uint64_t requested = log_.persist_requested().Seen();
     if (stopping_) return Worker::kIdle;
+    log_.RearmWriter();
     const absl::StatusOr<size_t> written = blobs_.WriteNext();
     if (!written.ok()) return Worker::kIdle;
     if (*written != 0 && sync_each_) syncer_.Request(log_.persisted_index());

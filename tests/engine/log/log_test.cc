@@ -96,6 +96,7 @@ TEST(Log, AManualFlushWakesTheWriterOnlyOnRequestOrUnderBackPressure) {
   log.OpenGate({});
   Worker writer("writer", [] { return Worker::kIdle; });
   log.set_writer(&writer);
+  log.RearmWriter();
   log.Append({.type = RecordType::kBatch});
   log.Announce(/*manual_flush=*/true);
   EXPECT_EQ(writer.wakeups(), 0u);
@@ -104,6 +105,21 @@ TEST(Log, AManualFlushWakesTheWriterOnlyOnRequestOrUnderBackPressure) {
   while (log.HasCapacity()) log.Append({.type = RecordType::kBatch});
   log.Announce(/*manual_flush=*/true);
   EXPECT_EQ(writer.wakeups(), 2u);
+}
+
+TEST(Log, TheWriterIsWokenOnceForAllRecordsSinceItLooked) {
+  Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
+  log.OpenGate({});
+  Worker writer("writer", [] { return Worker::kIdle; });
+  log.set_writer(&writer);
+  for (uint64_t look = 1; look <= 2; ++look) {
+    log.RearmWriter();
+    for (int i = 0; i < 3; ++i) {
+      log.Append({.type = RecordType::kBatch});
+      log.Announce();
+    }
+    EXPECT_EQ(writer.wakeups(), look);
+  }
 }
 
 TEST(Log, AReaderThatPollsIsWokenOnlyForRecordsThatWereAskedFor) {
