@@ -1,6 +1,6 @@
 // GrpcWriter: the sending half of a stream on a GrpcLoop.
 //
-//   Put, Send, Offer ─▶ queue ─▶ gRPC, one message after the other
+//   Put, Send ─▶ queue ─▶ gRPC, one message after the other
 //
 // A thread that finds no write under way begins one itself, because waking the
 // thread that polls takes longer than writing does. When a write has ended, the
@@ -59,15 +59,14 @@ class GrpcWriter {
     return true;
   }
 
-  // The same, after the stream was opened and all earlier messages are on their
-  // way. The thread that polls does not wait for that, because it has to do it.
+  // The same, but waits until HasRoom(). The thread that polls does not wait,
+  // because it has to make the room.
   bool Send(Out message, grpc::WriteOptions options = {}) {
     const bool waits = !loop_.IsPolling();
     bool begins = false;
     {
       MutexLock lock(mu_);
-      while (waits && !closed_ && (rpc_ == nullptr || !queue_.empty()))
-        changed_.Wait(mu_);
+      while (waits && !closed_ && IsFull()) changed_.Wait(mu_);
       if (closed_) return false;
       begins = Add(std::move(message), options);
     }
@@ -75,15 +74,9 @@ class GrpcWriter {
     return true;
   }
 
-  // The same, but returns false if it would have to wait.
-  bool Offer(Out message) {
-    {
-      MutexLock lock(mu_);
-      if (closed_ || rpc_ == nullptr || !queue_.empty()) return false;
-      Add(std::move(message), {});
-    }
-    Write();
-    return true;
+  bool HasRoom() {
+    MutexLock lock(mu_);
+    return !IsFull();
   }
 
   // Drops what waits, and refuses more. Idempotent.
@@ -124,6 +117,13 @@ class GrpcWriter {
     Out message;
     grpc::WriteOptions options;
   };
+
+  // More than one may wait, because a write counts as under way until the thread
+  // that polls has seen its end.
+  bool IsFull() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    constexpr size_t kQueuedMax = 4;
+    return rpc_ == nullptr || queue_.size() >= kQueuedMax;
+  }
 
   // Returns what TakeTurn() returns.
   bool Add(Out message, grpc::WriteOptions options)

@@ -24,9 +24,9 @@ class Link {
   // Blocks until the message is on its way or the link is dead (false).
   virtual bool Send(Message message) = 0;
 
-  // As Send, but never waits. Also false if an earlier message is still being
-  // sent, or if this link cannot send without waiting.
-  virtual bool Offer(const Message&) { return false; }
+  // Whether the next Send will not wait for the peer. That holds for a message
+  // of up to a mebibyte, and only if no other thread sends first.
+  virtual bool HasRoom() = 0;
 
   // Makes Send return false, now and later. Does not block. Idempotent.
   virtual void Close() = 0;

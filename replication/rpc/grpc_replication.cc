@@ -41,11 +41,7 @@ class ClientLink final
            stream_.writer().Send(std::move(out));
   }
 
-  bool Offer(const Message& message) override {
-    v1::FromReplica out;
-    return ToProto(message, &out) && stream_.writer().Offer(std::move(out));
-  }
-
+  bool HasRoom() override { return stream_.writer().HasRoom(); }
   void Close() override { stream_.Cancel(); }
 
  private:
@@ -136,6 +132,7 @@ class ServerLink final
     });
   }
 
+  bool HasRoom() override { return writer().HasRoom(); }
   void Close() override { Cancel(); }
 
  private:

@@ -3,9 +3,9 @@
 // is sent and older ones are left out, so the replicator never waits. The keys
 // of a rewind are never left out; one piece of them is in flight at a time.
 //
-// What the link accepts at once is sent on the caller's thread, because waking
-// another thread takes longer than the way to the master. The rest is sent by a
-// thread that may block.
+// An acknowledgement for which the link has room is sent on the caller's thread,
+// because waking another thread takes longer than the way to the master. The
+// rest is sent by a thread that may block, and exists only while it has work.
 //
 // A ReplicaAck that acknowledges nothing, as during a full sync, is only a
 // keepalive. The thread repeats it by itself, because the disk may hold up the
@@ -13,47 +13,40 @@
 #ifndef VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 #define VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 
-#include <atomic>
 #include <memory>
 #include <optional>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "replication/protocol/transport.h"
 
 namespace vigil::replication {
 
 class AckSender {
  public:
-  // `clock` must outlive this object.
-  AckSender(std::unique_ptr<Link> link, Hello hello, const Clock& clock,
-            absl::Duration heartbeat);
-  // Joins the thread.
-  ~AckSender();
+  AckSender(std::unique_ptr<Link> link, Hello hello,
+            absl::Duration keepalive_period);
+  // Waits for the thread, and for a running call of the link's handler.
+  ~AckSender() { Close(); }
 
   void Send(const ReplicaAck& ack);
   void Send(RewindKeys keys);
-  void Close();
-  bool done() const { return done_; }
+  void Close() { link_->Close(); }
 
  private:
-  void Run(const Hello& hello);
+  MonoTime Run();
 
-  const Clock& clock_;
-  const absl::Duration heartbeat_;
+  const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;
   Mutex mu_;
-  CondVar changed_;
-  std::optional<ReplicaAck> latest_ ABSL_GUARDED_BY(mu_);
-  std::optional<RewindKeys> keys_ ABSL_GUARDED_BY(mu_);
-  // an acknowledgement of nothing, to be repeated
-  std::optional<ReplicaAck> keepalive_ ABSL_GUARDED_BY(mu_);
-  bool sending_ ABSL_GUARDED_BY(mu_) = true;  // the thread is; first the Hello
-  bool closed_ ABSL_GUARDED_BY(mu_) = false;
-  std::atomic<bool> done_{false};
-  Thread thread_;  // last: it uses the rest
+  std::optional<Message> request_ ABSL_GUARDED_BY(mu_);  // the Hello, or keys
+  std::optional<ReplicaAck> ack_
+      ABSL_GUARDED_BY(mu_);                    // unsent, or a keepalive
+  bool sending_ ABSL_GUARDED_BY(mu_) = false;  // the thread is
+  // Last: it uses the rest.
+  Worker worker_{"vigil-ack", [this] { return Run(); }};
 };
 
 }  // namespace vigil::replication

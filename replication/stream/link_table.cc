@@ -19,7 +19,7 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
 void LinkTable::Dial(LinkId link, const std::string& address, Hello hello) {
   outbound_[link] =
       std::make_unique<AckSender>(transport_.Dial(address, link, handler_),
-                                  std::move(hello), clock_, options_.heartbeat);
+                                  std::move(hello), options_.heartbeat);
 }
 
 void LinkTable::Feed(replication::Feed feed) {
@@ -117,7 +117,7 @@ void LinkTable::OnClosed(LinkId link) {
 }
 
 void LinkTable::Reap() {
-  std::erase_if(ending_senders_, [](const auto& s) { return s->done(); });
+  ending_senders_.clear();
   std::erase_if(ending_feeders_, [](const auto& f) { return f->done(); });
   std::vector<LinkId> mute;
   {

@@ -23,6 +23,11 @@ class Pipe {
     return true;
   }
 
+  bool HasRoom() {
+    MutexLock lock(mu_);
+    return messages_.size() < kRoom;
+  }
+
   // Returns nullopt once the stream is cut, which loses the messages in flight.
   std::optional<Message> Pop() {
     MutexLock lock(mu_);
@@ -123,6 +128,7 @@ class DiallersEnd final : public Link {
     stream_->JoinDialler();
   }
   bool Send(Message message) override { return stream_->up.Push(message); }
+  bool HasRoom() override { return stream_->up.HasRoom(); }
   void Close() override { stream_->Cut(); }
 
  private:
@@ -139,6 +145,10 @@ class AcceptorsEnd final : public Link {
   bool Send(Message message) override {
     const std::shared_ptr<Stream> stream = stream_.lock();
     return stream != nullptr && stream->down.Push(message);
+  }
+  bool HasRoom() override {
+    const std::shared_ptr<Stream> stream = stream_.lock();
+    return stream == nullptr || stream->down.HasRoom();
   }
   void Close() override {
     if (const std::shared_ptr<Stream> stream = stream_.lock()) stream->Cut();

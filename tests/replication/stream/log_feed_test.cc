@@ -37,6 +37,7 @@ class Replica final : public Link {
     came_.NotifyAll();
     return true;
   }
+  bool HasRoom() override { return true; }
   void Close() override {
     MutexLock lock(mu_);
     closed_ = true;

@@ -33,6 +33,7 @@ class NoNetwork final : public replication::Transport, public ForwardTransport {
 
   struct ClosedLink final : replication::Link {
     bool Send(replication::Message) override { return false; }
+    bool HasRoom() override { return true; }
     void Close() override {}
   };
 };
