@@ -321,12 +321,10 @@ uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
 
 void Engine::PersistNow() { parts_->log.PersistNow(); }
 
-void Engine::SetProgressWakeups(bool wake) {
-  parts_->log.SetProgressWakeups(wake);
-}
-
-void Engine::SetProgressPolled(bool polled) {
-  parts_->log.SetProgressPolled(polled);
+void Engine::ArmFollower() { parts_->log.ArmFollower(); }
+void Engine::WakeFollower() { parts_->log.WakeFollower(); }
+void Engine::WakeOnPersisted(uint64_t index) {
+  parts_->log.WakeOnPersisted(index);
 }
 
 std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,

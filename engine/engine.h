@@ -237,13 +237,14 @@ class Engine {
   // is read before last_index(), it counts no record above that index.
   uint64_t appended_bytes() const;
   void PersistNow();  // does not wait
-  void SetProgressWakeups(bool wake);
-  void SetProgressPolled(bool polled);
+  void ArmFollower();
+  void WakeFollower();
+  void WakeOnPersisted(uint64_t index);
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
   // Signals that watermarks or health have changed.
   Signal& appended() const;   // last_index
   Signal& persisted() const;  // persisted_index, durable_index, health
-  Signal& progress() const;   // the same, for one thread
+  Signal& progress() const;   // for one thread, the follower
   Signal& durable() const;    // durable_index, health
   // For many threads that each wait for an index to be durable.
   SyncWaiters& sync_waiters() const;

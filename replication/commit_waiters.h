@@ -12,7 +12,7 @@
 
 #include "engine/base/index_signal.h"
 #include "replication/protocol/commit_point.h"
-#include "replication/stream/feed_sources.h"
+#include "replication/stream/feed_source.h"
 
 namespace vigil::replication {
 

@@ -1,5 +1,6 @@
 #include "replication/core_driver.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -44,21 +45,28 @@ CoreDriver::CoreDriver(const Options& options, MemberState state,
       publisher_(ports.publisher),
       core_(options, std::move(state), engine_.last_index(), nonce, seed),
       dropped_(engine_, std::move(dropped), logger_),
-      executor_(ports, core_, dropped_, options.message_bytes),
-      log_(engine_) {
+      executor_(ports, core_, dropped_, options.message_bytes) {
   publisher_.Initialize(core_);
 }
 
-bool CoreDriver::ReportProgress() {
-  const LogProgressed log = log_.Read();
+void CoreDriver::ReportProgress() {
+  // Read the bytes before the index, so that they include no record after it.
+  // Without a disk nothing is ever synced, whatever the engine counts as such.
+  LogProgressed log{.bytes = engine_.appended_bytes()};
+  log.last = engine_.last_index();
+  log.held = engine_.persisted_index();
+  log.durable = engine_.memory_only() ? 0 : engine_.durable_index();
+  log.loading = engine_.loading();
   if (!engine_.storage_health().ok() && !std::exchange(storage_failed_, true)) {
     LogMessage(logger_, LogSeverity::kWarning,
                std::string(engine_.storage_health().message()));
   }
   if (!engine_.health().ok()) Step(StorageFailed{});
-  if (!log_.Advance(log)) return false;
+  if (log.last == log_.last && log.held == log_.held &&
+      log.durable == log_.durable && log.loading == log_.loading)
+    return;
+  log_ = log;
   Step(log);
-  return true;
 }
 
 void CoreDriver::Process(Event event) {
@@ -86,8 +94,7 @@ void CoreDriver::Tick() {
 // been full since the promotion: then they probably all are, and a master must
 // stay to take deletions.
 void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
-  const LogProgressed& log = log_.reported();
-  const uint64_t held = core_.options().all_synced ? log.durable : log.held;
+  const uint64_t held = core_.options().all_synced ? log_.durable : log_.held;
   const bool lacks = !engine_.shortage().ok();
   had_room_as_master_ = core_.is_master() && (had_room_as_master_ || !lacks);
   const bool ran_out = had_room_as_master_ && lacks &&
@@ -108,14 +115,23 @@ void CoreDriver::ProbeFreshness(MonoTime now) {
 }
 
 void CoreDriver::Step(Event event) {
+  const uint64_t commit = core_.commit();
   Actions actions = core_.Step(std::move(event), clock_.Mono());
   // Before anything is published: what did not reach the disk must not be seen.
   for (Event& outcome : executor_.Run(actions)) Step(std::move(outcome));
   if (executor_.crashed()) return;
   publisher_.PublishCommit(core_);
-  if (core_.is_master()) log_.AwaitDisk(core_.master()->commit_point());
+  if (core_.commit() != commit) engine_.WakeFollower();  // to tell the replicas
+  if (core_.is_master()) AwaitDisk(core_.master()->commit_point());
   if (!actions.empty() || publisher_.SettledChanged(core_))
     publisher_.PublishStatus(core_, dropped_.counters());
+}
+
+// The watermarks are read with every acknowledgement anyway, so the disk wakes
+// the loop only if the replicas are ahead of it.
+void CoreDriver::AwaitDisk(const CommitPoint& commit) {
+  if (commit.held_by[0] > std::max(commit.index, log_.held))
+    engine_.WakeOnPersisted(log_.held + 1);
 }
 
 }  // namespace vigil::replication

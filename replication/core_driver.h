@@ -20,7 +20,6 @@
 #include "replication/core/replication_core.h"
 #include "replication/disk_watchdog.h"
 #include "replication/dropped/dropped_files.h"
-#include "replication/log_tracker.h"
 #include "replication/protocol/options.h"
 #include "replication/status_publisher.h"
 
@@ -39,8 +38,8 @@ class CoreDriver {
              uint64_t seed, DroppedOptions dropped,
              const ActionExecutor::Ports& ports);
 
-  // Tells the core how far the log has come. False: nothing has changed.
-  bool ReportProgress();
+  // Tells the core how far the log has come, if that has changed.
+  void ReportProgress();
   // REQUIRES: ReportProgress() was called after `event` arrived. The core then
   // knows the log at least as far as the sender of the event did; Welcome's
   // target and the handshake rely on this.
@@ -48,13 +47,14 @@ class CoreDriver {
 
   const ReplicationCore& core() const { return core_; }
   DroppedFiles& dropped() { return dropped_; }
-  LogTracker& log() { return log_; }
+  const LogProgressed& log() const { return log_; }
 
  private:
   void Tick();
   void WatchDisk(MonoTime now, bool stalled);
   void ProbeFreshness(MonoTime now);
   void Step(Event event);
+  void AwaitDisk(const CommitPoint& commit);
 
   engine::Engine& engine_;
   const Clock& clock_;
@@ -63,7 +63,7 @@ class CoreDriver {
   ReplicationCore core_;
   DroppedFiles dropped_;
   ActionExecutor executor_;
-  LogTracker log_;
+  LogProgressed log_;  // as last reported to the core
   DiskWatchdog disk_watchdog_;
   bool had_room_as_master_ = false;
   bool storage_failed_ = false;  // and that was logged

@@ -8,11 +8,6 @@
 namespace vigil::replication {
 namespace {
 
-// Where each write is progress, the thread polls for new records, and sleeps until the next
-// one after so many polls in vain.
-constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
-constexpr int kIdlePolls = 4;
-
 // A network thread must soon read from its link again, so after this many
 // events it leaves the rest to the loop's own thread.
 constexpr int kEventsPerTurnMax = 16;
@@ -36,49 +31,56 @@ void CoreLoop::Stop() {
 }
 
 void CoreLoop::Run(const std::function<void()>& on_tick) {
+  Glimpse core = RunTurn(/*ticks=*/false, /*until=*/{});
   MonoTime tick_at = clock_.Mono();
   while (!stopped_) {
-    const uint64_t seen = engine_.progress().Seen();
-    bool ticks = false;
-    if (const MonoTime now = clock_.Mono(); now >= tick_at) {
+    const MonoTime now = clock_.Mono();
+    const bool ticks = now >= tick_at;
+    if (ticks) {
       // The tick queues behind what has arrived: a peer counts as silent only
       // after all that it sent was read, however long a disk has held this
       // thread up.
       inbox_.Put(Ticked{});
-      ticks = true;
-      tick_at = now + tick_;
+      tick_at = now + core.tick;
     }
-    {
-      const MutexLock turn(turn_);
-      while (!stopped_ && clock_.Mono() < tick_at && ProcessNext()) {
-      }
-      // Not on a network thread: this waits for threads of links to end.
-      if (ticks) links_.Reap();
-    }
+    const uint64_t seen = engine_.progress().Seen();  // the tick has moved it
+    core = RunTurn(ticks, tick_at);
+    tick_at = std::min(tick_at, now + core.tick);  // after new options
+    const MonoTime follow_at = FollowLog(core);
     if (ticks && on_tick) on_tick();
     // A network thread that found the turn taken has left its event in the
     // inbox.
-    if (inbox_.waiting() == 0) Sleep(seen, tick_at);
+    if (!stopped_ && inbox_.waiting() == 0)
+      engine_.progress().WaitPast(seen, std::min(tick_at, follow_at));
   }
 }
 
-// Without a disk each record is progress, and for the only voter of a group each write
-// to the disk is a commit. Waking this thread for each would cost writers more than the
-// writes do. Otherwise LogTracker::AwaitDisk decides which progress wakes it.
-void CoreLoop::Sleep(uint64_t seen, MonoTime until) {
-  Signal& wakeup = engine_.progress();
-  if (polls_left_ > 0) {
-    --polls_left_;
-    engine_.SetProgressPolled(true);
-    wakeup.WaitPast(seen, std::min(until, clock_.Mono() + kPollInterval));
-    engine_.SetProgressPolled(false);
-  } else if (!engine_.memory_only()) {
-    wakeup.WaitPast(seen, until);
-  } else {
-    engine_.SetProgressWakeups(true);
-    if (engine_.last_index() == reported_last_) wakeup.WaitPast(seen, until);
-    engine_.SetProgressWakeups(false);
+CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
+  const MutexLock turn(turn_);
+  while (!stopped_ && clock_.Mono() < until && ProcessNext()) {
   }
+  // Not on a network thread: this waits for threads of links to end.
+  if (ticks) links_.Reap();
+  const ReplicationCore& core = driver_.core();
+  return {.tick = core.options().tick(),
+          .heartbeat = core.options().heartbeat,
+          .is_master = core.is_master(),
+          .log = driver_.log()};
+}
+
+// Returns when it must be called again, unless progress() moves before.
+MonoTime CoreLoop::FollowLog(const Glimpse& core) {
+  if (clock_.Mono() < pace_at_) return pace_at_;
+  if (!links_.feeds() && !core.is_master) return MonoTime::InfiniteFuture();
+  // Armed before the last look, so that nothing after the look is missed.
+  if (engine_.appended().Seen() == appended_) engine_.ArmFollower();
+  const uint64_t appended = engine_.appended().Seen();
+  const bool grew = std::exchange(appended_, appended) != appended;
+  // A heartbeat goes with the nearest tick, and so needs no wake-up of its own.
+  const bool paced = links_.Pace(core.heartbeat - core.tick / 2);
+  if (grew || !paced) return pace_at_ = clock_.Mono() + kPace;
+  if (core.log.held < core.log.last) engine_.WakeOnPersisted(core.log.held + 1);
+  return MonoTime::InfiniteFuture();
 }
 
 // A thread that finds the turn taken returns. The holder checks the inbox again
@@ -97,14 +99,8 @@ void CoreLoop::TakeTurn() {
 // False: nothing is left to do.
 bool CoreLoop::ProcessNext() {
   std::optional<Event> event = inbox_.Take();
-  if (driver_.ReportProgress()) {
-    reported_last_ = driver_.log().reported().last;
-    const MasterCore* const master = driver_.core().master();
-    if (engine_.memory_only() ||
-        (master != nullptr && master->commit_point().replicas == 0))
-      polls_left_ = kIdlePolls;
-  }
-  if (!event) return driver_.log().TakeMissedWakeup();
+  driver_.ReportProgress();
+  if (!event) return false;
   if (std::holds_alternative<Ticked>(*event)) watchdog_.Beat(clock_.Mono());
   if (const auto* closed = std::get_if<LinkClosed>(&*event))
     links_.OnClosed(closed->link);

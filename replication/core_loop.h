@@ -5,6 +5,14 @@
 // free, because waking another thread would take longer than most messages do.
 // The loop's own thread does the rest, and makes the ticks.
 //
+// That thread also follows the log, for the core and for all replicas. To wake
+// it for each record would cost a writer more than the write. So it takes a turn
+// once in kPace while records keep coming:
+//
+//   asleep ── a record, a commit, or a caller who waits ──▶ keeps the pace
+//      ▲                                                         │
+//      └──────────────────── no record for kPace ────────────────┘
+//
 // Thread-safe. The arguments of the constructor must outlive it.
 #ifndef VIGIL_REPLICATION_CORE_LOOP_H_
 #define VIGIL_REPLICATION_CORE_LOOP_H_
@@ -29,10 +37,9 @@ class CoreLoop {
  public:
   // The thread sleeps on engine.progress(), so that progress on disk and a new
   // event wake it alike. REQUIRES: `inbox` notifies that signal.
-  CoreLoop(absl::Duration tick, engine::Engine& engine, const Clock& clock,
-           Inbox& inbox, CoreDriver& driver, LinkTable& links)
-      : tick_(tick),
-        engine_(engine),
+  CoreLoop(engine::Engine& engine, const Clock& clock, Inbox& inbox,
+           CoreDriver& driver, LinkTable& links)
+      : engine_(engine),
         clock_(clock),
         inbox_(inbox),
         driver_(driver),
@@ -48,11 +55,19 @@ class CoreLoop {
   Watchdog& watchdog() const { return watchdog_; }
 
  private:
+  // What the loop's own thread must know of the core between two turns.
+  struct Glimpse {
+    absl::Duration tick;
+    absl::Duration heartbeat;
+    bool is_master = false;
+    LogProgressed log;
+  };
+
   void Run(const std::function<void()>& on_tick);
-  void Sleep(uint64_t seen, MonoTime until);
+  Glimpse RunTurn(bool ticks, MonoTime until);
+  MonoTime FollowLog(const Glimpse& core);
   bool ProcessNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 
-  const absl::Duration tick_;
   engine::Engine& engine_;
   const Clock& clock_;
   Inbox& inbox_;
@@ -61,10 +76,10 @@ class CoreLoop {
   Mutex turn_;
   CoreDriver& driver_;
   LinkTable& links_;
-  // Polls left before the thread sleeps until the next record,
-  // and the last index that was reported to the core.
-  std::atomic<int> polls_left_{0};
-  std::atomic<uint64_t> reported_last_{0};
+  // Of the loop's own thread: engine.appended() when it last followed the log,
+  // and the earliest time to do that again.
+  uint64_t appended_ = 0;
+  MonoTime pace_at_;
   std::atomic<bool> stopped_{false};
   mutable Watchdog watchdog_;
   Thread thread_;

@@ -1,6 +1,7 @@
 #include "replication/replicator.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -59,7 +60,7 @@ Replicator::Replicator(const Options& options, MemberState state,
           options, std::move(state), /*nonce=*/RandomFromSystem(),
           /*seed=*/RandomFromSystem(), std::move(dropped),
           {engine, clock, std::move(logger), links_, requests_, publisher_}),
-      loop_(options.tick(), engine, clock, inbox_, driver_, links_) {}
+      loop_(engine, clock, inbox_, driver_, links_) {}
 
 Replicator::~Replicator() { Stop(); }
 
@@ -160,15 +161,12 @@ LinkId Replicator::OnAccepted(std::shared_ptr<Link> link) {
 
 void Replicator::OnMessage(LinkId link, Message message) {
   const size_t bytes = DataBytes(message);
-  const ReplicaAck* ack = std::get_if<ReplicaAck>(&message);
-  const bool acknowledges = ack != nullptr;
-  // During a sync `held` is the end of another log.
-  const uint64_t held = acknowledges && ack->formed ? ack->held : 0;
-  const uint64_t seen = acknowledges ? ack->seen : 0;
+  std::optional<ReplicaAck> ack;
+  if (const auto* is_ack = std::get_if<ReplicaAck>(&message)) ack = *is_ack;
   inbox_.PutData(ToEvent(link, std::move(message), engine_, snapshot()), bytes);
   loop_.TakeTurn();
   // After TakeTurn has woken the waiting writers: they may have more to send.
-  if (acknowledges) links_.Acknowledged(link, held, seen);
+  if (ack) links_.Acknowledged(link, *ack);
 }
 
 void Replicator::OnClosed(LinkId link, std::string why) {
@@ -206,8 +204,9 @@ void Replicator::AskHeld(uint64_t index) {
 
 void Replicator::AskQuorum() {
   // Without replicas only the disk is left. Otherwise a feed flushes it.
-  if (commit_point().replicas == 0) return engine_.PersistNow();
-  links_.SendToQuorumNow();
+  if (commit_point().replicas > 0) return links_.SendToQuorumNow();
+  engine_.WakeOnPersisted(engine_.last_index());
+  engine_.PersistNow();
 }
 
 void Replicator::AskDurable(uint64_t index) {
@@ -223,6 +222,8 @@ Token Replicator::AskRead(MonoTime deadline, ReadAnswered answer) {
 
 Token Replicator::AskCommit(const Epoch& epoch, uint64_t index,
                             MonoTime deadline, ReadAnswered answer) {
+  engine_.WakeOnPersisted(
+      index);  // the only voter's commit waits for nothing else
   return requests_.Submit<CommitAsked>({.read = std::move(answer)}, epoch,
                                        index, deadline);
 }

@@ -19,7 +19,7 @@
 #include "replication/core/replication_core.h"
 #include "replication/protocol/options.h"
 #include "replication/status_snapshot.h"
-#include "replication/stream/feed_sources.h"
+#include "replication/stream/feed_source.h"
 #include "replication/stream/links.h"
 #include "vigil/status.h"
 

@@ -141,15 +141,19 @@ void Log::Announce(bool manual_flush) {
     writer_armed_ = false;
     WakeWriter();
   }
-  if (memory_only_ && progress_wakeups_) progress_signal_.Notify();
+  WakeFollower();
 }
 
 void Log::PersistNow() {
-  const uint64_t last = requested_index_ = last_index();
   persist_requested_.Notify();
   if (unpersisted_bytes_ > 0 && !failed_) WakeWriter();
-  if (memory_only_ || (progress_polled_ && persisted_index() >= last))
-    progress_signal_.Notify();
+}
+
+void Log::WakeOnPersisted(uint64_t index) {
+  uint64_t before = wake_up_to_;
+  while (before < index && !wake_up_to_.compare_exchange_weak(before, index)) {
+  }
+  if (persisted_index() >= index) progress_signal_.Notify();
 }
 
 uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
@@ -191,6 +195,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
   }
   quota_.Announce();
   appended_.Notify();
+  WakeFollower();
   if (durable || memory_only_) durable_signal_.Notify();
 }
 
@@ -201,6 +206,7 @@ void Log::Replace(LogRing ring) {
     std::swap(ring_, ring);
     marks_.Reset(ring_.last_index());
     unpersisted_bytes_ = 0;
+    wake_up_to_ = 0;
   }
   appended_.Notify();
   NotifyAll();
@@ -231,9 +237,7 @@ void Log::MarkPersisted(const LogSlice& slice) {
   }
   quota_.Announce();
   persisted_signal_.Notify();
-  if (progress_wakeups_ &&
-      (!progress_polled_ || slice.first <= requested_index_))
-    progress_signal_.Notify();
+  if (slice.first <= wake_up_to_) progress_signal_.Notify();
 }
 
 void Log::Shrink(uint64_t index) {

@@ -91,16 +91,20 @@ class Log {
   // no shard is locked any more. `manual_flush`: but not the log writer, because the
   // caller is going to persist them. One locked instruction, unless it wakes a thread.
   void Announce(bool manual_flush = false);
-  // Wakes the log writer before its poll interval ends or, without a storage,
-  // the thread that follows progress(). For callers that wait for progress.
+  // Wakes the log writer before its poll interval ends.
   void PersistNow();
-  // Whether progress() also moves when more of the log is persisted, which may
-  // be at every write. After switching this on, the reader must look at the
-  // log once more.
-  void SetProgressWakeups(bool wake) { progress_wakeups_ = wake; }
-  // While the reader of progress() polls, it is woken only for records that PersistNow() has
-  // asked for. After switching this off, it must look at the log once more.
-  void SetProgressPolled(bool polled) { progress_polled_ = polled; }
+
+  // --- The follower: the one thread that sleeps on progress().
+  // The next record, or WakeFollower(), moves progress(), once. After this call
+  // the follower must look at appended() again.
+  void ArmFollower() { follower_armed_ = true; }
+  void WakeFollower() {
+    if (follower_armed_ && follower_armed_.exchange(false))
+      progress_signal_.Notify();
+  }
+  // progress() moves with persisted_index until that has reached `index`; at once
+  // if it has.
+  void WakeOnPersisted(uint64_t index);
 
   // --- The gate.
   uint64_t OpenGate(const std::vector<RecordView>& markers);
@@ -189,8 +193,7 @@ class Log {
   // gate closes. Does not move in AppendPersisted(), whose caller knows of the
   // change, nor without a storage, where nobody waits for it.
   Signal& persisted() const { return persisted_signal_; }
-  // Likewise, for the one thread that follows all of this. It moves with
-  // persisted_index only if SetProgressWakeups() says so.
+  // Likewise, for the follower. It moves with persisted_index only on request.
   Signal& progress() const { return progress_signal_; }
   // Moves with durable_index and health, but not with persisted_index, so that
   // threads which wait for a sync are not woken in vain.
@@ -236,9 +239,8 @@ class Log {
   LogQuota quota_;
   // Also written without mu_.
   std::atomic<bool> writer_armed_{true};
-  std::atomic<bool> progress_wakeups_{false};
-  std::atomic<bool> progress_polled_{false};
-  std::atomic<uint64_t> requested_index_{0};  // by PersistNow()
+  std::atomic<bool> follower_armed_{false};
+  std::atomic<uint64_t> wake_up_to_{0};  // of WakeOnPersisted()
   std::atomic<bool> ending_{false};
   std::atomic<uint64_t> refused_{0};
   WaitMeter delays_;

@@ -63,6 +63,8 @@ struct ReplicaAck {
   // Its reads up to this number wait to be told which index they must see.
   uint64_t read = 0;
   uint64_t seen = 0;  // Records messages that it has read on this stream
+
+  friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 
 struct Welcome {

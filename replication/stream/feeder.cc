@@ -1,129 +1,152 @@
 #include "replication/stream/feeder.h"
 
-#include <string>
+#include <functional>
 #include <utility>
-
-#include "replication/stream/feed_sources.h"
+#include <variant>
 
 namespace vigil::replication {
 namespace {
 
-// How many messages of the log may be sent between two pieces of the snapshot, so
-// that both make progress. One would not do: writers may be faster, and the
-// unsent log would keep growing.
-constexpr int kLogMessagesMax = 16;
+// A caller gets a message of its own while the replica has fewer unread messages
+// than this. After that, reads that need an echo share the next message.
+constexpr uint64_t kUnseenMax = 4;
 
 }  // namespace
 
-Feeder::Feeder(const Options& options, std::shared_ptr<Link> link, Feed feed,
+Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes,
                engine::Engine& engine, const Clock& clock,
                const FeedMarks& marks)
-    : options_(options),
-      link_(std::move(link)),
+    : link_(std::move(link)),
       engine_(engine),
       clock_(clock),
-      rewinds_(std::holds_alternative<Welcome>(feed.answer) &&
-               std::get<Welcome>(feed.answer).rewind),
-      log_({.heartbeat = options.heartbeat,
-            .message_bytes = options.message_bytes},
-           *link_, engine, clock, marks),
-      thread_("vigil-feed", [this, feed = std::move(feed)]() mutable {
-        Run(feed);
-        link_->Close();
-        done_ = true;
-      }) {}
-
-Feeder::~Feeder() {
-  Close();
-  thread_.Join();
+      sent_at_(clock.Mono()),
+      source_(std::move(feed), message_bytes, engine, marks) {
+  worker_.Wake();
 }
 
-void Feeder::Run(Feed& feed) {
-  if (const Refused* refused = std::get_if<Refused>(&feed.answer)) {
-    log_.Send(*refused);
-    AwaitClose();
-    return;
-  }
-  Welcome& welcome = std::get<Welcome>(feed.answer);
-  log_.Begin(welcome.epoch, welcome.from);
-  const bool begun = welcome.full     ? SendSnapshot(welcome, feed.staged)
-                     : welcome.rewind ? AnswerKeys(welcome)
-                                      : log_.Send(welcome);
-  if (!begun) return;
-  log_.Follow(/*level=*/!welcome.full && !welcome.rewind);
+// --- Reasons to send
+
+void Feeder::FlushNow() {
+  awaited_ = true;
+  SendIfDue();
+  // To a distant replica, Pace() sends it before the acknowledgement has come.
+  if (awaited_) engine_.WakeFollower();
 }
 
-// Closing the link cancels the call, and the cancellation could overtake the
-// refusal. So this waits for the replica, which closes the link when it has
-// read the refusal.
-void Feeder::AwaitClose() {
-  const MonoTime deadline = clock_.Mono() + options_.link_timeout;
-  for (uint64_t seen = engine_.appended().Seen();
-       !log_.closed() && clock_.Mono() < deadline;
-       seen = engine_.appended().Seen()) {
-    engine_.appended().WaitPast(seen, deadline);
+void Feeder::Acknowledged(const ReplicaAck& ack) {
+  messages_.seen = ack.seen;
+  {
+    // A replica repeats itself when it has heard nothing for its own heartbeat,
+    // which may be shorter than this node's. Or the replicator's thread is held up.
+    MutexLock lock(mu_);
+    if (std::exchange(last_ack_, ack) == ack) beats_ = true;
   }
+  SendIfDue();
 }
 
-bool Feeder::SendSnapshot(Welcome& welcome, const StagedSync& staged) {
-  SnapshotSource snapshot(engine_, welcome, staged);
-  log_.Begin(welcome.epoch, welcome.from);
-  if (!log_.Send(welcome)) return false;
-  while (!snapshot.done()) {
-    std::optional<Message> message = snapshot.Next(options_.message_bytes);
-    if (!(message ? log_.Send(*std::move(message)) : log_.SendHeartbeatIfDue()))
-      return false;
-    if (!snapshot.done() && !log_.SendSome(kLogMessagesMax)) return false;
+void Feeder::TellRead(const ReadMark& read) {
+  {
+    MutexLock lock(mu_);
+    read_ = read;
   }
+  FlushNow();
+}
+
+void Feeder::Put(RewindKeys keys) {
+  MutexLock lock(mu_);
+  if (std::exchange(keys_, std::move(keys)).has_value()) Close();
+  worker_.Wake();
+}
+
+bool Feeder::Pace(absl::Duration heartbeat) {
+  const absl::Duration silence = clock_.Mono() - sent_at_;
+  if (silence < kPace) return false;
+  (silence < heartbeat ? paced_ : beats_) = true;
+  SendIfDue();
   return true;
 }
 
-// --- A rewind
+void Feeder::Close() {
+  closed_ = true;
+  link_->Close();
+}
 
-void Feeder::Put(RewindKeys keys) {
-  bool expected = false;
+bool Feeder::done() {
+  if (!turn_.TryLock()) return false;
+  turn_.Unlock();
+  return true;
+}
+
+// --- Sending
+
+bool Feeder::IsDue() const {
+  const uint64_t seen = messages_.seen;
+  const bool in_flight =
+      seen < messages_.with_records || seen + kUnseenMax <= messages_.sent;
+  return !closed_ && (paced_ || beats_ || (awaited_ && !in_flight));
+}
+
+// A thread that finds the turn taken returns. The holder checks again after it
+// has released the turn, as this loop does, so nothing that is due is left
+// behind.
+void Feeder::SendIfDue() {
+  FeedSource::Progress progress = FeedSource::kLevel;
+  while (progress == FeedSource::kLevel && IsDue()) {
+    if (!turn_.TryLock()) return;
+    progress = source_.follows_log() && link_->HasRoom()
+                   ? source_.SendRecent(TakeWanted(),
+                                        std::bind_front(&Feeder::Send, this))
+                   : FeedSource::kBehind;
+    turn_.Unlock();
+  }
+  if (progress == FeedSource::kBehind) worker_.Wake();
+  if (progress == FeedSource::kEnded) Close();
+}
+
+// The step of the feeder's own thread.
+MonoTime Feeder::CatchUp() {
+  const auto send = std::bind_front(&Feeder::Send, this);
+  std::optional<RewindKeys> keys;
   {
     MutexLock lock(mu_);
-    expected = rewinds_ && !keys_.has_value();
-    if (expected) keys_ = std::move(keys);
+    keys.swap(keys_);
   }
-  if (!expected) return Close();
-  engine_.appended().Notify();  // the thread may be waiting for them
+  {
+    MutexLock turn(turn_);
+    if (keys && !closed_ && !source_.AnswerKeys(*keys, send)) Close();
+    FeedSource::Progress progress = FeedSource::kBehind;
+    while (progress == FeedSource::kBehind && !closed_) {
+      FeedSource::Wanted wanted = TakeWanted();
+      wanted.commit = true;  // an earlier message may have taken that wish
+      progress = source_.SendNext(wanted, send);
+    }
+    if (progress == FeedSource::kEnded) Close();
+  }
+  SendIfDue();
+  return Worker::kIdle;
 }
 
-std::optional<RewindKeys> Feeder::AwaitKeys() {
-  while (!log_.closed()) {
-    const uint64_t seen = engine_.appended().Seen();
-    {
-      MutexLock lock(mu_);
-      if (keys_.has_value()) return keys_;
-    }
-    if (!log_.SendHeartbeatIfDue()) break;
-    engine_.appended().WaitPast(seen, log_.heartbeat_at());
-  }
-  return std::nullopt;
+// Call it before reading the log and the marks, which may lack what a later
+// caller wants.
+FeedSource::Wanted Feeder::TakeWanted() {
+  // Most callers wait for a quorum, which needs this node's own disk, too.
+  if (awaited_.exchange(false) &&
+      engine_.persisted_index() < engine_.last_index())
+    engine_.PersistNow();
+  MutexLock lock(mu_);
+  return {.read = read_,
+          .commit = paced_.exchange(false),
+          .heartbeat = beats_.exchange(false)};
 }
 
-bool Feeder::AnswerKeys(const Welcome& welcome) {
-  if (!log_.Send(welcome)) return false;
-  for (;;) {
-    const std::optional<RewindKeys> keys = AwaitKeys();
-    if (!keys.has_value()) return false;
-    bool sent = true;
-    const absl::Status found = engine_.LookUp(
-        keys->records, options_.message_bytes, [&](std::string records) {
-          return sent = log_.Send(Entries{std::move(records)});
-        });
-    if (!found.ok() || !sent) return false;
-    {
-      // Reset this before the answer, after which the next piece may come at
-      // once.
-      MutexLock lock(mu_);
-      keys_.reset();
-    }
-    if (!log_.Send(EntriesEnd{engine_.visible_index()})) return false;
-    if (!keys->more) return true;
+bool Feeder::Send(Message message) {
+  if (const Records* records = std::get_if<Records>(&message)) {
+    const uint64_t number = ++messages_.sent;
+    if (!records->records.empty()) messages_.with_records = number;
   }
+  if (closed_ || !link_->Send(std::move(message))) return false;
+  sent_at_ = clock_.Mono();
+  return true;
 }
 
 }  // namespace vigil::replication

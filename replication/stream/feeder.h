@@ -1,66 +1,114 @@
-// Feeder: the thread that serves one replica. It answers the Hello, sends the
-// whole state (full sync) or the keys that the replica asks for (rewind), and
-// then follows the log (log_feed.h).
+// Feeder: feeds one replica (feed_source.h), on any thread that has a reason to.
 //
-// During a full sync it sends the log, too. So little is missing at the end,
-// however much was written meanwhile, and the replica can soon forget which
-// keys were deleted.
+//   a writer waits for replicas ──▶ FlushNow ─────┐
+//   an acknowledgement has come ──▶ Acknowledged ─┼─▶ the next message ─▶ link
+//   the replicator's thread ──────▶ Pace ─────────┘          │ would block
+//                                                            ▼
+//                                                        vigil-feed
 //
-// It queues nothing for a slow replica, which costs the master only the log
-// that it keeps anyway. If the log no longer holds the replica's next record,
-// the link is closed; the replica dials again and gets a full sync.
+// A message costs both ends far more than a record in it, and waking a thread
+// costs as much. So a writer that waits for the replicas sends the log itself
+// if no records are in flight. Otherwise its records gather until those in
+// flight are acknowledged, and the thread that receives the acknowledgement
+// sends them. A single writer thus sends at once, while 64 writers share
+// messages. Records that nobody waits for, and heartbeats, are sent by Pace().
+//
+// These threads never wait for the replica or for the disk. They leave that to
+// the feeder's own thread, which exists only while the replica is not level.
+// Nothing is queued for a slow replica: it costs the master only the log that it
+// keeps anyway. If the log no longer holds the replica's next record, the link
+// is closed; the replica dials again and gets a full sync.
+//
+// Thread-safety: thread-safe. Only the destructor blocks.
+// Invariant: records that are read after Close() are never sent. The core
+// closes a master's links before a newer master's records enter the log, so no
+// record is ever sent under an epoch that is not its own.
 #ifndef VIGIL_REPLICATION_STREAM_FEEDER_H_
 #define VIGIL_REPLICATION_STREAM_FEEDER_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 
+#include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/base/worker.h"
 #include "engine/engine.h"
-#include "replication/protocol/options.h"
 #include "replication/protocol/transport.h"
-#include "replication/stream/log_feed.h"
+#include "replication/stream/feed_source.h"
 
 namespace vigil::replication {
 
+// How long a record waits for others to share its message, unless somebody
+// waits for the record.
+inline constexpr absl::Duration kPace = absl::Milliseconds(1);
+
 class Feeder {
  public:
-  // Starts the thread. `marks`, `clock` and `engine` must outlive the feeder.
-  Feeder(const Options& options, std::shared_ptr<Link> link, Feed feed,
+  // Sends the answer in `feed`. `engine`, `clock` and `marks` must outlive it.
+  Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes,
          engine::Engine& engine, const Clock& clock, const FeedMarks& marks);
-  // Joins the thread.
-  ~Feeder();
+  ~Feeder() { Close(); }
 
+  // A caller waits for the replica to get what is now in the log, or in the
+  // marks.
+  void FlushNow();
+  void Acknowledged(const ReplicaAck& ack);
+  // An answer for the replica's reads (message.h).
+  void TellRead(const ReadMark& read);
   // Keys to look up for a replica that rewinds, one piece at a time. If a piece
-  // comes before the last one was answered, or if the replica does not rewind,
-  // the link is closed.
+  // comes while another waits, or if the replica does not rewind, the link is
+  // closed.
   void Put(RewindKeys keys);
-  // Sends the log to this replica.
-  LogFeed& log() { return log_; }
-  void Close() { log_.Close(); }
-  bool done() const { return done_; }
+  // Sends whatever is new, or a heartbeat if the stream has been silent for
+  // `heartbeat`. False: the last message was sent less than kPace ago, so this
+  // has done nothing, and must be called again.
+  bool Pace(absl::Duration heartbeat);
+
+  void Close();
+  // After Close(): whether the destructor would return at once.
+  bool done();
 
  private:
-  void Run(Feed& feed);
-  void AwaitClose();
-  bool SendSnapshot(Welcome& welcome, const StagedSync& staged);
-  bool AnswerKeys(const Welcome& welcome);
-  std::optional<RewindKeys> AwaitKeys();
+  bool IsDue() const;
+  void SendIfDue();
+  MonoTime CatchUp();
+  FeedSource::Wanted TakeWanted();
+  bool Send(Message message);
 
-  const Options options_;
   const std::shared_ptr<Link> link_;
   engine::Engine& engine_;
   const Clock& clock_;
-  const bool rewinds_;
-  LogFeed log_;
+  std::atomic<bool> closed_{false};
+
+  // Why a message is due: a caller waits, Pace() says so, or it is a heartbeat.
+  std::atomic<bool> awaited_{false};
+  std::atomic<bool> paced_{false};
+  std::atomic<bool> beats_{false};
+
+  // Records messages are numbered from 1.
+  struct {
+    std::atomic<uint64_t> sent{0};
+    std::atomic<uint64_t> with_records{0};  // the last one that had any
+    std::atomic<uint64_t> seen{0};          // by the replica
+  } messages_;
+  std::atomic<MonoTime> sent_at_;  // a message of any kind
+
+  // Held by the thread that sends. A thread that finds it taken leaves its work
+  // to the holder.
+  Mutex turn_;
+  FeedSource source_ ABSL_GUARDED_BY(turn_);
+
   Mutex mu_;
+  ReadMark read_ ABSL_GUARDED_BY(mu_);
   std::optional<RewindKeys> keys_ ABSL_GUARDED_BY(mu_);
-  std::atomic<bool> done_{false};
-  Thread thread_;  // last: it uses the rest
+  ReplicaAck last_ack_ ABSL_GUARDED_BY(mu_);
+
+  // Last: it uses the rest. If the system refuses the thread, Pace() asks again.
+  Worker worker_{"vigil-feed", [this] { return CatchUp(); }};
 };
 
 }  // namespace vigil::replication

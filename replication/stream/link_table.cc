@@ -1,18 +1,16 @@
 #include "replication/stream/link_table.h"
 
 #include <utility>
-
-#include "absl/container/inlined_vector.h"
-#include "replication/protocol/configuration.h"
+#include <variant>
 
 namespace vigil::replication {
 
 LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   MutexLock lock(mu_);
   if (closed_) link->Close();
-  const MonoTime hello_by = clock_.Mono() + options_.first_message_timeout();
+  const MonoTime welcome_by = clock_.Mono() + options_.first_message_timeout();
   inbound_.emplace(++accepted_,
-                   Inbound{.link = std::move(link), .hello_by = hello_by});
+                   Inbound{.link = std::move(link), .welcome_by = welcome_by});
   return accepted_;
 }
 
@@ -26,8 +24,25 @@ void LinkTable::Feed(replication::Feed feed) {
   MutexLock lock(mu_);
   const auto it = inbound_.find(feed.link);
   if (it == inbound_.end() || it->second.feeder) return;
-  it->second.feeder = std::make_shared<Feeder>(
-      options_, it->second.link, std::move(feed), engine_, clock_, marks_);
+  // A replica that is refused closes the stream itself. If this end did, the
+  // cancellation could overtake the refusal.
+  it->second.welcome_by =
+      std::holds_alternative<Welcome>(feed.answer)
+          ? MonoTime::InfiniteFuture()
+          : clock_.Mono() + options_.first_message_timeout();
+  it->second.feeder =
+      std::make_shared<Feeder>(it->second.link, std::move(feed),
+                               options_.message_bytes, engine_, clock_, marks_);
+  engine_.progress().Notify();  // the replicator's thread must set the pace now
+}
+
+LinkTable::FeederList LinkTable::Feeders() {
+  FeederList feeders;
+  MutexLock lock(mu_);
+  for (const auto& [id, inbound] : inbound_) {
+    if (inbound.feeder) feeders.push_back(inbound.feeder);
+  }
+  return feeders;
 }
 
 std::shared_ptr<Feeder> LinkTable::FeederOf(LinkId link) {
@@ -41,27 +56,25 @@ void LinkTable::FeedKeys(LinkId link, RewindKeys keys) {
 }
 
 void LinkTable::TellRead(LinkId link, uint64_t read, uint64_t index) {
-  if (const auto feeder = FeederOf(link)) feeder->log().TellRead(read, index);
+  if (const auto feeder = FeederOf(link)) feeder->TellRead({read, index});
 }
 
-void LinkTable::Acknowledged(LinkId link, uint64_t held, uint64_t seen) {
-  if (const auto feeder = FeederOf(link))
-    feeder->log().Acknowledged(held, seen);
+void LinkTable::Acknowledged(LinkId link, const ReplicaAck& ack) {
+  if (const auto feeder = FeederOf(link)) feeder->Acknowledged(ack);
+}
+
+bool LinkTable::Pace(absl::Duration heartbeat) {
+  bool all = true;
+  for (const auto& feeder : Feeders()) all &= feeder->Pace(heartbeat);
+  return all;
 }
 
 void LinkTable::SendLogNow() {
-  absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax> feeders;
-  {
-    MutexLock lock(mu_);
-    for (const auto& [id, inbound] : inbound_) {
-      if (inbound.feeder) feeders.push_back(inbound.feeder);
-    }
-  }
-  for (const auto& feeder : feeders) feeder->log().FlushNow();
+  for (const auto& feeder : Feeders()) feeder->FlushNow();
 }
 
 void LinkTable::SendToQuorumNow() {
-  absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax> feeders;
+  FeederList feeders;
   {
     MutexLock lock(mu_);
     for (const LinkId link : quick_) {
@@ -73,7 +86,7 @@ void LinkTable::SendToQuorumNow() {
     if (feeders.size() < quick_.size()) feeders.clear();
   }
   if (feeders.empty()) return SendLogNow();
-  for (const auto& feeder : feeders) feeder->log().FlushNow();
+  for (const auto& feeder : feeders) feeder->FlushNow();
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {
@@ -119,15 +132,14 @@ void LinkTable::OnClosed(LinkId link) {
 void LinkTable::Reap() {
   ending_senders_.clear();
   std::erase_if(ending_feeders_, [](const auto& f) { return f->done(); });
-  std::vector<LinkId> mute;
+  std::vector<LinkId> late;
   {
     MutexLock lock(mu_);
     for (const auto& [id, inbound] : inbound_) {
-      if (!inbound.feeder && clock_.Mono() > inbound.hello_by)
-        mute.push_back(id);
+      if (clock_.Mono() > inbound.welcome_by) late.push_back(id);
     }
   }
-  for (const LinkId link : mute) Close(link);
+  for (const LinkId link : late) Close(link);
 }
 
 void LinkTable::CloseAll() {

@@ -1,11 +1,12 @@
-// LinkTable: the streams of one member, and the thread that sends on each: a
-// Feeder to every replica, an AckSender to the master.
+// LinkTable: the streams of one member: a Feeder to every replica, an AckSender
+// to the master.
 //
-// Closing a stream makes its thread end. The thread is joined only when it has
-// ended, so the replicator never waits for a peer.
+// A closed stream is destroyed only when that takes no time, so the replicator
+// never waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), SendLogNow() and SendToQuorumNow()
-// may be called from any thread, the rest by the thread that runs the core.
+// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(),
+// feeds() and Pace() may be called from any thread, the rest by the thread that
+// runs the core.
 // Lifetime: the arguments of the constructor must outlive it. The destructor
 // closes everything and waits for the threads.
 #ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
@@ -17,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
@@ -55,8 +57,11 @@ class LinkTable final : public Links {
 
   // Registers a stream that a replica opened, and returns its number.
   LinkId Accept(std::shared_ptr<Link> link);
-  // As LogFeed::Acknowledged.
-  void Acknowledged(LinkId link, uint64_t held, uint64_t seen);
+  void Acknowledged(LinkId link, const ReplicaAck& ack);
+  // Whether any replica is fed.
+  bool feeds() { return !Feeders().empty(); }
+  // Feeder::Pace for each of them. False if it is for any.
+  bool Pace(absl::Duration heartbeat);
   // A caller waits for a quorum. On a few cores, each replica that gets a
   // record at once delays the others. So only the quickest ones get it at once,
   // and the rest within a millisecond, like records that nobody waits for.
@@ -64,19 +69,22 @@ class LinkTable final : public Links {
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);
-  // Frees the streams whose threads have ended, and closes accepted ones that
-  // have brought no Hello for as long as a replica would wait for its answer.
+  // Frees the streams that have ended. Closes accepted ones that are not welcome
+  // after as long as a replica would wait for its answer.
   void Reap();
   void CloseAll();
 
  private:
   struct Inbound {
     std::shared_ptr<Link> link;
-    MonoTime hello_by;
+    MonoTime welcome_by;
     // Shared with the threads that are sending on it.
     std::shared_ptr<Feeder> feeder;
   };
+  using FeederList = absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax>;
+
   std::shared_ptr<Feeder> FeederOf(LinkId link);
+  FeederList Feeders();
 
   const Options options_;
   engine::Engine& engine_;

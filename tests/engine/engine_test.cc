@@ -78,13 +78,13 @@ TEST_F(EngineTest, InMemoryAWriteWakesNobodyWhoDidNotAskForIt) {
   uint64_t seen = engine_->progress().Seen();
   Set("a", "1");
   EXPECT_FALSE(engine_->progress().WaitPast(seen, kAtOnce));
-  engine_->SetProgressWakeups(true);
+  engine_->ArmFollower();
   Set("a", "2");
   EXPECT_TRUE(engine_->progress().WaitPast(seen, kAtOnce));
-  engine_->SetProgressWakeups(false);
   seen = engine_->progress().Seen();
   Set("a", "3");
-  engine_->PersistNow();
+  EXPECT_FALSE(engine_->progress().WaitPast(seen, kAtOnce)) << "only once";
+  engine_->WakeOnPersisted(3);
   EXPECT_TRUE(engine_->progress().WaitPast(seen, kAtOnce));
 }
 

@@ -62,9 +62,9 @@ absl::Status SetAsync(Node& node, const SetOptions& options) {
   return begun.accepted() ? answer->get_future().get() : begun.status();
 }
 
-// A master has 8 at rest and a replica 6; RocksDB has a timer for the whole
+// A member has 6 at rest; RocksDB has a timer for the whole
 // process. gRPC 1.51 adds 7 or 8 on two cores.
-constexpr size_t kThreadsOfThree = 8 + 6 + 6 + 1;
+constexpr size_t kThreadsOfThree = 3 * 6 + 1;
 
 TEST(Threads, ThoseOfAGroupEndWhenTheirWorkIsDone) {
   const NewThreads threads;

@@ -122,24 +122,22 @@ TEST(Log, TheWriterIsWokenOnceForAllRecordsSinceItLooked) {
   }
 }
 
-TEST(Log, AReaderThatPollsIsWokenOnlyForRecordsThatWereAskedFor) {
+TEST(Log, TheDiskWakesTheFollowerOnlyForRecordsThatWereAskedFor) {
   Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
   log.OpenGate({});
-  log.SetProgressWakeups(true);
-  log.SetProgressPolled(true);
-  const auto write = [&](bool asked) {
+  const auto write = [&] {
     log.Append({.type = RecordType::kBatch});
-    if (asked) log.PersistNow();
     log.MarkPersisted(log.Unpersisted(1000));
     return log.progress().Seen();
   };
-  EXPECT_EQ(write(/*asked=*/false), 0u);
-  log.PersistNow();
+  EXPECT_EQ(write(), 0u);
+  log.WakeOnPersisted(1);
   EXPECT_EQ(log.progress().Seen(), 1u) << "asked afterwards";
-  EXPECT_EQ(write(/*asked=*/true), 2u);
-  EXPECT_EQ(write(/*asked=*/false), 2u);
-  log.SetProgressPolled(false);
-  EXPECT_EQ(write(/*asked=*/false), 3u);
+  log.WakeOnPersisted(3);
+  log.WakeOnPersisted(2);
+  EXPECT_EQ(write(), 2u);
+  EXPECT_EQ(write(), 3u);
+  EXPECT_EQ(write(), 3u);
 }
 
 }  // namespace

@@ -1,102 +1,64 @@
 #include "tests/simulation/node/virtual_links.h"
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
 
 namespace vigil::simulation {
 
+using replication::FeedSource;
 using replication::RewindKeys;
-using replication::Welcome;
 
-// The phases of replication::Feeder, one message at a time: the answer, then
-// the snapshot or the keys of a rewind, then the log.
+// A FeedSource, one message at a time.
 class VirtualLinks::Feeder {
  public:
   Feeder(const replication::Options& options, replication::Feed feed,
          engine::Engine& engine, const replication::FeedMarks& marks)
-      : engine_(engine),
-        message_bytes_(options.message_bytes),
-        log_(options.heartbeat, engine, marks),
-        unanswered_(std::move(feed)) {}
+      : heartbeat_(options.heartbeat),
+        refuses_(std::holds_alternative<replication::Refused>(feed.answer)),
+        source_(std::move(feed), options.message_bytes, engine, marks) {}
 
   // The next message, if one is due.
   std::optional<Message> Take(MonoTime now) {
-    std::optional<Message> message = Next(now);
-    if (message) log_.OnSent(now);
+    const auto keep = std::bind_front(&Feeder::Keep, this);
+    const FeedSource::Wanted wanted{.read = read,
+                                    .heartbeat = now >= sent_at_ + heartbeat_};
+    for (auto progress = FeedSource::kBehind;
+         unsent_.empty() && !ended && progress == FeedSource::kBehind;) {
+      progress = source_.SendNext(wanted, keep);
+      ended = refuses_ || progress == FeedSource::kEnded;
+    }
+    if (unsent_.empty()) return std::nullopt;
+    Message message = std::move(unsent_.front());
+    unsent_.pop_front();
+    sent_at_ = now;
     return message;
   }
 
   // False: the keys were not expected, or cannot be looked up.
   bool Put(const RewindKeys& keys) {
-    if (!rewinding_ || !found_.empty()) return false;
-    rewinding_ = keys.more;
-    const absl::Status status =
-        engine_.LookUp(keys.records, message_bytes_, [&](std::string records) {
-          found_.push_back(replication::Entries{std::move(records)});
-          return true;
-        });
-    found_.push_back(replication::EntriesEnd{engine_.visible_index()});
-    return status.ok();
+    return source_.AnswerKeys(keys, std::bind_front(&Feeder::Keep, this));
   }
 
   replication::ReadMark read;
-  bool ended = false;  // it will never send another message
+  bool ended = false;  // it will never make another message
   // A call of Pump() is planned, soon or for the next heartbeat.
   bool woken = false;
   bool heartbeat_planned = false;
 
  private:
-  std::optional<Message> Next(MonoTime now) {
-    if (ended) return std::nullopt;
-    if (unanswered_) return Answer(*std::exchange(unanswered_, std::nullopt));
-    if (snapshot_ && !snapshot_->done()) return NextOfFullSync(now);
-    snapshot_.reset();
-    if (!found_.empty()) {
-      Message message = std::move(found_.front());
-      found_.pop_front();
-      return message;
-    }
-    if (!rewinding_) return NextOfLog(now);
-    if (now < log_.heartbeat_at()) return std::nullopt;
-    return log_.Heartbeat(read);
+  bool Keep(Message message) {
+    unsent_.push_back(std::move(message));
+    return true;
   }
 
-  Message Answer(replication::Feed feed) {
-    Welcome* const welcome = std::get_if<Welcome>(&feed.answer);
-    ended = welcome == nullptr;
-    if (ended) return std::get<replication::Refused>(feed.answer);
-    if (welcome->full) snapshot_.emplace(engine_, *welcome, feed.staged);
-    rewinding_ = welcome->rewind;
-    log_.Begin(welcome->epoch, welcome->from);
-    return *welcome;
-  }
-
-  // Records of the log alternate with entries of the snapshot.
-  std::optional<Message> NextOfFullSync(MonoTime now) {
-    std::optional<Message> message;
-    if (log_is_next_) message = NextOfLog(now);
-    log_is_next_ = !message;
-    while (!message && !ended) message = snapshot_->Next(message_bytes_);
-    return message;
-  }
-
-  std::optional<Message> NextOfLog(MonoTime now) {
-    auto slice = engine_.ReadLog(log_.next(), message_bytes_);
-    ended = !slice.ok();
-    if (ended) return std::nullopt;
-    return log_.Advance(*std::move(slice), read, /*reports_commit=*/false, now);
-  }
-
-  engine::Engine& engine_;
-  const size_t message_bytes_;
-  replication::LogSource log_;
-  std::optional<replication::Feed> unanswered_;
-  std::optional<replication::SnapshotSource> snapshot_;
-  bool log_is_next_ = false;
-  bool rewinding_ = false;     // more keys are expected
-  std::deque<Message> found_;  // the answer to the last keys
+  const absl::Duration heartbeat_;
+  const bool refuses_;
+  FeedSource source_;
+  std::deque<Message> unsent_;
+  MonoTime sent_at_;
 };
 
 VirtualLinks::VirtualLinks(Surroundings surroundings,

@@ -1,6 +1,5 @@
 // VirtualLinks: the port Links on virtual streams. It stands for LinkTable and
-// the threads of its feeders; what a feed sends is decided by the product's
-// cursors.
+// its feeders; what a feed sends is decided by the product's FeedSource.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_LINKS_H_
@@ -15,7 +14,7 @@
 
 #include "engine/engine.h"
 #include "replication/protocol/options.h"
-#include "replication/stream/feed_sources.h"
+#include "replication/stream/feed_source.h"
 #include "replication/stream/links.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/world/streams.h"

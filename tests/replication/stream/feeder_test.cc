@@ -1,12 +1,13 @@
-// Tests of how the log is fed to replicas: to one (LogFeed), and to several at
+// Tests of how the log is fed to replicas: to one (Feeder), and to several at
 // once (LinkTable).
-#include "replication/stream/log_feed.h"
+#include "replication/stream/feeder.h"
 
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -24,8 +25,10 @@ class Replica final : public Link {
  public:
   bool Send(Message message) override {
     MutexLock lock(mu_);
+    while (full_ && !closed_) came_.Wait(mu_);
     if (closed_) return false;
-    if (std::holds_alternative<Welcome>(message)) return true;
+    sender_ = std::this_thread::get_id();
+    if (!std::holds_alternative<Records>(message)) return true;
     const auto& records = std::get<Records>(message);
     ++seen_;
     if (!records.records.empty()) {
@@ -33,17 +36,37 @@ class Replica final : public Link {
       last_ = records.last;
       ++with_records_;
     }
-    marks_ = {.sync = records.sync, .round = records.round};
+    marks_ = {.commit = records.commit, .round = records.round};
     came_.NotifyAll();
     return true;
   }
-  bool HasRoom() override { return true; }
+  bool HasRoom() override {
+    MutexLock lock(mu_);
+    return !full_;
+  }
   void Close() override {
     MutexLock lock(mu_);
     closed_ = true;
     came_.NotifyAll();
   }
 
+  void SetFull(bool full) {
+    MutexLock lock(mu_);
+    full_ = full;
+    came_.NotifyAll();
+  }
+  ReplicaAck ack() {
+    MutexLock lock(mu_);
+    return {.held = last_, .formed = true, .seen = seen_};
+  }
+  bool last_came_from_this_thread() {
+    MutexLock lock(mu_);
+    return sender_ == std::this_thread::get_id();
+  }
+  uint64_t commit() {
+    MutexLock lock(mu_);
+    return marks_.commit;
+  }
   // Waits until the replica has the log up to `last`.
   void Await(uint64_t last) {
     MutexLock lock(mu_);
@@ -83,68 +106,85 @@ class Replica final : public Link {
   bool in_order_ ABSL_GUARDED_BY(mu_) = true;
   Records marks_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
+  bool full_ ABSL_GUARDED_BY(mu_) = false;
+  std::thread::id sender_ ABSL_GUARDED_BY(mu_);
 };
 
-class LogFeedTest : public ::testing::Test {
+class FeederTest : public ::testing::Test {
  protected:
-  LogFeedTest()
-      : engine_(*engine::Engine::Open({.background = false}, nullptr, clock_,
-                                      nullptr)) {
+  static constexpr absl::Duration kHeartbeat = absl::Seconds(1);
+
+  // Returns when the replica is level at index 1, and the feeder's thread rests:
+  // only then can this thread send.
+  FeederTest() {
     engine_->OpenGate({});
-    feed_.Begin({1, NodeId{9}}, 0);
-    thread_ = std::thread([this] { feed_.Follow(/*level=*/true); });
+    Set();
+    do {
+      PaceAfter(kHeartbeat);
+    } while (!replica_->last_came_from_this_thread());
+    feeder_.Acknowledged(replica_->ack());
   }
-  ~LogFeedTest() override {
-    feed_.Close();
-    thread_.join();
-    EXPECT_TRUE(replica_.in_order());
+  ~FeederTest() override { EXPECT_TRUE(replica_->in_order()); }
+
+  uint64_t Set(size_t bytes = 1) {
+    return *engine_->Set("key", std::string(bytes, 'v'), {},
+                         MonoTime::InfiniteFuture());
+  }
+  bool PaceAfter(absl::Duration pause) {
+    clock_.Advance(pause);
+    return feeder_.Pace(kHeartbeat);
   }
 
-  uint64_t Set() {
-    return *engine_->Set("key", "value", {}, MonoTime::InfiniteFuture());
-  }
-
-  const SystemClock clock_;
-  const std::unique_ptr<engine::Engine> engine_;
+  ManualClock clock_;
+  const std::unique_ptr<engine::Engine> engine_ =
+      *engine::Engine::Open({.background = false}, nullptr, clock_, nullptr);
   FeedMarks marks_;
-  Replica replica_;
-  LogFeed feed_{{.heartbeat = absl::Minutes(10), .message_bytes = 64 << 10},
-                replica_,
-                *engine_,
-                clock_,
-                marks_};
-  std::thread thread_;
+  const std::shared_ptr<Replica> replica_ = std::make_shared<Replica>();
+  Feeder feeder_{replica_,
+                 {.answer = Welcome{.epoch = {1, NodeId{9}}}},
+                 /*message_bytes=*/64 << 10,
+                 *engine_,
+                 clock_,
+                 marks_};
 };
 
-TEST_F(LogFeedTest, WhatNobodyWaitsForComesAllTheSame) {
-  for (int i = 0; i < 1000; ++i) Set();
-  replica_.Await(1000);
+TEST_F(FeederTest, WhatNobodyWaitsForSharesTheMessageOfTheNextPace) {
+  const int before = replica_->with_records();
+  uint64_t last = 0;
+  for (int i = 0; i < 500; ++i) last = Set();
+  EXPECT_FALSE(PaceAfter(kPace / 2));
+  EXPECT_TRUE(PaceAfter(kPace / 2));
+  replica_->Await(last);
+  EXPECT_EQ(replica_->with_records(), before + 1);
 }
 
-TEST_F(LogFeedTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
+TEST_F(FeederTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
   for (int i = 0; i < 1000; ++i) {
     const uint64_t index = Set();
-    feed_.FlushNow();
-    replica_.Await(index);
-    feed_.Acknowledged(index, replica_.seen());
+    feeder_.FlushNow();
+    replica_->Await(index);
+    feeder_.Acknowledged(replica_->ack());
   }
+  EXPECT_TRUE(replica_->last_came_from_this_thread());
 }
 
-// The limit depends on the elapsed time, since other processes may use the
-// machine.
-TEST_F(LogFeedTest, WhileSomethingIsOnItsWayMoreGathers) {
-  constexpr int kSets = 500;  // far less than fits into a message
-  const MonoTime begun = clock_.Mono();
-  for (int i = 0; i < kSets; ++i) {
-    Set();
-    feed_.FlushNow();
+TEST_F(FeederTest, WhileSomethingIsOnItsWayMoreGathers) {
+  const int before = replica_->with_records();
+  const uint64_t first = Set();
+  feeder_.FlushNow();
+  replica_->Await(first);
+  uint64_t last = 0;
+  for (int i = 0; i < 500; ++i) {
+    last = Set();
+    feeder_.FlushNow();
   }
-  const absl::Duration took = clock_.Mono() - begun;
-  EXPECT_LE(replica_.with_records(), 3 + took / absl::Milliseconds(2));
-  replica_.Await(kSets);
+  EXPECT_EQ(replica_->last(), first);
+  feeder_.Acknowledged(replica_->ack());
+  replica_->Await(last);
+  EXPECT_EQ(replica_->with_records(), before + 2);
 }
 
-TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
+TEST_F(FeederTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
   constexpr int kWriters = 4;
   constexpr uint64_t kSets = 5000;
   std::vector<std::thread> writers;
@@ -152,30 +192,63 @@ TEST_F(LogFeedTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
     writers.emplace_back([&] {
       for (uint64_t i = 0; i < kSets; ++i) {
         Set();
-        feed_.FlushNow();
+        feeder_.FlushNow();
       }
     });
   }
-  while (replica_.last() < kWriters * kSets)
-    feed_.Acknowledged(replica_.last(), replica_.seen());
+  for (ReplicaAck ack; ack.held <= kWriters * kSets;) {
+    // A repeated one would be answered in any case.
+    if (std::exchange(ack, replica_->ack()) != ack) feeder_.Acknowledged(ack);
+  }
   for (std::thread& writer : writers) writer.join();
 }
 
-TEST_F(LogFeedTest, AMarkIsToldWithoutARecord) {
+TEST_F(FeederTest, AMarkIsToldWithoutARecord) {
   for (uint64_t round = 1; round <= 100; ++round) {
     marks_.round = round;
-    feed_.FlushNow();
-    replica_.AwaitRound(round);
-    feed_.Acknowledged(0, replica_.seen());
+    feeder_.FlushNow();
+    replica_->AwaitRound(round);
+    feeder_.Acknowledged(replica_->ack());
   }
 }
 
-TEST_F(LogFeedTest, WhatIsTooMuchForAnotherThreadIsLeftToTheFeeders) {
-  const std::string large(1 << 20, 'v');
-  const auto index =
-      engine_->Set("large", large, {}, MonoTime::InfiniteFuture());
-  feed_.FlushNow();
-  replica_.Await(*index);
+TEST_F(FeederTest, ACommitAloneWaitsForThePace) {
+  marks_.commit = 1;
+  feeder_.FlushNow();
+  EXPECT_EQ(replica_->commit(), 0u);
+  PaceAfter(kPace);
+  EXPECT_EQ(replica_->commit(), 1u);
+}
+
+TEST_F(FeederTest, AHeartbeatComesAfterSilenceOrWhenTheReplicaRepeatsItself) {
+  const uint64_t before = replica_->seen();
+  PaceAfter(kHeartbeat - kPace);
+  EXPECT_EQ(replica_->seen(), before);
+  PaceAfter(kPace);
+  EXPECT_EQ(replica_->seen(), before + 1);
+  feeder_.Acknowledged(replica_->ack());
+  EXPECT_EQ(replica_->seen(), before + 1) << "an answer is not answered";
+  feeder_.Acknowledged(replica_->ack());
+  EXPECT_EQ(replica_->seen(), before + 2);
+}
+
+TEST_F(FeederTest, WhatIsTooLargeIsLeftToItsOwnThread) {
+  const uint64_t index = Set(1 << 20);
+  feeder_.FlushNow();
+  replica_->Await(index);
+  EXPECT_FALSE(replica_->last_came_from_this_thread());
+}
+
+TEST_F(FeederTest, OnlyItsOwnThreadWaitsForAReplicaThatDoesNotRead) {
+  replica_->SetFull(true);
+  uint64_t last = 0;
+  for (int i = 0; i < 3; ++i) {
+    last = Set();
+    feeder_.FlushNow();
+    PaceAfter(kPace);
+  }
+  replica_->SetFull(false);
+  replica_->Await(last);
 }
 
 // --- Several replicas
@@ -261,7 +334,7 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
     last = set(1);
     links.SendLogNow();
     live->Await(last);
-    links.Acknowledged(link, last, live->seen());
+    links.Acknowledged(link, live->ack());
   }
   EXPECT_EQ(returned->last(), 0u) << "somebody has waited for the disk";
   disk.Answer();
@@ -282,14 +355,18 @@ TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   LinkTable links(options, *engine, *transport, handler, clock, marks);
   const auto mute = std::make_shared<Replica>();
   const auto fed = std::make_shared<Replica>();
+  const auto refused = std::make_shared<Replica>();
+  links.Feed({links.Accept(refused), Refused{}, {}});
   links.Accept(mute);
   links.Feed({links.Accept(fed), Welcome{.epoch = {1, NodeId{9}}}, {}});
   clock.Advance(options.dial_timeout);
   links.Reap();
   EXPECT_FALSE(mute->closed());
+  EXPECT_FALSE(refused->closed());
   clock.Advance(options.tick());
   links.Reap();
   EXPECT_TRUE(mute->closed());
+  EXPECT_TRUE(refused->closed());
   EXPECT_FALSE(fed->closed());
   links.CloseAll();
 }

@@ -1,0 +1,138 @@
+#include "replication/stream/feed_source.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <variant>
+
+namespace vigil::replication {
+namespace {
+
+// How many messages of the log may be sent between two pieces of the snapshot, so
+// that both make progress. One would not do: writers may be faster, and the
+// unsent log would keep growing.
+constexpr int kLogMessagesMax = 16;
+
+}  // namespace
+
+FeedSource::Progress FeedSource::SendNext(const Wanted& wanted, Send send) {
+  switch (phase_) {
+    case Phase::kAnswer:
+      return Answer(send);
+    case Phase::kSnapshot:
+      return SendSnapshot(wanted, send);
+    case Phase::kRewind:
+      return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kLevel
+                                                               : kEnded;
+    case Phase::kLog:
+      return SendLog(wanted, send);
+    case Phase::kRefused:
+      break;
+  }
+  return kLevel;
+}
+
+FeedSource::Progress FeedSource::Answer(Send send) {
+  if (const Refused* refused = std::get_if<Refused>(&feed_.answer)) {
+    phase_ = Phase::kRefused;
+    return send(*refused) ? kLevel : kEnded;
+  }
+  Welcome& welcome = std::get<Welcome>(feed_.answer);
+  phase_ = welcome.rewind ? Phase::kRewind : Phase::kLog;
+  if (welcome.full) BeginSnapshot(welcome);
+  epoch_ = welcome.epoch;
+  next_ = welcome.from + 1;
+  return send(std::move(welcome)) ? kBehind : kEnded;
+}
+
+// --- A full sync, and a rewind
+
+// Begins or resumes the snapshot, and completes `welcome` with where it begins.
+void FeedSource::BeginSnapshot(Welcome& welcome) {
+  auto snapshot = engine_.NewSnapshotIterator(
+      welcome.resumed ? std::optional(feed_.staged.at) : std::nullopt);
+  // Configurations that were recorded after the Welcome was decided come only
+  // with the log, so the log must begin no later than that.
+  if (!welcome.resumed)
+    welcome.from = std::min(snapshot->begin_index(), welcome.target);
+  welcome.snapshot_begin = snapshot->begin();
+  welcome.hash_seed = snapshot->hash_seed();
+  welcome.keys = engine_.status().keys;
+  if (welcome.resumed && feed_.staged.snapshot_complete) return;
+  snapshot_ = std::move(snapshot);
+  phase_ = Phase::kSnapshot;
+}
+
+FeedSource::Progress FeedSource::SendSnapshot(const Wanted& wanted, Send send) {
+  if (snapshot_->done()) {
+    snapshot_.reset();
+    phase_ = Phase::kLog;
+    return send(EntriesEnd{engine_.visible_index()}) ? kBehind : kEnded;
+  }
+  std::string records = snapshot_->Next(message_bytes_);
+  if (!records.empty() &&
+      !send(Entries{std::move(records), snapshot_->at(), snapshot_->floor()}))
+    return kEnded;
+  Progress log = kBehind;
+  for (int i = 0; i < kLogMessagesMax && log == kBehind; ++i)
+    log = SendLog(wanted, send);
+  return log == kEnded ? kEnded : kBehind;
+}
+
+bool FeedSource::AnswerKeys(const RewindKeys& keys, Send send) {
+  if (phase_ != Phase::kRewind) return false;
+  if (!keys.more) phase_ = Phase::kLog;
+  bool sent = true;
+  const absl::Status found =
+      engine_.LookUp(keys.records, message_bytes_, [&](std::string records) {
+        return sent = send(Entries{std::move(records)});
+      });
+  return found.ok() && sent && send(EntriesEnd{engine_.visible_index()});
+}
+
+// --- The log
+
+FeedSource::Progress FeedSource::SendLog(const Wanted& wanted, Send send) {
+  const uint64_t last = engine_.last_index();
+  auto slice = engine_.ReadLog(next_, message_bytes_);
+  return slice.ok() ? SendSlice(*std::move(slice), last, wanted, send) : kEnded;
+}
+
+FeedSource::Progress FeedSource::SendRecent(const Wanted& wanted, Send send) {
+  const uint64_t last = engine_.last_index();
+  auto slice = engine_.ReadRecentLog(next_, message_bytes_);
+  return slice ? SendSlice(*std::move(slice), last, wanted, send) : kBehind;
+}
+
+FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice,
+                                           uint64_t last, const Wanted& wanted,
+                                           Send send) {
+  Records records = Heartbeat(wanted.read);
+  const bool awaited = records.sync > reported_.sync ||
+                       records.round > reported_.round ||
+                       records.read > reported_.read ||
+                       (wanted.commit && records.commit > reported_.commit);
+  if (slice.records.empty() && !awaited && !wanted.heartbeat) return kLevel;
+  reported_ = records;
+  if (!slice.records.empty()) {
+    records.first = slice.first;
+    records.last = slice.last;
+    records.records = std::move(slice.records);
+    next_ = records.last + 1;
+  }
+  if (!send(std::move(records))) return kEnded;
+  return next_ > last ? kLevel : kBehind;
+}
+
+// A message with the current marks and without records.
+Records FeedSource::Heartbeat(const ReadMark& read) const {
+  return {.epoch = epoch_,
+          .commit = marks_.commit,
+          .end = std::max<uint64_t>(engine_.last_index(), marks_.master_last),
+          .sync = marks_.sync,
+          .round = marks_.round,
+          .read = read.read,
+          .read_index = read.index};
+}
+
+}  // namespace vigil::replication
