@@ -87,7 +87,7 @@ void ActionExecutor::Execute(OpenGate& action) {
   // Before the epoch's first record can be read: its reader must know the
   // epoch.
   publisher_.snapshot().SetHistory(core_.state().history);
-  engine_.OpenGate(markers);
+  engine_.WakeOnPersisted(engine_.OpenGate(markers));
 }
 
 void ActionExecutor::Execute(ReopenGate&) { engine_.OpenGate({}); }
@@ -102,6 +102,7 @@ void ActionExecutor::Execute(ReplicateDurably&) {
 void ActionExecutor::Execute(AppendConfiguration& action) {
   const uint64_t index = engine_.AppendMarker(
       {engine::RecordType::kConfiguration, std::move(action.record)});
+  engine_.WakeOnPersisted(index);
   outcomes_.push_back(ConfigurationAppended{index});
 }
 

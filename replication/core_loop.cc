@@ -14,7 +14,9 @@ constexpr int kEventsPerTurnMax = 16;
 
 }  // namespace
 
-void CoreLoop::Start(std::function<void()> on_tick) {
+void CoreLoop::Start(std::function<void()> on_tick,
+                     std::function<bool()> is_watched) {
+  is_watched_ = std::move(is_watched);
   {
     const MutexLock turn(turn_);  // links may exist already
     driver_.dropped().Recover();
@@ -71,7 +73,8 @@ CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
 // Returns when it must be called again, unless progress() moves before.
 MonoTime CoreLoop::FollowLog(const Glimpse& core) {
   if (clock_.Mono() < pace_at_) return pace_at_;
-  if (!links_.feeds() && !core.is_master) return MonoTime::InfiniteFuture();
+  if (!links_.feeds() && !(core.is_master && is_watched_()))
+    return MonoTime::InfiniteFuture();
   // Armed before the last look, so that nothing after the look is missed.
   if (engine_.appended().Seen() == appended_) engine_.ArmFollower();
   const uint64_t appended = engine_.appended().Seen();

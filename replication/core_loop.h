@@ -13,6 +13,8 @@
 //      ▲                                                         │
 //      └──────────────────── no record for kPace ────────────────┘
 //
+// If there is no replica, and nobody watches the commits, records do not wake it.
+//
 // Thread-safe. The arguments of the constructor must outlive it.
 #ifndef VIGIL_REPLICATION_CORE_LOOP_H_
 #define VIGIL_REPLICATION_CORE_LOOP_H_
@@ -45,7 +47,8 @@ class CoreLoop {
         driver_(driver),
         links_(links) {}
 
-  void Start(std::function<void()> on_tick);
+  // The arguments are those of Replicator::Start.
+  void Start(std::function<void()> on_tick, std::function<bool()> is_watched);
   // Closes the inbox, and returns when no thread runs the core or ever will.
   void Stop();
   // For a network thread that has put a message into the inbox.
@@ -76,6 +79,7 @@ class CoreLoop {
   Mutex turn_;
   CoreDriver& driver_;
   LinkTable& links_;
+  std::function<bool()> is_watched_;
   // Of the loop's own thread: engine.appended() when it last followed the log,
   // and the earliest time to do that again.
   uint64_t appended_ = 0;

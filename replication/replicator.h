@@ -62,9 +62,14 @@ class Replicator final : public MemberPort, public LinkAcceptor {
              DroppedOptions dropped = {});
   ~Replicator() override;
 
-  // `on_tick` is called with each tick, and must not block. It may be empty.
-  void Start(std::function<void()> on_tick = nullptr) {
-    loop_.Start(std::move(on_tick));
+  // `on_tick` is called with each tick. It may be empty. `is_watched` says whether
+  // somebody needs each commit soon, without asking for it. If not, a master
+  // without replicas commits when a caller asks, and with each tick. Notify
+  // engine.progress() when it becomes true. Neither may block.
+  void Start(
+      std::function<void()> on_tick = nullptr,
+      std::function<bool()> is_watched = [] { return true; }) {
+    loop_.Start(std::move(on_tick), std::move(is_watched));
   }
   void Stop();  // idempotent
   // Does not wait. One caller at a time. REQUIRES: only priority, the two

@@ -136,7 +136,7 @@ void EngineGroup::Open(Node& node) {
                      .listener = [&node](const DroppedReport& report) {
                        if (node.on_dropped) node.on_dropped(report);
                      }});
-  node.replicator->Start();
+  node.replicator->Start(nullptr, [this] { return options_.watched; });
   network_.Listen(node.address, *node.replicator);
 }
 

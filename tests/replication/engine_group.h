@@ -27,6 +27,7 @@ struct GroupOptions {
   // thread.
   engine::EngineOptions engine{.shards = 16};
   bool without_disk = false;
+  bool watched = true;  // see Replicator::Start
   // The parent of the nodes' folders for dropped writes; empty: in memory.
   std::string folder;
 };

@@ -140,6 +140,24 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
   }
 }
 
+// No tick comes here either.
+TEST(Replicator, AnOnlyVoterThatNobodyWatchesCommitsWhenItIsAsked) {
+  for (const bool without_disk : {false, true}) {
+    GroupOptions options;
+    options.members = 1;
+    options.without_disk = without_disk;
+    options.watched = false;
+    options.replication.heartbeat = absl::Minutes(10);
+    EngineGroup group(options);
+    group.Bootstrap();
+    for (int i = 0; i < 100; ++i) {
+      const uint64_t last = group[0].Set("key", "value");
+      group[0].replicator->AskQuorum();
+      ASSERT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30)));
+    }
+  }
+}
+
 TEST(Replicator, TheCommitPointStandsStillWithoutAQuorumAndEndsWithItsEpoch) {
   EngineGroup group;
   group.Bootstrap();

@@ -147,7 +147,11 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
   if (absl::Status s = OpenServices(); !s.ok()) return s;
-  replicator->Start([this] { Tick(); });
+  replicator->Start([this] { Tick(); },
+                    [this] {
+                      return changes->has_subscribers() ||
+                             commands->admission().has_bounds();
+                    });
   started_ = true;
   // Before the sentinel starts, which would compete with it.
   if (promotion) {
@@ -471,8 +475,9 @@ bool NodeParts::ApplyOptions(const Options& changed,
                              const OptionChanges& asked) {
   engine->SetOptions(MakeEngineOptions(changed));
   const bool must_save = memory_limit->Change(changed, asked);
-  replicator->SetOptions(MakeReplicationOptions(changed, options));
   commands->SetBounds(BoundsIn(changed));
+  // After the bounds: this wakes the replicator, which asks whether there are any.
+  replicator->SetOptions(MakeReplicationOptions(changed, options));
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
   return must_save;
 }

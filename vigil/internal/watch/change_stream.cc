@@ -80,6 +80,7 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
     state_->watchers.push_back(added);
     state_->Wake();
   }
+  source_.engine.progress().Notify();
   return Subscription([state = state_, added] {
     added->gate.Close();
     MutexLock lock(state->mu);
@@ -114,12 +115,18 @@ absl::Status ChangeStream::Poll(ChangePoll::Request request) {
       loads > kLoadsMax)
     return absl::UnavailableError("too many clients are watching; try again");
   state_->polls.push_back(added);
+  source_.engine.progress().Notify();
   return absl::OkStatus();
 }
 
 void ChangeStream::Wake() {
   MutexLock lock(state_->mu);
   if (!state_->watchers.empty() || !state_->polls.empty()) state_->Wake();
+}
+
+bool ChangeStream::has_subscribers() const {
+  MutexLock lock(state_->mu);
+  return !state_->watchers.empty() || !state_->polls.empty();
 }
 
 void ChangeStream::Retry() { state_->worker.Retry(); }

@@ -59,6 +59,8 @@ class ChangeStream {
   // To be called when the facts have changed: more is committed, or a full sync
   // has begun or ended. Does not block, and does nothing without subscribers.
   void Wake();
+  // Whether Wake() is needed. A new subscriber notifies engine.progress().
+  bool has_subscribers() const;
   // As Worker::Retry.
   void Retry();
 

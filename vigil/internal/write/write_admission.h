@@ -65,6 +65,7 @@ class WriteAdmission {
 
   // Replaces WriterOptions::bounds.
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
+  bool has_bounds() const { return bounds_.Load().any(); }
 
   // Refuses all writes from now on, with kCancelled.
   void Close() { closed_ = true; }
