@@ -73,7 +73,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   }
   void Stop();  // idempotent
   // Does not wait. One caller at a time. REQUIRES: only priority, the two
-  // min_replicas_ options, link_timeout and isolation_timeout have changed.
+  // min_replicas_ options, heartbeat, link_timeout and isolation_timeout have changed.
   void SetOptions(const Options& options);
 
   // --- MemberPort
@@ -146,7 +146,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // the same before and after a read of data and log_facts(), they match.
   uint64_t switches() const { return snapshot().switches(); }
   // Each answer to the questions below comes once, at the deadline at the
-  // latest (to within a heartbeat), in a turn or from Stop(). None comes after
+  // latest (to within a tick), in a turn or from Stop(). None comes after
   // GiveUpRead(), unless it is under way. Answers must not block or call back
   // in. kBusy, at once and on the caller's thread: too many questions wait
   // already.
@@ -167,7 +167,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
 
   // --- For operators. Changes who the members are (configuration.h has the
   // steps). The answer comes once, at the deadline at the latest (to within
-  // a heartbeat), as for AskRead:
+  // a tick), as for AskRead:
   //   kFailedPrecondition  this node is not the master
   //   kUnavailable         another change is under way; or, until the deadline,
   //                        the newcomer did not follow or had not caught up, or

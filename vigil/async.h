@@ -251,7 +251,7 @@ class Async : public Collections<Async> {
                                    Done<std::string> done) = 0;
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
-  // may be reported a heartbeat late, or a second late while the disk of this
+  // may be reported 100 ms late, or a second late while the disk of this
   // node hangs. kUnknown: `read` threw an exception.
   virtual AsyncOperation Read(const Freshness& freshness,
                               std::function<void()> read, Duration timeout,

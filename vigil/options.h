@@ -46,6 +46,7 @@ struct SentinelOptions {
 
   // How long a node may be silent before this sentinel considers it down. A
   // shorter time fails over sooner, but also suspects a busy machine sooner.
+  // An idle group sends ten heartbeats in this time, and at least one a second.
   // Range: 50 ms to 1 h.
   Duration down_after = absl::Seconds(1);
 
@@ -232,7 +233,7 @@ struct Options {
   uint64_t max_unreplicated_operations = 0;
   // Bytes that these records take in the log. Range: any.
   uint64_t max_unreplicated_bytes = 0;
-  // Age of the oldest of these records, to within a heartbeat. Range: 0, or
+  // Age of the oldest of these records, to within 100 ms. Range: 0, or
   // 10 ms to 1 h.
   Duration max_unreplicated_time = absl::ZeroDuration();
 
@@ -419,9 +420,8 @@ struct OptionChanges {
   std::optional<size_t> slow_log_length = {};
 
   std::optional<int> priority = {};
-  // Those of SentinelOptions. The time-outs of replication follow down_after,
-  // but its heartbeat stays as it was at Open. So they do not fall below a
-  // second, or below the down_after of Open if that is less.
+  // Those of SentinelOptions. The heartbeat and the time-outs of replication
+  // follow down_after.
   std::optional<Duration> down_after = {};
   std::optional<Duration> failover_timeout = {};
   std::optional<int> quorum = {};  // 0: a majority

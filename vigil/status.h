@@ -139,7 +139,7 @@ struct ReplicaStatus {
 struct UnreplicatedStatus {
   uint64_t operations = 0;  // records; a batch is one record
   uint64_t bytes = 0;       // their size in the log
-  absl::Duration age;       // of the oldest record, to within a heartbeat
+  absl::Duration age;       // of the oldest record, to within 100 ms
 };
 
 // Counts of forwarded writes (Options::forward_writes) since the node started.

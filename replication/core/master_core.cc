@@ -94,6 +94,12 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   if (!Votes(id)) replicas_.erase(it);
 }
 
+void MasterCore::ExcuseSilence(absl::Duration silence, MonoTime now) {
+  for (auto& [id, replica] : replicas_) {
+    if (now - replica.heard <= silence) replica.heard = now;
+  }
+}
+
 bool MasterCore::IsIsolated(MonoTime now, absl::Duration timeout) const {
   return !configuration_.IsCommitQuorum([&](const Member& member) {
     return member.id == self_ || now - replicas_.at(member.id).heard <= timeout;

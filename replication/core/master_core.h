@@ -72,6 +72,9 @@ class MasterCore {
   // long.
   void OnUnlinked(NodeId id, bool silent = false);
 
+  // Replicas that were heard within `silence` count as heard `now`.
+  void ExcuseSilence(absl::Duration silence, MonoTime now);
+
   // Whether fewer than C members, the master included, gave a sign of life
   // within `timeout`.
   bool IsIsolated(MonoTime now, absl::Duration timeout) const;

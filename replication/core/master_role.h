@@ -49,6 +49,9 @@ class MasterRole {
   // `silent`: as in MasterCore::OnUnlinked. An unknown link is ignored.
   void Unlink(LinkId link, bool silent = false);
   void CloseSilentLinks(MonoTime now, Actions& actions);
+  void ExcuseSilence(absl::Duration silence, MonoTime now) {
+    core_.ExcuseSilence(silence, now);
+  }
   // `last` is the end of the log. REQUIRES: `link` is in links().
   void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now,
              Actions& actions);

@@ -10,6 +10,10 @@
 namespace vigil::replication {
 namespace {
 
+// A heartbeat that comes this long after the last acknowledgement is answered. It
+// is half the heartbeat of a master with the default options.
+constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
+
 // Before the first change of members, other members in the options are a
 // mistake. Returns its description, or nothing.
 std::string MembersMismatch(const Configuration& mine,
@@ -306,9 +310,10 @@ void ReplicaCore::OnRecords(
   if (records.records.empty()) {  // a heartbeat
     if (!linked()) return;
     // The replica's own heartbeat goes out now rather than at a tick: both nodes
-    // are awake anyway.
+    // are awake anyway. The master's heartbeat may be quicker than this node's.
     const bool due =
-        !stream_.switched && now - acked_ >= options_.heartbeat / 2;
+        !stream_.switched &&
+        now - acked_ >= std::min(options_.heartbeat / 2, kAnswerAfter);
     if (new_round || due) Acknowledge(progress, now, actions);
     return Sync(std::min(records.sync, progress.last), actions);
   }

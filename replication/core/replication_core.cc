@@ -182,6 +182,13 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
 }
 
 void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
+  // The peers were right to be silent for the old heartbeat, whatever the new
+  // time-outs say.
+  if (event.options.heartbeat < options_.heartbeat) {
+    stalled_until_ = now;
+    replica_.OnStalled(now);
+    if (master_) master_->ExcuseSilence(2 * options_.heartbeat, now);
+  }
   // Writes obey a new number before the next tick. The count by the old number ends
   // the grace period of a new master that had enough replicas.
   const bool recount = master_ && event.options.min_replicas_to_write !=

@@ -31,8 +31,12 @@ struct Options {
   // was opened with `join`.
   std::vector<Member> listed;
   std::optional<AutopilotOptions> autopilot = {};
-  // The interval of heartbeats on a quiet stream, in both directions.
+  // The interval of heartbeats on a quiet stream, in both directions. If the two
+  // ends differ, the slower one answers the heartbeats of the other.
   absl::Duration heartbeat = absl::Milliseconds(100);
+  // Deadlines, redials and the end of a sync wait for a tick, so ticks do not
+  // slow down with the heartbeat beyond this.
+  absl::Duration tick_max = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that
   // is catching up doubles its timeout each time, up to 16 times this.
   absl::Duration link_timeout = absl::Seconds(1);
@@ -63,8 +67,14 @@ struct Options {
     return std::max(dial_timeout, link_timeout);
   }
   // How often the core is told that time has passed.
-  absl::Duration tick() const { return heartbeat / 2; }
+  absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };
+
+// The heartbeat of a node that draws conclusions from a silence of `timeout`: by
+// then five are missing.
+inline absl::Duration HeartbeatFor(absl::Duration timeout) {
+  return std::clamp(timeout / 5, absl::Milliseconds(5), absl::Seconds(1));
+}
 
 }  // namespace vigil::replication
 

@@ -17,7 +17,7 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
 void LinkTable::Dial(LinkId link, const std::string& address, Hello hello) {
   outbound_[link] =
       std::make_unique<AckSender>(transport_.Dial(address, link, handler_),
-                                  std::move(hello), options_.heartbeat);
+                                  std::move(hello), options_.tick());
 }
 
 void LinkTable::Feed(replication::Feed feed) {

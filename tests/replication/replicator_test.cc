@@ -128,7 +128,8 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
   GroupOptions options;
   options.members = 1;
   options.without_disk = true;
-  options.replication.heartbeat = absl::Minutes(10);
+  options.replication.heartbeat = options.replication.tick_max =
+      absl::Minutes(10);
   EngineGroup group(options);
   group.Bootstrap();
   for (int i = 0; i < 4; ++i) {
@@ -140,6 +141,24 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
   }
 }
 
+TEST(Replicator, ReplicasGetRecordsAndTheirCommitWithoutATick) {
+  GroupOptions options = Patient();
+  options.watched = false;
+  options.replication.heartbeat = options.replication.tick_max =
+      absl::Minutes(10);
+  EngineGroup group(options);
+  group.Bootstrap();
+  for (int i = 0; i < 20; ++i) {
+    const uint64_t last = group[0].Set("key", "value");
+    for (const size_t replica : {1, 2}) {
+      ASSERT_TRUE(group.Eventually([&] {
+        return group[replica].engine->last_index() == last &&
+               group[replica].replicator->log_facts().commit == last;
+      }));
+    }
+  }
+}
+
 // No tick comes here either.
 TEST(Replicator, AnOnlyVoterThatNobodyWatchesCommitsWhenItIsAsked) {
   for (const bool without_disk : {false, true}) {
@@ -147,7 +166,8 @@ TEST(Replicator, AnOnlyVoterThatNobodyWatchesCommitsWhenItIsAsked) {
     options.members = 1;
     options.without_disk = without_disk;
     options.watched = false;
-    options.replication.heartbeat = absl::Minutes(10);
+    options.replication.heartbeat = options.replication.tick_max =
+        absl::Minutes(10);
     EngineGroup group(options);
     group.Bootstrap();
     for (int i = 0; i < 100; ++i) {

@@ -459,6 +459,20 @@ TEST(Mastering, ANewNumberOfReplicasHoldsBeforeTheNextTick) {
   EXPECT_FALSE(core->lacks_replicas());
 }
 
+TEST(Mastering, ShorterTimeOutsDoNotCountTheSilenceOfTheOldHeartbeat) {
+  TestMaster core({.heartbeat = absl::Seconds(1),
+                   .link_timeout = absl::Seconds(30),
+                   .isolation_timeout = absl::Seconds(15)});
+  core.Receive(1, HelloOf("b"));
+  core.Acked(1, 10);
+  core.TickAt(1050);
+  core.Step(OptionsChanged{});
+  EXPECT_EQ(Find<CloseLink>(core.TickAt(1100)), nullptr);
+  EXPECT_FALSE(core->is_isolated());
+  core.TickAt(1600);
+  EXPECT_TRUE(core->is_isolated());
+}
+
 // --- Replica
 
 TEST(Following, AFenceInMidSyncFallsBackToTheOldDataSet) {
@@ -472,6 +486,16 @@ TEST(Following, AFenceInMidSyncFallsBackToTheOldDataSet) {
   EXPECT_EQ(core.view().position, (Position{E(1), 10}));
   EXPECT_EQ(core->state().history, before.history);
   EXPECT_EQ(core.Promote(core.RequestFor(E(3))), "");
+}
+
+TEST(Following, AReplicaWithASlowHeartbeatAnswersAQuickOne) {
+  TestReplica core;
+  core.Step(OptionsChanged{{.heartbeat = absl::Seconds(1)}});
+  for (const int ms : {100, 200, 300}) {
+    core.now = At(ms);
+    EXPECT_NE(Find<SendAck>(core.FromUpstream(Records{.epoch = E(2)})),
+              nullptr);
+  }
 }
 
 TEST(Following, WhatALinkThatWasGivenUpStillBringsIsIgnored) {

@@ -296,8 +296,7 @@ replication::Options Process::MemberOptions() const {
                     profile.unclean_elections};
   to.listed = Listed().members;
   to.isolation_timeout = profile.down_after / 2;
-  to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
-                            absl::Milliseconds(100));
+  to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
   to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
   to.message_bytes = profile.message_bytes;
   to.protocol = protocol_;

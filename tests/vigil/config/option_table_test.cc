@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/control/live_options.h"
 
 namespace vigil {
@@ -106,19 +105,6 @@ TEST(LiveOptions, RangesFollowThePresentMembers) {
   EXPECT_FALSE(live.Set({.min_replicas_to_write = 2}, 2).ok());
   EXPECT_TRUE(live.Set({.min_replicas_to_write = 2}, 3).ok());
   EXPECT_TRUE(live.Set({.priority = 1}, 2).ok()) << "the group has shrunk";
-}
-
-TEST(LiveOptions, TimeOutsOfReplicationStayAboveItsHeartbeat) {
-  const auto with = [](absl::Duration down_after) {
-    return MakeReplicationOptions(WithChanges({}, {.down_after = down_after}),
-                                  {});
-  };
-  EXPECT_EQ(with(absl::Seconds(8)).link_timeout, absl::Seconds(8));
-  EXPECT_EQ(with(absl::Seconds(8)).isolation_timeout, absl::Seconds(4));
-  const replication::Options quick = with(absl::Milliseconds(50));
-  EXPECT_EQ(quick.heartbeat, absl::Milliseconds(100));
-  EXPECT_EQ(quick.link_timeout, absl::Seconds(1));
-  EXPECT_EQ(quick.isolation_timeout, absl::Milliseconds(500));
 }
 
 }  // namespace

@@ -63,23 +63,9 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;
   to.isolation_timeout = options.isolation_timeout.value_or(down_after / 2);
-  // A master that misses five heartbeats considers itself isolated.
-  to.heartbeat = std::clamp(to.isolation_timeout / 5, absl::Milliseconds(5),
-                            absl::Milliseconds(100));
+  to.heartbeat = replication::HeartbeatFor(
+      std::min<absl::Duration>(to.isolation_timeout, to.min_replicas_max_lag));
   to.link_timeout = std::max(down_after, 10 * to.heartbeat);
-  return to;
-}
-
-replication::Options MakeReplicationOptions(const Options& options,
-                                            const Options& opened) {
-  const replication::Options first = MakeReplicationOptions(opened);
-  replication::Options to = MakeReplicationOptions(options);
-  to.heartbeat = first.heartbeat;
-  to.link_timeout =
-      std::max<absl::Duration>(options.sentinel.down_after, 10 * to.heartbeat);
-  to.isolation_timeout =
-      std::max(to.isolation_timeout,
-               std::min(first.isolation_timeout, 5 * to.heartbeat));
   return to;
 }
 

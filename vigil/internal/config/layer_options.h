@@ -26,11 +26,6 @@ size_t ForwardedBytesMax(const Options& options);
 
 engine::EngineOptions MakeEngineOptions(const Options& options);
 replication::Options MakeReplicationOptions(const Options& options);
-// For a node that was opened with `opened`, and has `options` now. Its streams
-// keep their heartbeat, and its peers theirs, so no time-out falls below what
-// that heartbeat allows.
-replication::Options MakeReplicationOptions(const Options& options,
-                                            const Options& opened);
 // `member` knows the identity of this node, and the present members of the
 // group.
 sentinel::Options MakeSentinelOptions(const Options& options,

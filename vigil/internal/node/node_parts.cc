@@ -477,7 +477,7 @@ bool NodeParts::ApplyOptions(const Options& changed,
   const bool must_save = memory_limit->Change(changed, asked);
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.
-  replicator->SetOptions(MakeReplicationOptions(changed, options));
+  replicator->SetOptions(MakeReplicationOptions(changed));
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
   return must_save;
 }
