@@ -10,19 +10,6 @@
 namespace vigil::replication {
 namespace {
 
-// The watchdog's next pause, from what LoopHandoff showed at its last two looks.
-// A look costs an idle node about as much as an event, so the watchdog looks once
-// for several of them. With a short down_after there are more pings, and so more
-// looks.
-absl::Duration NextWatchdogPause(absl::Duration pause, uint64_t before,
-                                 uint64_t seen) {
-  constexpr absl::Duration kMin = GrpcLoop::kWatchdogPeriod;
-  constexpr uint64_t kEventsPerLook = 16;
-  if (LoopHandoff::IsWorking(seen)) return kMin;
-  const bool many = LoopHandoff::Pieces(before, seen) > kEventsPerLook;
-  return std::clamp(many ? pause / 2 : pause * 2, kMin, 10 * kMin);
-}
-
 // A call of a method that no service has. gRPC 1.51 by itself leaves it unanswered.
 // It deletes itself at its end.
 class UnknownCall {
@@ -138,6 +125,10 @@ void GrpcLoop::Poll() {
   bool ok = false;
   while (queue_->Next(&tag, &ok)) {
     const uint64_t work = handoff_.Begin();
+    if (watchdog_sleeps_) {
+      MutexLock lock(mu_);
+      if (watchdog_sleeps_.exchange(false)) changed_.NotifyAll();
+    }
     static_cast<GrpcEvent*>(tag)->done(ok);
     if (!handoff_.End(work)) return;
   }
@@ -157,12 +148,16 @@ bool GrpcLoop::RunWatchdog() {
   }
   has_watchdog_ = true;
   uint64_t seen = 0;
-  absl::Duration pause = kWatchdogPeriod;
+  absl::Duration pause = LoopHandoff::kPauseMin;
   while (!ended_) {
-    changed_.WaitUntil(mu_, clock.Mono() + pause);
+    // Either the poller sees this flag, or this thread sees its work.
+    watchdog_sleeps_ = pause == absl::InfiniteDuration();
+    if (!watchdog_sleeps_ || !handoff_.HasWorkedSince(seen))
+      changed_.WaitUntil(mu_, clock.Mono() + pause);
+    watchdog_sleeps_ = false;
     const uint64_t before = seen;
     if (!handoff_.TakeIfStuck(seen)) {
-      pause = NextWatchdogPause(pause, before, seen);
+      pause = LoopHandoff::NextPause(pause, before, seen);
       continue;
     }
     // Another thread must be the watchdog now.

@@ -1,7 +1,7 @@
 // GrpcLoop: does all network work of a node, one event after the other.
 //
 //   poller:    waits for an event ─▶ does what it asks for ─▶ waits ...
-//   watchdog:  checks now and then whether the poller still waits or works
+//   watchdog:  checks now and then whether the poller is stuck; sleeps if no events come
 //   the rest:  begins writes (grpc_writer.h), or asks the poller, with Post()
 //
 // gRPC has one queue for the events of all calls here, and one thread that
@@ -12,7 +12,9 @@
 //
 // An event's handler may block, for example on a hanging disk. The watchdog then
 // becomes the poller, so the other calls go on (loop_handoff.h). So a handler
-// may run while an earlier one of the same stream is still returning.
+// may run while an earlier one of the same stream is still returning. A handler
+// holds up the others for about as long as eight events take to come: 10 to 330 ms.
+// With a short down_after there are more pings, so the watchdog is quicker.
 //
 // Thread-safety: thread-safe.
 // Lifetime: all calls to other nodes must have ended before it is destroyed.
@@ -29,7 +31,6 @@
 #include <thread>
 #include <vector>
 
-#include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 #include "replication/dns/resolver.h"
@@ -47,10 +48,6 @@ struct GrpcEvent {
 
 class GrpcLoop {
  public:
-  // How long a handler may hold up the other calls: once or twice this while
-  // there are many events, and up to eleven times while there are few.
-  static constexpr absl::Duration kWatchdogPeriod = absl::Milliseconds(10);
-
   GrpcLoop();
   ~GrpcLoop();
 
@@ -100,6 +97,7 @@ class GrpcLoop {
   std::unique_ptr<grpc::Server> server_;
   LoopHandoff handoff_;
   std::atomic<std::thread::id> poller_;
+  std::atomic<bool> watchdog_sleeps_{false};  // written under mu_
 
   Mutex mu_;
   CondVar changed_;

@@ -12,13 +12,19 @@
 #ifndef VIGIL_REPLICATION_NET_LOOP_HANDOFF_H_
 #define VIGIL_REPLICATION_NET_LOOP_HANDOFF_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
+
+#include "absl/time/time.h"
 
 namespace vigil::replication {
 
 class LoopHandoff {
  public:
+  static constexpr absl::Duration kPauseMin = absl::Milliseconds(10);
+  static constexpr absl::Duration kPauseMax = absl::Milliseconds(320);
+
   // The holder begins a piece of work. Returns the number of that piece.
   uint64_t Begin() { return ++state_; }
 
@@ -36,14 +42,23 @@ class LoopHandoff {
     return stuck && End(now);
   }
 
-  // What the values of `seen` say: whether the holder was working, and about how
-  // many pieces it did between two calls.
-  static bool IsWorking(uint64_t seen) { return seen % 2 == 1; }
-  static uint64_t Pieces(uint64_t before, uint64_t seen) {
-    return (seen - before) / 2;
+  bool HasWorkedSince(uint64_t seen) const { return state_ != seen; }
+
+  // The watchdog's next pause, from what it has seen before and after `pause`.
+  // A look costs an idle node about as much as a piece of work, so it looks once
+  // for several of them. Infinite: until the holder begins the next one.
+  static absl::Duration NextPause(absl::Duration pause, uint64_t before,
+                                  uint64_t seen) {
+    constexpr uint64_t kPiecesPerLook = 8;
+    if (IsWorking(seen)) return kPauseMin;
+    if (seen == before && pause >= kPauseMax) return absl::InfiniteDuration();
+    const bool many = (seen - before) / 2 > kPiecesPerLook;
+    return std::clamp(many ? pause / 2 : pause * 2, kPauseMin, kPauseMax);
   }
 
  private:
+  static bool IsWorking(uint64_t state) { return state % 2 == 1; }
+
   std::atomic<uint64_t> state_{0};  // odd: the holder is working
 };
 

@@ -45,6 +45,27 @@ TEST(LoopHandoff, WhoHasLostItDoesNotGetItBackFromTheNextHolder) {
   EXPECT_TRUE(handoff.End(next));
 }
 
+TEST(LoopHandoff, TheWatchdogSlowsDownAndSleepsUntilThereIsWork) {
+  LoopHandoff handoff;
+  uint64_t seen = 0;
+  absl::Duration pause = LoopHandoff::kPauseMin;
+  const auto look = [&] {
+    const uint64_t before = seen;
+    EXPECT_FALSE(handoff.TakeIfStuck(seen));
+    return pause = LoopHandoff::NextPause(pause, before, seen);
+  };
+  for (int i = 0; i < 10; ++i) {
+    handoff.End(handoff.Begin());
+    look();
+  }
+  EXPECT_EQ(pause, LoopHandoff::kPauseMax);
+  EXPECT_EQ(look(), absl::InfiniteDuration());
+  EXPECT_FALSE(handoff.HasWorkedSince(seen));
+  handoff.Begin();
+  EXPECT_TRUE(handoff.HasWorkedSince(seen));
+  EXPECT_EQ(look(), LoopHandoff::kPauseMin);
+}
+
 TEST(LoopHandoff, HasOneHolderAtATime) {
   constexpr int kPolls = 10'000;
   LoopHandoff handoff;
