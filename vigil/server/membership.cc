@@ -174,18 +174,21 @@ void Membership::Show(Service& service) {
 
 void Membership::Tick(Service& service) {
   if (is_private()) return;
+  const std::optional<NodeStatus> status = Review(service);
+  if (status && access_.Tick(*service.node(), *status)) wants_reopen_ = true;
+}
+
+std::optional<NodeStatus> Membership::Review(Service& service) {
   Node& node = *service.node();
-  const NodeStatus status = node.status();
-  if (access_.Tick(node, status)) wants_reopen_ = true;
   const MutexLock lock(mutex_);
-  if (wants_reopen_) return;
+  if (wants_reopen_) return std::nullopt;
   placement_->SetDownAfter(node.admin().GetOptions().sentinel.down_after);
   const Placement before = *placement_;
   const std::string claimed_by = TakeClaim();
   // What it has promised that no failover loses, only an operator may give up.
   const bool must_be_empty = !claimed_by.empty() && !before.state().ordered &&
                              IsQuorum(service.options()->ack);
-  if (must_be_empty && status.keys != 0) {
+  if (must_be_empty && node.status().keys != 0) {
     WarnOnce("This server does not rejoin its former group",
              absl::FailedPreconditionError(
                  "it has acknowledged quorum writes while it was apart. Copy "
@@ -193,8 +196,10 @@ void Membership::Tick(Service& service) {
   } else {
     placement_->OnClaim(claimed_by);
   }
-  WarnOnce("Cannot obey replicaof", Advance(service, before));
+  NodeStatus status = ShowAndLook(service);
+  WarnOnce("Cannot obey replicaof", Advance(service, status, before));
   if (move_ && must_be_empty) move_->unless_empty = before;
+  return status;
 }
 
 absl::Status Membership::ReplicaOf(Service& service,
@@ -211,17 +216,22 @@ absl::Status Membership::ReplicaOf(Service& service,
     return absl::UnavailableError("this server is changing its role already");
   const Placement before = *placement_;
   placement_->OnOrder(target, SystemClock().Mono(), watched);
-  const absl::Status done = Advance(service, before);
+  const absl::Status done = Advance(service, ShowAndLook(service), before);
   const bool is_old = master && before.state().master == target &&
                       !placement_->pending() && !before.state().follows_redis;
   return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
 }
 
-absl::Status Membership::Advance(Service& service, const Placement& fallback) {
-  Node& node = *service.node();
+// In this order: no write that Show refuses may come after the keys are counted.
+NodeStatus Membership::ShowAndLook(Service& service) {
   Show(service);
+  return service.node()->status();
+}
+
+absl::Status Membership::Advance(Service& service, const NodeStatus& status,
+                                 const Placement& fallback) {
   const ServerFacts own =
-      ServerFacts::Of(node.status(), service.follower->status().source);
+      ServerFacts::Of(status, service.follower->status().source);
   const Placement::Step step = placement_->Decide(
       own, std::bind_front(&Membership::Look, this), SystemClock().Mono());
   const absl::Status done = Execute(step, service);

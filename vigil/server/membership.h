@@ -66,8 +66,14 @@ class Membership {
   std::string TakeClaim();
   void Leave(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Show(Service& service) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  NodeStatus ShowAndLook(Service& service)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // The placement's part of Tick. Returns the status that it has used, which is
+  // costly; nullopt if the node is about to be opened again.
+  std::optional<NodeStatus> Review(Service& service);
   // Decides and acts. If the action fails, the placement is `fallback` again.
-  absl::Status Advance(Service& service, const Placement& fallback)
+  absl::Status Advance(Service& service, const NodeStatus& status,
+                       const Placement& fallback)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Execute(const Placement::Step& step, Service& service)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

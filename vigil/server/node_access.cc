@@ -128,7 +128,7 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
 
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {
   process_.WarnOnce("The change of the password is not finished",
-                    secret_.Finish(node), last_error_);
+                    secret_.Finish(node, status), last_error_);
   Refresh(status.members);
   if (!shut_out_.exchange(IsShutOut(status)) && shut_out_)
     process_.Warn(

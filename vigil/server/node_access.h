@@ -38,7 +38,9 @@ class NodeAccess {
   // May wait for other servers. True: the node must be opened again.
   bool Tick(Node& node, const NodeStatus& status);
   // The next start may have another password.
-  void BeforeClose(Node& node) { secret_.Finish(node).IgnoreError(); }
+  void BeforeClose(Node& node) {
+    secret_.Finish(node, node.status()).IgnoreError();
+  }
 
   // kUnimplemented: it is a real Redis.
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;

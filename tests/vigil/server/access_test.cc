@@ -94,19 +94,20 @@ TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {
   change.Load(file, with("first"));
   {
     const std::jthread ticks([&] {
-      for (int i = 0; i < 20; ++i) change.Finish(node).IgnoreError();
+      for (int i = 0; i < 20; ++i)
+        change.Finish(node, node.status()).IgnoreError();
     });
     for (const char* next : {"second", "third", "fourth", "fifth"})
       EXPECT_EQ(change.Set(node, with(next)), absl::OkStatus());
   }
-  EXPECT_TRUE(absl::IsUnavailable(change.Finish(node)));
+  EXPECT_TRUE(absl::IsUnavailable(change.Finish(node, node.status())));
   EXPECT_THAT(ReadWholeFile(file).value(),
               ::testing::Not(::testing::ContainsRegex("first|fifth")));
   EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
               ElementsAre(SecretOf("fifth"), former("fourth"), former("third"),
                           former("first")));
   other_has_it = true;
-  EXPECT_EQ(change.Finish(node), absl::OkStatus());
+  EXPECT_EQ(change.Finish(node, node.status()), absl::OkStatus());
   EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
               ElementsAre(SecretOf("fifth")));
 }

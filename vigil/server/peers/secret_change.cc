@@ -116,8 +116,9 @@ absl::Status SecretChange::Start(Node& node) {
 }
 
 absl::Status SecretChange::Set(Node& node, const SecurityOptions& wanted) {
-  Finish(node).IgnoreError();  // the others may have finished the last change
   const NodeStatus status = node.status();
+  Finish(node, status)
+      .IgnoreError();  // the others may have finished the last change
   const MutexLock lock(mutex_);
   if (Votes(status.kind) && !OtherVoters(status).empty() && IsLocked(wanted) &&
       !IsLocked(wanted_))
@@ -127,9 +128,8 @@ absl::Status SecretChange::Set(Node& node, const SecurityOptions& wanted) {
   return updated;
 }
 
-absl::Status SecretChange::Finish(Node& node) {
+absl::Status SecretChange::Finish(Node& node, const NodeStatus& status) {
   const MutexLock lock(mutex_);
-  const NodeStatus status = node.status();
   const std::vector<MemberStatus> voters = OtherVoters(status);
   const absl::Status saved = Remember(status);
   if (InForce(wanted_).secrets == wanted_.secrets) return saved;

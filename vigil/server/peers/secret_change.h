@@ -46,7 +46,8 @@ class SecretChange {
   // kFailedPrecondition: so would `wanted`.
   absl::Status Set(Node& node, const SecurityOptions& wanted);
   // Drops the former secrets if it can; else says who needs them. May wait for others.
-  absl::Status Finish(Node& node);
+  // `status` is the node's.
+  absl::Status Finish(Node& node, const NodeStatus& status);
   // The secret that most voters can be expected to have: during a change, the oldest.
   std::string CommonSecret();
 
