@@ -103,7 +103,10 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                                        "' has the log only up to ", common)};
   }
   const bool held = facts.log_holds_from <= common + 1;
-  const bool continues = held && common == hello.position.index;
+  const bool replays_much =
+      hello.position.index == 0 && facts.last_index > kReplayedMax;
+  const bool continues =
+      held && common == hello.position.index && !replays_much;
   // Only with the same master in the same epoch: a snapshot resumes only over the
   // same data set.
   const bool resumed =

@@ -5,9 +5,10 @@
 //   rewind    after a common part, the replica's log has records that the
 //             master's does not have
 //   full      the master no longer holds the next record, or the logs have
-//             nothing in common, or the replica cannot rewind: it gets the
-//             whole state. If it has staged a part of it, and the master's log
-//             still reaches back to that, the full sync is resumed
+//             nothing in common, or the replica cannot rewind, or it is empty
+//             and the log is long: it gets the whole state. If it has staged a
+//             part of it, and the master's log still reaches back to that, the
+//             full sync is resumed
 //   refused   this node is not the master that the replica asks for, or the
 //             replica does not belong to the group: another group name, other
 //             options, another lineage, an outdated protocol, or a member at another
@@ -31,6 +32,12 @@
 #include "replication/protocol/shared_options.h"
 
 namespace vigil::replication {
+
+// An empty replica replays a log of up to so many records. For the same data a
+// replay costs several times as much as a snapshot, and it repeats every
+// overwritten value. But a full sync also waits for a tick and for the disk, which
+// the members of a new group should not.
+inline constexpr uint64_t kReplayedMax = 1000;
 
 // The node that answers.
 struct HandshakeFacts {

@@ -21,25 +21,19 @@ namespace vigil::bench::member {
 // options. Zero means the default.
 struct MemberOptions : process::NodeConfig {
   int priority = 100;
-  absl::Duration checkpoint_period;
-  uint64_t log_disk_mib = 0;
   uint64_t unreplicated_mib = 0;
   bool refuses_when_isolated = false;
   bool forwards_writes = true;
   auto Fields() {
-    return std::tuple_cat(
-        NodeConfig::Fields(),
-        std::tie(priority, checkpoint_period, log_disk_mib, unreplicated_mib,
-                 refuses_when_isolated, forwards_writes));
+    return std::tuple_cat(NodeConfig::Fields(),
+                          std::tie(priority, unreplicated_mib,
+                                   refuses_when_isolated, forwards_writes));
   }
 };
 
 inline Options ToOptions(const MemberOptions& o) {
   Options options = process::ToOptions(o, "benchmark");
   options.priority = o.priority;
-  if (o.checkpoint_period > absl::ZeroDuration())
-    options.checkpoint_period = o.checkpoint_period;
-  if (o.log_disk_mib > 0) options.log_disk_bytes = o.log_disk_mib << 20;
   if (o.unreplicated_mib > 0)
     options.max_unreplicated_bytes = o.unreplicated_mib << 20;
   options.refuse_writes_when_isolated = o.refuses_when_isolated;

@@ -41,9 +41,6 @@ constexpr TimeRows kOnDisk = {"full_sync_1m_1kib_on_disk",
 constexpr char kMemory[] = "full_sync_extra_memory";
 
 constexpr size_t kBytes = 1024;
-// The shortest log that is allowed, so that a replica that was away needs a
-// full sync.
-constexpr int kLogDiskMib = 64;
 
 void Fill(Node& node, uint64_t begin, uint64_t end) {
   const Values values(kBytes);
@@ -54,16 +51,12 @@ void Fill(Node& node, uint64_t begin, uint64_t end) {
   }
 }
 
-// A master that holds all keys, and one replica that needs a full sync.
+// A master that holds all keys, and one replica that is empty. The log has its
+// default size, so it may reach back to the first write.
 class SyncedGroup {
  public:
   SyncedGroup(const Settings& settings, uint64_t keys, bool on_disk)
-      : keys_(keys),
-        group_(1, settings.dir, on_disk, [](member::MemberOptions& options) {
-          options.log_disk_mib = kLogDiskMib;
-          // The log on disk is only cut after a checkpoint.
-          options.checkpoint_period = absl::Milliseconds(500);
-        }) {
+      : keys_(keys), group_(1, settings.dir, on_disk) {
     replica().Kill();
     Fill(master(), 0, keys_);
   }
@@ -72,19 +65,10 @@ class SyncedGroup {
   MemberProcess& replica() { return group_.replica(0); }
 
   // Kills the replica, and removes its data: neither to load them nor to replace
-  // them is a part of the sync. Writes more than the log on disk keeps.
+  // them is a part of the sync.
   void LeaveBehind() {
-    if (replica().runs()) {
-      replica().Kill();
-      Fill(master(), 0, std::min<uint64_t>(keys_, 3 * kLogDiskMib << 10));
-    }
+    if (replica().runs()) replica().Kill();
     std::filesystem::remove_all(replica().options().data_dir);
-    const Stopwatch watch;
-    while (master().status().log_disk_bytes > 2 * kLogDiskMib << 20) {
-      if (watch.seconds() > 60)
-        Must(absl::DeadlineExceededError("the log on disk is not cut"));
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
     // Let background work of the master end.
     std::this_thread::sleep_for(std::chrono::seconds(4));
   }

@@ -226,6 +226,20 @@ TEST(Handshake, ContinuesAPrefixRewindsATailAndSyncsTheRestInFull) {
   }
 }
 
+TEST(Handshake, AnEmptyReplicaTakesASnapshotInsteadOfALongLog) {
+  const MemberState state = MasterState();
+  const auto is_full = [&](uint64_t replica_last, uint64_t master_last) {
+    Hello hello = HelloOfB();
+    hello.position = hello.history.PositionAt(replica_last);
+    HandshakeFacts facts = FactsOf(state);
+    facts.last_index = master_last;
+    return std::get<Welcome>(DecideHandshake(hello, facts)).full;
+  };
+  EXPECT_FALSE(is_full(0, kReplayedMax));
+  EXPECT_TRUE(is_full(0, kReplayedMax + 1));
+  EXPECT_FALSE(is_full(1, 100 * kReplayedMax));
+}
+
 TEST(Handshake, WelcomesTheNextVersion) {
   const MemberState state = MasterState();
   Hello hello = HelloOfB();
