@@ -3,6 +3,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/algorithm/container.h"
+
 namespace vigil::replication {
 
 LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
@@ -36,10 +38,12 @@ void LinkTable::Feed(replication::Feed feed) {
   engine_.progress().Notify();  // the replicator's thread must set the pace now
 }
 
-LinkTable::FeederList LinkTable::Feeders() {
+LinkTable::FeederList LinkTable::Feeders(bool quick) {
   FeederList feeders;
   MutexLock lock(mu_);
   for (const auto& [id, inbound] : inbound_) {
+    if (quick && !quick_.empty() && !absl::c_linear_search(quick_, id))
+      continue;
     if (inbound.feeder) feeders.push_back(inbound.feeder);
   }
   return feeders;
@@ -74,19 +78,7 @@ void LinkTable::SendLogNow() {
 }
 
 void LinkTable::SendToQuorumNow() {
-  FeederList feeders;
-  {
-    MutexLock lock(mu_);
-    for (const LinkId link : quick_) {
-      const auto it = inbound_.find(link);
-      if (it != inbound_.end() && it->second.feeder)
-        feeders.push_back(it->second.feeder);
-    }
-    // One of these streams has just ended, so the others are no quorum.
-    if (feeders.size() < quick_.size()) feeders.clear();
-  }
-  if (feeders.empty()) return SendLogNow();
-  for (const auto& feeder : feeders) feeder->FlushNow();
+  for (const auto& feeder : Feeders(/*quick=*/true)) feeder->FlushNow();
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {
@@ -105,11 +97,8 @@ void LinkTable::SendAck(LinkId link, const ReplicaAck& ack) {
 }
 
 void LinkTable::Close(LinkId link) {
-  if (auto sender = outbound_.extract(link)) {
-    sender.mapped()->Close();
-    closing_senders_.insert(std::move(sender));
-    return;
-  }
+  if (const auto it = outbound_.find(link); it != outbound_.end())
+    return it->second->Close();
   Inbound inbound;
   {
     MutexLock lock(mu_);
@@ -124,9 +113,8 @@ void LinkTable::Close(LinkId link) {
 
 void LinkTable::OnClosed(LinkId link) {
   Close(link);
-  if (auto sender = closing_senders_.extract(link)) {
+  if (auto sender = outbound_.extract(link))
     ending_senders_.push_back(std::move(sender.mapped()));
-  }
 }
 
 void LinkTable::Reap() {
@@ -144,7 +132,6 @@ void LinkTable::Reap() {
 
 void LinkTable::CloseAll() {
   outbound_.clear();
-  closing_senders_.clear();
   ending_senders_.clear();
   ending_feeders_.clear();
   std::map<LinkId, Inbound> inbound;

@@ -84,7 +84,8 @@ class LinkTable final : public Links {
   using FeederList = absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax>;
 
   std::shared_ptr<Feeder> FeederOf(LinkId link);
-  FeederList Feeders();
+  // `quick`: only those of SetQuick(), if it has named any.
+  FeederList Feeders(bool quick = false);
 
   const Options options_;
   engine::Engine& engine_;
@@ -93,11 +94,10 @@ class LinkTable final : public Links {
   const Clock& clock_;
   const FeedMarks& marks_;
 
-  std::map<LinkId, std::unique_ptr<AckSender>> outbound_;
-  // Closed, but the transport has not reported it yet. They must not be
-  // destroyed before: the destructor waits for a running handler call, which
+  // Also those that are closed, until the transport has reported it. They must not
+  // be destroyed before: the destructor waits for a running handler call, which
   // may wait for room in the inbox.
-  std::map<LinkId, std::unique_ptr<AckSender>> closing_senders_;
+  std::map<LinkId, std::unique_ptr<AckSender>> outbound_;
   std::vector<std::unique_ptr<AckSender>> ending_senders_;
   std::vector<std::shared_ptr<Feeder>> ending_feeders_;
 
