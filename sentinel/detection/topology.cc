@@ -74,25 +74,35 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
 // The nodes that the configuration names, and those that the configuration of
 // any reachable node names. A removed member may be the only node that still
 // has the record of its removal, because the others lost that record again. If
-// it were not monitored, the others would go back to needing its vote.
+// it were not monitored, the others would go back to needing its vote. Also the master of
+// another takeover, until one side has given way: after a move, nobody else may know it.
 std::vector<Member> Topology::ToMonitor() const {
   std::vector<Member> all = configuration_.everybody();
+  const auto add = [&](const Member& member) {
+    if (std::ranges::count(all, member.name, &Member::name) == 0)
+      all.push_back(member);
+  };
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
+    if (IsOtherSide(view)) add({instance.name, instance.address, view.id});
     if (view.configuration.version == 0 || !IsOurs(view) ||
         view.configuration == configuration_)
       continue;
-    for (const Member& member : view.configuration.everybody()) {
-      const auto has_name = [&](const Member& m) {
-        return m.name == member.name;
-      };
-      if (std::none_of(all.begin(), all.end(), has_name)) all.push_back(member);
-    }
+    std::ranges::for_each(view.configuration.everybody(), add);
   }
+  if (IsOtherSide(rival_) &&
+      rival_.configuration.recovery > own().view->configuration.recovery)
+    add({rival_.name, rival_.address, rival_.id});
   // A log may begin with the configuration of a private store.
   std::erase_if(all, [](const Member& m) { return m.address.empty(); });
   return all;
+}
+
+bool Topology::IsOtherSide(const MemberView& view) const {
+  return options_.allows_takeovers() && view.role == Role::kMaster &&
+         own().view && view.lineage == own().view->lineage &&
+         view.configuration.recovery != own().view->configuration.recovery;
 }
 
 void Topology::FollowConfiguration(MonoTime now) {
@@ -219,7 +229,10 @@ void Topology::FindRivals(MonoTime now) {
 
 void Topology::Adopt(const MemberView& view) {
   if (view.configuration.version == 0 || !IsOurs(view)) return;
-  if (IsRival(view)) return;
+  if (IsRival(view)) {
+    rival_ = view;
+    return;
+  }
   if (view.lineage == adopted_.lineage && IsAhead(adopted_, view)) return;
   adopted_ = view;
   ChooseConfiguration();

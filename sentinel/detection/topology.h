@@ -229,6 +229,7 @@ class Topology {
                const replication::MemberView& b) const;
   void ChooseConfiguration();
   bool LeadsAMajority() const;
+  bool IsOtherSide(const replication::MemberView& view) const;
   Instance MakeInstance(const replication::Member& member, MonoTime now) const;
 
   Options options_;
@@ -237,6 +238,7 @@ class Topology {
   replication::Configuration configuration_;
   // The newest view given to Adopt. None if its configuration has version 0.
   replication::MemberView adopted_;
+  replication::MemberView rival_;  // the last that Adopt has refused
   std::vector<replication::Member> founders_;  // if the options name no members
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   bool keeps_quorum_ = false;                   // without any rival
