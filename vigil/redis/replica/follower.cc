@@ -39,9 +39,7 @@ class Follower final : public RedisFollower {
   Follower(Node& node, const RedisFollowerOptions& options)
       : node_(node),
         options_(options),
-        roles_(
-            node.OnRole([this](const RoleView&) { Restart().IgnoreError(); })) {
-  }
+        roles_(node.OnRole([this](const RoleView& role) { OnRole(role); })) {}
   ~Follower() override {
     roles_.Cancel();
     CancelRun();
@@ -106,12 +104,13 @@ class Follower final : public RedisFollower {
   }
 
   // Returns the token of the next run.
-  std::stop_token CancelRun() {
+  std::stop_token CancelRun(const std::optional<RoleView>& role = {}) {
     const std::stop_source next;
     std::stop_source former;
     {
       const MutexLock lock(mutex_);
       former = std::exchange(run_, next);
+      role_of_run_ = role;
       SetLink(false, absl::OkStatus());
     }
     former.request_stop();
@@ -119,8 +118,16 @@ class Follower final : public RedisFollower {
     return next.get_token();
   }
 
+  // The first call only tells the present role. If it comes late, it must not break a link.
+  void OnRole(const RoleView& role) {
+    if (const MutexLock lock(mutex_);
+        !std::exchange(told_role_, true) && role == role_of_run_)
+      return;
+    Restart().IgnoreError();
+  }
+
   absl::Status Restart() {
-    const std::stop_token run = CancelRun();
+    const std::stop_token run = CancelRun(node_.role());
     if (!ToFollow()) return absl::OkStatus();
     return thread_.TryPost([this, run] { Run(run); });
   }
@@ -224,6 +231,8 @@ class Follower final : public RedisFollower {
   mutable Mutex mutex_;
   RedisFollowerOptions options_ ABSL_GUARDED_BY(mutex_);
   std::stop_source run_ ABSL_GUARDED_BY(mutex_);
+  std::optional<RoleView> role_of_run_ ABSL_GUARDED_BY(mutex_);
+  bool told_role_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<MonoTime> unlinked_at_ ABSL_GUARDED_BY(mutex_) = clock_.Mono();
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   Signal cancelled_;
