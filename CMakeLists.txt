@@ -71,6 +71,7 @@ target_compile_options(vigil_warnings INTERFACE
   # These, too, depend on what it has inlined, and are false alarms at -O3. Dev keeps them.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-array-bounds>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-stringop-overflow>
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-stringop-overread>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-maybe-uninitialized>
   # It takes the files of a unity build for headers, in which unnamed namespaces are a mistake.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
@@ -115,10 +116,10 @@ endif()
 # The files that include gRPC or protobuf, in whichever folder.
 set(VIGIL_GRPC_FILES "/(grpc_[a-z_]+|wire(_test)?)\\.cc$")
 
-# vigil_sources(TARGET SOURCES globs... [ONLY regex] [EXCEPT regex] [PCH name])
-# Adds the files that match to TARGET, one translation unit for each folder.
+# vigil_sources(TARGET SOURCES globs... [ONLY regex] [EXCEPT regex] [PCH name] [TOGETHER folders...])
+# Adds the files that match to TARGET, one translation unit for each folder, or for all TOGETHER.
 function(vigil_sources target)
-  cmake_parse_arguments(ARG "" "ONLY;EXCEPT;PCH" "SOURCES" ${ARGN})
+  cmake_parse_arguments(ARG "" "ONLY;EXCEPT;PCH" "SOURCES;TOGETHER" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${ARG_SOURCES})
   if(ARG_ONLY)
     list(FILTER sources INCLUDE REGEX "${ARG_ONLY}")
@@ -129,6 +130,9 @@ function(vigil_sources target)
   foreach(source IN LISTS sources)
     cmake_path(GET source PARENT_PATH folder)
     cmake_path(GET folder FILENAME folder)
+    if(folder IN_LIST ARG_TOGETHER)
+      set(folder together)
+    endif()
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
   endforeach()
   target_sources(${target} PRIVATE ${sources})

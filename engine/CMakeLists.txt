@@ -1,4 +1,4 @@
-set(absl_parts status statusor time core_headers btree cord flat_hash_map flat_hash_set
+set(absl_parts status statusor time core_headers btree cleanup cord flat_hash_map flat_hash_set
   function_ref hash strings)
 list(TRANSFORM absl_parts PREPEND absl::)
 
@@ -10,10 +10,14 @@ vigil_layer(vigil_base
   SOURCES base/*.cc record/glob.cc EXCEPT ${unique}
   PUBLIC ${absl_parts} absl::str_format Threads::Threads)
 
+# Every write passes through these folders. Inlining among them saves a twentieth of it.
+set(VIGIL_WRITE_PATH record keyspace log draft tree types transaction CACHE INTERNAL "")
+
 # Core and shell: no RocksDB.
 vigil_layer(vigil_engine
   SOURCES *.cc */*.cc types/*/*.cc
   EXCEPT "/engine/(rocksdb|base)/[^/]+$|/engine/record/glob\\.cc$"
+  TOGETHER ${VIGIL_WRITE_PATH}
   PUBLIC vigil_base)
 vigil_sources(vigil_engine SOURCES base/*.cc ONLY ${unique})
 
@@ -21,4 +25,4 @@ vigil_sources(vigil_engine SOURCES base/*.cc ONLY ${unique})
 vigil_layer(vigil_engine_rocksdb
   SOURCES rocksdb/*.cc rocksdb/*/*.cc
   PUBLIC vigil_engine
-  PRIVATE absl::cleanup ${VIGIL_ROCKSDB})
+  PRIVATE ${VIGIL_ROCKSDB})

@@ -96,7 +96,6 @@ struct Engine::Parts {
                    data,
                    log,
                    memory,
-                   *reclaimer,
                    bodies,
                    stats,
                    clock};
@@ -214,26 +213,6 @@ void Engine::StopThreads() {
 }
 
 // --- Writes
-
-absl::StatusOr<uint64_t> Engine::Set(std::string_view key,
-                                     std::string_view value,
-                                     WallTime expires_at, MonoTime deadline) {
-  const auto result = Mutate({.kind = Mutation::Kind::kSet,
-                              .key = key,
-                              .value = value,
-                              .expires_at = expires_at},
-                             deadline);
-  if (!result.ok()) return result.status();
-  return result->index;
-}
-
-absl::StatusOr<uint64_t> Engine::Delete(std::string_view key,
-                                        MonoTime deadline) {
-  const auto result =
-      Mutate({.kind = Mutation::Kind::kDelete, .key = key}, deadline);
-  if (!result.ok()) return result.status();
-  return result->index;
-}
 
 RunningBodies& Engine::running_bodies() const { return parts_->bodies; }
 const std::shared_ptr<KeyWaiters>& Engine::waiters() const {

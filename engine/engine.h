@@ -92,9 +92,6 @@ class Engine {
       absl::FunctionRef<void(size_t, const EntryView&)> found) const {
     reads_.VisitMany(keys, database, found);
   }
-  void Prefetch(absl::Span<const std::string_view> keys, int database) const {
-    reads_.Prefetch(keys, database);
-  }
   std::optional<KeyInfo> Inspect(std::string_view key, int database = 0) const {
     return reads_.Inspect(key, database);
   }
@@ -139,48 +136,26 @@ class Engine {
   }
 
   // --- Writes (write_path.h).
-  absl::StatusOr<MutationResult> Mutate(const Mutation& mutation,
-                                        MonoTime deadline,
-                                        DedupEntry* dedup = nullptr) {
-    return writes_.Mutate(mutation, deadline, dedup);
-  }
-  absl::StatusOr<std::vector<MutationResult>> MutateMany(
-      absl::Span<const Mutation> mutations, MonoTime deadline,
-      DedupEntry* dedup = nullptr, uint64_t read_at = 0) {
-    return writes_.MutateMany(mutations, deadline, dedup, read_at);
+  absl::StatusOr<uint64_t> Execute(const internal::Command& command,
+                                   internal::Outcome& outcome,
+                                   const TransactionScope& scope = kPlainWrite,
+                                   const Deadline& deadline = {},
+                                   DedupEntry* dedup = nullptr) {
+    return writes_.Execute(command, outcome, scope, deadline, dedup);
   }
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
-                                    TransactionBody body, MonoTime deadline,
+                                    TransactionBody body,
+                                    const Deadline& deadline = {},
                                     DedupEntry* dedup = nullptr) {
     return writes_.Transact(scope, body, deadline, dedup);
   }
-  absl::StatusOr<MutationResult> Query(const Mutation& read) {
-    return writes_.Query(read);
-  }
-  absl::StatusOr<MutationResult> DryRun(const Mutation& write) {
-    return writes_.DryRun(write);
-  }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
     return writes_.AppendEmpty(deadline);
-  }
-  absl::StatusOr<uint64_t> Flush(absl::Span<const int> databases,
-                                 MonoTime deadline,
-                                 DedupEntry* dedup = nullptr) {
-    return writes_.Flush(databases, deadline, dedup);
-  }
-  absl::StatusOr<uint64_t> SwapDatabases(int a, int b, MonoTime deadline,
-                                         DedupEntry* dedup = nullptr) {
-    return writes_.SwapDatabases(a, b, deadline, dedup);
   }
   // The transactions that hold locks. It takes none itself.
   RunningBodies& running_bodies() const;
   // Those who wait for keys to change. They may leave after the engine has ended.
   const std::shared_ptr<KeyWaiters>& waiters() const;
-  // Shorthands for Mutate().
-  absl::StatusOr<uint64_t> Set(std::string_view key, std::string_view value,
-                               WallTime expires_at, MonoTime deadline);
-  // Returns the index of the record; 0: there was no such key.
-  absl::StatusOr<uint64_t> Delete(std::string_view key, MonoTime deadline);
 
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may

@@ -186,15 +186,12 @@ bool Replicator::isolated() const {
 }
 
 // No replica was heard from since the last beat.
-WriteTerms Replicator::write_terms() const {
-  WriteTerms terms = snapshot().write_terms();
-  if (terms.replicas_needed > 0 &&
-      loop_.watchdog().Silence(clock_.Mono()) >
-          absl::Milliseconds(patience_.replicas_ms.load())) {
-    terms.good_replicas = 0;
-    terms.lacks_replicas = true;
-  }
-  return terms;
+void Replicator::DiscountIfHanging(WriteTerms& terms) const {
+  if (loop_.watchdog().Silence(clock_.Mono()) <=
+      absl::Milliseconds(patience_.replicas_ms.load()))
+    return;
+  terms.good_replicas = 0;
+  terms.lacks_replicas = true;
 }
 
 void Replicator::AskHeld(uint64_t index) {

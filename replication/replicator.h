@@ -105,7 +105,11 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // If the replicator's thread hangs, in the disk for example, these two soon
   // say that nobody is in reach.
   bool isolated() const;
-  WriteTerms write_terms() const;
+  WriteTerms write_terms() const {
+    WriteTerms terms = snapshot().write_terms();
+    if (terms.replicas_needed > 0) DiscountIfHanging(terms);
+    return terms;
+  }
   // How far the group has replicated the log of this master's epoch. A record
   // written in that epoch is committed if its index is not above `index`. The
   // outcome of a record of another epoch is unknown.
@@ -200,6 +204,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
     std::atomic<int64_t> isolation_ms;  // for isolated()
     std::atomic<int64_t> replicas_ms;   // for write_terms()
   };
+
+  void DiscountIfHanging(WriteTerms& terms) const;
 
   Patience patience_;
   std::atomic<uint64_t> last_fence_{0};

@@ -52,9 +52,9 @@ LogFacts StatusSnapshot::log_facts() const {
       .commit = commit_point_.index};
 }
 
-WriteTerms StatusSnapshot::AwaitTerms() const {
+[[gnu::noinline]] void StatusSnapshot::AwaitTerms(WriteTerms& terms) const {
   MutexLock lock(mu_);
-  return *terms_.TryLoad();
+  terms_.TryLoad(terms);
 }
 
 void StatusSnapshot::StoreTerms() {

@@ -73,8 +73,9 @@ class StatusSnapshot {
   LogFacts log_facts() const;
   // For every write: takes the lock only if it meets a change.
   WriteTerms write_terms() const {
-    const std::optional<WriteTerms> terms = terms_.TryLoad();
-    return terms ? *terms : AwaitTerms();
+    WriteTerms terms;
+    if (!terms_.TryLoad(terms)) AwaitTerms(terms);
+    return terms;
   }
   CommitPoint commit_point() const;
   EndedEpoch ended_epoch() const;
@@ -115,7 +116,7 @@ class StatusSnapshot {
                     const History& history, bool lacks_replicas);
 
  private:
-  WriteTerms AwaitTerms() const;
+  void AwaitTerms(WriteTerms& terms) const;
   void StoreTerms() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   mutable Mutex mu_;

@@ -57,7 +57,7 @@ endfunction()
 
 # The tests of pure code, in which ThreadSanitizer has nothing to find.
 set(tests_without_threads
-  "/tests/engine/(record|tree)/"
+  "/tests/engine/(record|tree|types)/"
   "/tests/replication/(core|protocol)/"
   "/tests/sentinel/(detection|failover|protocol|witness)/"
   "/tests/vigil/(config|metrics)/")

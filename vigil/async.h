@@ -44,7 +44,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -52,7 +51,7 @@
 #include "absl/time/time.h"
 #include "vigil/batch.h"
 #include "vigil/freshness.h"
-#include "vigil/internal/command.h"
+#include "vigil/internal/requests.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/transaction.h"
@@ -119,14 +118,13 @@ class Async : public Collections<Async> {
 
   virtual AsyncOperation Set(std::string_view key, std::string_view value,
                              const SetOptions& options, Done<SetResult> done) {
-    return ExecuteAs(internal::Operation::Set(key, value, options), options,
+    return ExecuteAs(internal::SetRequest(key, value, options),
                      std::move(done));
   }
   virtual AsyncOperation Delete(std::string_view key,
                                 const DeleteOptions& options,
                                 Done<DeleteResult> done) {
-    return ExecuteAs(internal::Operation::Delete(key, options.if_version),
-                     options, std::move(done));
+    return ExecuteAs(internal::DeleteRequest(key, options), std::move(done));
   }
   template <std::same_as<Ack::Level> Level>  // as in WriteCommands
   void Delete(std::string_view, std::initializer_list<Level>,
@@ -134,105 +132,95 @@ class Async : public Collections<Async> {
   virtual AsyncOperation DeleteMany(Items<std::string_view> keys,
                                     const WriteOptions& options,
                                     Done<DeleteManyResult> done) {
-    const auto deletes =
-        internal::OperationList::Deletes(keys, options.database);
-    return ExecuteAs(internal::Command::Of(internal::Command::Kind::kDeleteMany,
-                                           options, &deletes),
+    return ExecuteAs(internal::DeleteManyRequest(keys, options),
                      std::move(done));
   }
   virtual AsyncOperation Increment(std::string_view key, int64_t delta,
                                    const IncrementOptions& options,
                                    Done<IncrementResult> done) {
-    return ExecuteAs(internal::Operation::Increment(key, delta, options),
-                     options, std::move(done));
+    return ExecuteAs(internal::IncrementRequest(key, delta, options),
+                     std::move(done));
   }
   virtual AsyncOperation IncrementFloat(std::string_view key, double delta,
                                         const WriteOptions& options,
                                         Done<IncrementFloatResult> done) {
-    return ExecuteAs(internal::Operation::IncrementFloat(key, delta), options,
+    return ExecuteAs(internal::IncrementFloatRequest(key, delta, options),
                      std::move(done));
   }
   virtual AsyncOperation Append(std::string_view key, std::string_view value,
                                 const WriteOptions& options,
                                 Done<SizeResult> done) {
-    return ExecuteAs(internal::Operation::Append(key, value), options,
+    return ExecuteAs(internal::AppendRequest(key, value, options),
                      std::move(done));
   }
   virtual AsyncOperation SetRange(std::string_view key, uint64_t offset,
                                   std::string_view value,
                                   const WriteOptions& options,
                                   Done<SizeResult> done) {
-    return ExecuteAs(internal::Operation::SetRange(key, offset, value), options,
+    return ExecuteAs(internal::SetRangeRequest(key, offset, value, options),
                      std::move(done));
   }
   virtual AsyncOperation Rename(std::string_view key, std::string_view new_key,
                                 const RenameOptions& options,
                                 Done<ChangeResult> done) {
-    return ExecuteAs(
-        internal::Operation::Rename(key, new_key, options.only_if_absent),
-        options, std::move(done));
+    return ExecuteAs(internal::RenameRequest(key, new_key, options),
+                     std::move(done));
   }
   virtual AsyncOperation Expire(std::string_view key, Duration ttl,
                                 const ExpireOptions& options,
                                 Done<ChangeResult> done) {
-    return ExecuteAs(internal::Command::Expire(key, ttl, options),
-                     std::move(done));
+    return ExecuteAs(
+        internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options),
+        std::move(done));
   }
   virtual AsyncOperation ExpireAt(std::string_view key, absl::Time at,
                                   const ExpireOptions& options,
                                   Done<ChangeResult> done) {
-    return ExecuteAs(internal::Operation::ExpireAt(key, at, options.when,
-                                                   options.if_version),
-                     options, std::move(done));
+    return ExecuteAs(
+        internal::ExpireRequest(key, absl::InfiniteDuration(), at, options),
+        std::move(done));
   }
   virtual AsyncOperation Persist(std::string_view key,
                                  const WriteOptions& options,
                                  Done<ChangeResult> done) {
-    return ExecuteAs(internal::Operation::Persist(key), options,
-                     std::move(done));
+    return ExecuteAs(internal::PersistRequest(key, options), std::move(done));
   }
   virtual AsyncOperation Publish(std::string_view channel,
                                  std::string_view message,
                                  const WriteOptions& options,
                                  Done<Receipt> done) {
-    return ExecuteAs(internal::Operation::Publish(channel, message), options,
+    return ExecuteAs(internal::PublishRequest(channel, message, options),
                      std::move(done));
   }
   virtual AsyncOperation Write(const Batch& batch, const WriteOptions& options,
                                Done<BatchResult> done) {
-    return ExecuteAs(internal::Command::Of(internal::Command::Kind::kBatch,
-                                           options, &batch.operations_),
-                     std::move(done));
+    return ExecuteAs(batch.RequestWith(options), std::move(done));
   }
   // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
   AsyncOperation Call(std::string_view name, Items<KeyName> keys,
                       std::string_view argument, const CallOptions& options,
                       Done<CallResult> done) {
-    return ExecuteAs(
-        internal::ProcedureCall(name, keys, argument, options).command,
-        std::move(done));
+    return ExecuteAs(internal::CallRequest(name, keys, argument, options),
+                     std::move(done));
   }
   virtual AsyncOperation FlushDatabase(const WriteOptions& options,
                                        Done<Receipt> done) {
-    return ExecuteAs(
-        internal::Command::Of(internal::Command::Kind::kFlushDatabase, options),
-        std::move(done));
+    return ExecuteAs(internal::FlushRequest(/*all=*/false, options),
+                     std::move(done));
   }
   virtual AsyncOperation FlushAll(const WriteOptions& options,
                                   Done<Receipt> done) {
-    return ExecuteAs(
-        internal::Command::Of(internal::Command::Kind::kFlushAll, options),
-        std::move(done));
+    return ExecuteAs(internal::FlushRequest(/*all=*/true, options),
+                     std::move(done));
   }
   virtual AsyncOperation SwapDatabases(int a, int b,
                                        const WriteOptions& options,
                                        Done<Receipt> done) {
-    return ExecuteAs(internal::Command::SwapDatabases(a, b, options),
-                     std::move(done));
+    return ExecuteAs(internal::SwapRequest(a, b, options), std::move(done));
   }
   virtual AsyncOperation Wait(const Receipt& receipt, Ack ack, Duration timeout,
                               Done<Receipt> done) {
-    return ExecuteAs(internal::Command::Wait(receipt, ack, timeout),
+    return ExecuteAs(internal::WaitRequest(receipt, ack, timeout),
                      std::move(done));
   }
 
@@ -261,7 +249,7 @@ class Async : public Collections<Async> {
   Async() = default;
 
  private:
-  friend struct internal::Request;
+  friend struct internal::Sender;
 
   // The entry point of all writes. Not pure, as in WriteCommands.
   virtual AsyncOperation ExecuteCommand(const internal::Command&,
@@ -271,21 +259,14 @@ class Async : public Collections<Async> {
   }
 
   template <typename Result>
-  AsyncOperation ExecuteAs(const internal::Command& command,
-                           Done<Result> done) {
-    if (!done) return ExecuteCommand(command, nullptr);
+  AsyncOperation ExecuteAs(internal::Request&& request, Done<Result> done) {
+    if (!done) return ExecuteCommand(request.command(), nullptr);
     return ExecuteCommand(
-        command, [done = std::move(done)](
-                     absl::StatusOr<internal::Outcome> outcome) mutable {
-          if (!outcome.ok()) return done(std::move(outcome).status());
-          done(std::move(*outcome).As<Result>());
+        request.command(),
+        [done = std::move(done)](
+            const absl::StatusOr<internal::Outcome>& outcome) mutable {
+          outcome.ok() ? done(outcome->As<Result>()) : done(outcome.status());
         });
-  }
-  template <typename Result, typename Options>
-  AsyncOperation ExecuteAs(const internal::Operation& operation,
-                           const Options& options, Done<Result> done) {
-    return ExecuteAs(internal::Command::Of(operation, options),
-                     std::move(done));
   }
 };
 

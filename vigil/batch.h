@@ -25,10 +25,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "vigil/internal/command.h"
+#include "vigil/internal/requests.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -66,76 +67,89 @@ class Batch {
 
   Batch& Set(std::string_view key, std::string_view value,
              const BatchSetOptions& options = {}) {
-    return Add(Operation::Set(key, value,
-                              {.ttl = options.ttl,
-                               .expires_at = options.expires_at,
-                               .keep_ttl = options.keep_ttl,
-                               .when = options.when,
-                               .if_version = options.if_version}));
+    return Add(internal::SetRequest(key, value,
+                                    {.ttl = options.ttl,
+                                     .expires_at = options.expires_at,
+                                     .keep_ttl = options.keep_ttl,
+                                     .when = options.when,
+                                     .if_version = options.if_version,
+                                     .database = database_}));
   }
   Batch& Delete(std::string_view key, const BatchCondition& condition = {}) {
-    return Add(Operation::Delete(key, condition.if_version));
+    return Add(internal::DeleteRequest(
+        key, {.if_version = condition.if_version, .database = database_}));
   }
   Batch& Increment(std::string_view key, int64_t delta = 1,
                    const BatchIncrementOptions& options = {}) {
-    return Add(Operation::Increment(key, delta,
-                                    {.ttl = options.ttl, .max = options.max}));
+    return Add(internal::IncrementRequest(
+        key, delta,
+        {.ttl = options.ttl, .max = options.max, .database = database_}));
   }
   Batch& IncrementFloat(std::string_view key, double delta) {
-    return Add(Operation::IncrementFloat(key, delta));
+    return Add(internal::IncrementFloatRequest(key, delta, Here()));
   }
   Batch& Append(std::string_view key, std::string_view value) {
-    return Add(Operation::Append(key, value));
+    return Add(internal::AppendRequest(key, value, Here()));
   }
   Batch& SetRange(std::string_view key, uint64_t offset,
                   std::string_view value) {
-    return Add(Operation::SetRange(key, offset, value));
+    return Add(internal::SetRangeRequest(key, offset, value, Here()));
   }
   // The batch fails if `key` does not exist.
   Batch& Rename(std::string_view key, std::string_view new_key,
                 bool only_if_absent = false) {
-    return Add(Operation::Rename(key, new_key, only_if_absent));
+    return Add(internal::RenameRequest(
+        key, new_key,
+        {.only_if_absent = only_if_absent, .database = database_}));
   }
   Batch& Expire(std::string_view key, absl::Time at,
                 const BatchCondition& condition = {}) {
-    return Add(
-        Operation::ExpireAt(key, at, ExpireIf::kAlways, condition.if_version));
+    return Add(internal::ExpireRequest(
+        key, absl::InfiniteDuration(), at,
+        {.if_version = condition.if_version, .database = database_}));
   }
-  Batch& Persist(std::string_view key) { return Add(Operation::Persist(key)); }
+  Batch& Persist(std::string_view key) {
+    return Add(internal::PersistRequest(key, Here()));
+  }
 
   Batch& Publish(std::string_view channel, std::string_view message) {
-    return Add(Operation::Publish(channel, message));
+    return Add(internal::PublishRequest(channel, message, Here()));
   }
 
   // These change nothing, but the batch fails unless the key has this version
   // (0: does not exist), exists, or does not exist. A key that the batch itself
-  // has changed before has no version yet.
+  // has changed before has the version UINT64_MAX, as in a transaction.
   Batch& Check(std::string_view key, uint64_t version) {
-    return Add({.kind = Kind::kCheck, .key = key, .if_version = version});
+    return Add(
+        internal::CheckRequest({key, database_}, When::kAlways, version));
   }
   Batch& CheckExists(std::string_view key) {
-    return Add({.kind = Kind::kCheck, .key = key, .when = When::kIfPresent});
+    return Add(internal::CheckRequest({key, database_}, When::kIfPresent, {}));
   }
   Batch& CheckAbsent(std::string_view key) {
-    return Add({.kind = Kind::kCheck, .key = key, .when = When::kIfAbsent});
+    return Add(internal::CheckRequest({key, database_}, When::kIfAbsent, {}));
   }
 
-  size_t size() const { return operations_.size(); }
+  size_t size() const { return size_; }
 
  private:
   friend class Async;
   friend class WriteCommands;
-  using Operation = internal::Operation;
-  using Kind = Operation::Kind;
 
-  Batch& Add(Operation operation) {
-    operation.database = database_;
-    operations_.Add(operation);
+  WriteOptions Here() const { return {.database = database_}; }
+  Batch& Add(internal::Request&& request) {
+    internal::TupleWriter(commands_).Add(request.command());
+    ++size_;
     return *this;
+  }
+  internal::Request RequestWith(const WriteOptions& options) const {
+    return internal::Request(
+        internal::CommandOf(internal::kBatchRule, options, {}, commands_));
   }
 
   int database_ = 0;
-  internal::OperationList operations_;
+  size_t size_ = 0;
+  std::string commands_;
 };
 
 }  // namespace vigil

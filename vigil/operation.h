@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -40,7 +40,7 @@ inline constexpr int kProtectedDatabase = 126;
 // write then survives if the process is killed. A node without a data_dir holds
 // writes in memory only.
 struct Ack {
-  enum Level {
+  enum Level : int {
     // Applied on the master. A crash of the master may lose the write.
     kMemory,
     // Synced to the master's disk. A crash of the master or a power cut does
@@ -208,6 +208,10 @@ struct Value {
   std::string data;
   uint64_t version = 0;  // index of the write that set it
   absl::Time expires_at = absl::InfiniteFuture();
+
+  static auto Members(auto& self) {
+    return std::tie(self.data, self.version, self.expires_at);
+  }
 };
 
 // The types of Redis. All but kString are collections (handle.h). The numbers are
@@ -285,6 +289,11 @@ struct OperationResult {
   double real = 0;       // IncrementFloat: the value after it
   uint64_t size = 0;     // Append, SetRange: the size of the value after it
   absl::Time expires_at = absl::InfiniteFuture();  // Increment: of the key
+
+  static auto Members(auto& self) {
+    return std::tie(self.applied, self.size, self.integer, self.expires_at,
+                    self.real);
+  }
 };
 
 struct BatchResult {
@@ -331,161 +340,6 @@ struct ScanPage {
   uint64_t cursor = 0;  // for the next call; 0: the scan is complete
 };
 
-// Not part of the API: how the library passes an operation and its result on.
-namespace internal {
-
-// One change to a key, on its own or in a batch. It does not own its bytes.
-struct Operation {
-  // The numbers are sent over the wire, and are those of engine::Mutation.
-  enum class Kind : uint8_t {
-    kSet,
-    kDelete,
-    kExpire,
-    kIncrement,
-    kIncrementFloat,
-    kAppend,
-    kSetRange,
-    kRename,
-    kCheck,
-    kPublish,
-    kRule,
-    kReplay,
-  };
-  static constexpr Kind kLastKind = Kind::kReplay;
-
-  Kind kind = Kind::kSet;
-  int database = 0;
-  std::string_view key = {};
-  std::string_view value = {};
-  // Expiry and conditions: as in SetOptions and ExpireOptions.
-  absl::Duration ttl = absl::InfiniteDuration();
-  absl::Time expires_at = absl::InfiniteFuture();
-  bool keep_ttl = false;
-  When when = When::kAlways;
-  std::optional<uint64_t> if_version = {};
-  bool return_previous = false;
-  ExpireIf expire_if = ExpireIf::kAlways;
-  int64_t delta = 0;
-  int64_t max = INT64_MAX;
-  double delta_float = 0;
-  uint64_t offset = 0;
-
-  static Operation Set(std::string_view key, std::string_view value,
-                       const SetOptions& options) {
-    return {.kind = Kind::kSet,
-            .key = key,
-            .value = value,
-            .ttl = options.ttl,
-            .expires_at = options.expires_at,
-            .keep_ttl = options.keep_ttl,
-            .when = options.when,
-            .if_version = options.if_version,
-            .return_previous = options.return_previous};
-  }
-  static Operation Delete(std::string_view key,
-                          std::optional<uint64_t> version = {}) {
-    return {.kind = Kind::kDelete, .key = key, .if_version = version};
-  }
-  static Operation ExpireAt(std::string_view key, absl::Time at,
-                            ExpireIf condition = ExpireIf::kAlways,
-                            std::optional<uint64_t> version = {}) {
-    return {.kind = Kind::kExpire,
-            .key = key,
-            .expires_at = at,
-            .if_version = version,
-            .expire_if = condition};
-  }
-  static Operation Persist(std::string_view key) {
-    return ExpireAt(key, absl::InfiniteFuture());
-  }
-  static Operation Increment(std::string_view key, int64_t delta,
-                             const IncrementOptions& options = {}) {
-    return {.kind = Kind::kIncrement,
-            .key = key,
-            .ttl = options.ttl,
-            .delta = delta,
-            .max = options.max};
-  }
-  static Operation IncrementFloat(std::string_view key, double delta) {
-    return {.kind = Kind::kIncrementFloat, .key = key, .delta_float = delta};
-  }
-  static Operation Append(std::string_view key, std::string_view value) {
-    return {.kind = Kind::kAppend, .key = key, .value = value};
-  }
-  static Operation SetRange(std::string_view key, uint64_t offset,
-                            std::string_view value) {
-    return {
-        .kind = Kind::kSetRange, .key = key, .value = value, .offset = offset};
-  }
-  static Operation Publish(std::string_view channel, std::string_view message) {
-    return {.kind = Kind::kPublish, .key = channel, .value = message};
-  }
-  static Operation Rename(std::string_view key, std::string_view new_key,
-                          bool only_if_absent) {
-    return {.kind = Kind::kRename,
-            .key = key,
-            .value = new_key,
-            .when = only_if_absent ? When::kIfAbsent : When::kAlways};
-  }
-};
-
-// The result of any write.
-struct Outcome {
-  // One for each operation. A single operation that is applied on this node
-  // fills in only `first`, which takes no allocation.
-  std::vector<OperationResult> results = {};
-  OperationResult first = {};
-  std::optional<Value> previous = {};  // of a Set that asked for it
-  Receipt receipt = {};
-  std::string tuple = {};  // the result of a kRule, or of a procedure
-  bool popped =
-      false;  // it has taken something away that must reach the caller
-
-  // Converts it to the result of a typed call.
-  template <typename Result>
-  Result As() &&;
-};
-
-template <>
-inline SetResult Outcome::As() && {
-  return {first.applied, std::move(previous), receipt};
-}
-template <>
-inline DeleteResult Outcome::As() && {
-  return {first.applied, receipt};
-}
-template <>
-inline DeleteManyResult Outcome::As() && {
-  uint64_t deleted = 0;
-  for (const OperationResult& each : results) deleted += each.applied;
-  return {deleted, receipt};
-}
-template <>
-inline IncrementResult Outcome::As() && {
-  return {first.applied, first.integer, first.expires_at, receipt};
-}
-template <>
-inline IncrementFloatResult Outcome::As() && {
-  return {first.real, receipt};
-}
-template <>
-inline SizeResult Outcome::As() && {
-  return {first.size, receipt};
-}
-template <>
-inline ChangeResult Outcome::As() && {
-  return {first.applied, receipt};
-}
-template <>
-inline BatchResult Outcome::As() && {
-  return {std::move(results), receipt};
-}
-template <>
-inline Receipt Outcome::As() && {
-  return receipt;
-}
-
-}  // namespace internal
 }  // namespace vigil
 #pragma GCC visibility pop
 

@@ -22,7 +22,6 @@
 #include <functional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -59,19 +58,25 @@ struct CallResult {
 
 namespace internal {
 
-// A Command::kCall. Its batch has the name and the argument, as a message; then the keys.
-struct ProcedureCall {
-  ProcedureCall(std::string_view name, absl::Span<const KeyName> keys,
-                std::string_view argument, const CallOptions& options);
-  ProcedureCall(const ProcedureCall&) = delete;
-
-  OperationList batch;
-  Command command;
-};
+inline Request CallRequest(std::string_view name,
+                           absl::Span<const KeyName> keys,
+                           std::string_view argument,
+                           const CallOptions& options) {
+  Request request({.kind = Command::Kind::kCall,
+                   .value = argument,
+                   .ack = options.ack,
+                   .receipt = {options.read_at.epoch, options.read_at.index},
+                   .timeout = options.timeout},
+                  name, options.all_keys, options.busy_after);
+  for (const KeyName& key : keys) request.AddKey(key);
+  return request;
+}
 
 template <>
-inline CallResult Outcome::As() && {
-  return {std::move(tuple), first.applied, receipt};
+inline void Outcome::ReadInto(CallResult& result) const {
+  TupleReader in(tuple.view());
+  const bool changed = in.Bool();
+  result = {std::string(in.rest()), changed, receipt};
 }
 
 }  // namespace internal

@@ -9,14 +9,12 @@
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
-#include "vigil/internal/command.h"
+#include "vigil/internal/requests.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/types/collections.h"
@@ -86,17 +84,15 @@ class WriteCommands : public Collections<WriteCommands> {
   // evicts nothing, unless another writer causes that after room was made.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
-  virtual absl::StatusOr<SetResult> Set(std::string_view key,
-                                        std::string_view value,
-                                        const SetOptions& options = {}) {
-    return ExecuteAs<SetResult>(internal::Operation::Set(key, value, options),
-                                options);
+  [[gnu::flatten]] virtual absl::StatusOr<SetResult> Set(
+      std::string_view key, std::string_view value,
+      const SetOptions& options = {}) {
+    return ExecuteAs<SetResult>(internal::SetRequest(key, value, options));
   }
   // A key that does not exist is not an error: `existed` is false.
   virtual absl::StatusOr<DeleteResult> Delete(
       std::string_view key, const DeleteOptions& options = {}) {
-    return ExecuteAs<DeleteResult>(
-        internal::Operation::Delete(key, options.if_version), options);
+    return ExecuteAs<DeleteResult>(internal::DeleteRequest(key, options));
   }
   // Write `{.ack = Ack::kQuorum}`: without its name, the level would be taken for a version.
   template <std::same_as<Ack::Level> Level>
@@ -105,10 +101,8 @@ class WriteCommands : public Collections<WriteCommands> {
   // that is named twice counts once. An empty list is not an error.
   virtual absl::StatusOr<DeleteManyResult> DeleteMany(
       Items<std::string_view> keys, const WriteOptions& options = {}) {
-    const auto deletes =
-        internal::OperationList::Deletes(keys, options.database);
-    return ExecuteAs<DeleteManyResult>(internal::Command::Of(
-        internal::Command::Kind::kDeleteMany, options, &deletes));
+    return ExecuteAs<DeleteManyResult>(
+        internal::DeleteManyRequest(keys, options));
   }
 
   // Adds `delta` to the decimal number in the value. A key that does not exist
@@ -121,14 +115,14 @@ class WriteCommands : public Collections<WriteCommands> {
       std::string_view key, int64_t delta = 1,
       const IncrementOptions& options = {}) {
     return ExecuteAs<IncrementResult>(
-        internal::Operation::Increment(key, delta, options), options);
+        internal::IncrementRequest(key, delta, options));
   }
   // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
   // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
   virtual absl::StatusOr<IncrementFloatResult> IncrementFloat(
       std::string_view key, double delta, const WriteOptions& options = {}) {
     return ExecuteAs<IncrementFloatResult>(
-        internal::Operation::IncrementFloat(key, delta), options);
+        internal::IncrementFloatRequest(key, delta, options));
   }
 
   // Append writes at the end of the value, SetRange from byte `offset` on; a
@@ -140,14 +134,13 @@ class WriteCommands : public Collections<WriteCommands> {
   virtual absl::StatusOr<SizeResult> Append(std::string_view key,
                                             std::string_view value,
                                             const WriteOptions& options = {}) {
-    return ExecuteAs<SizeResult>(internal::Operation::Append(key, value),
-                                 options);
+    return ExecuteAs<SizeResult>(internal::AppendRequest(key, value, options));
   }
   virtual absl::StatusOr<SizeResult> SetRange(
       std::string_view key, uint64_t offset, std::string_view value,
       const WriteOptions& options = {}) {
     return ExecuteAs<SizeResult>(
-        internal::Operation::SetRange(key, offset, value), options);
+        internal::SetRangeRequest(key, offset, value, options));
   }
 
   // Renames the key, and replaces the key that has the new name, if any. The
@@ -158,8 +151,7 @@ class WriteCommands : public Collections<WriteCommands> {
       std::string_view key, std::string_view new_key,
       const RenameOptions& options = {}) {
     return ExecuteAs<ChangeResult>(
-        internal::Operation::Rename(key, new_key, options.only_if_absent),
-        options);
+        internal::RenameRequest(key, new_key, options));
   }
 
   // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
@@ -171,20 +163,18 @@ class WriteCommands : public Collections<WriteCommands> {
   virtual absl::StatusOr<ChangeResult> Expire(
       std::string_view key, Duration ttl, const ExpireOptions& options = {}) {
     return ExecuteAs<ChangeResult>(
-        internal::Command::Expire(key, ttl, options));
+        internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
   }
   virtual absl::StatusOr<ChangeResult> ExpireAt(
       std::string_view key, absl::Time at, const ExpireOptions& options = {}) {
     return ExecuteAs<ChangeResult>(
-        internal::Operation::ExpireAt(key, at, options.when,
-                                      options.if_version),
-        options);
+        internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
   }
   // Removes the expiry. `applied` is false if the key has none or does not
   // exist.
   virtual absl::StatusOr<ChangeResult> Persist(
       std::string_view key, const WriteOptions& options = {}) {
-    return ExecuteAs<ChangeResult>(internal::Operation::Persist(key), options);
+    return ExecuteAs<ChangeResult>(internal::PersistRequest(key, options));
   }
 
   // Sends `message` to the subscribers of `channel` on all nodes
@@ -194,8 +184,8 @@ class WriteCommands : public Collections<WriteCommands> {
   virtual absl::StatusOr<Receipt> Publish(std::string_view channel,
                                           std::string_view message,
                                           const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::Operation::Publish(channel, message),
-                              options);
+    return ExecuteAs<Receipt>(
+        internal::PublishRequest(channel, message, options));
   }
 
   // Applies all of `batch` or nothing. Batch::In chooses the databases;
@@ -205,11 +195,10 @@ class WriteCommands : public Collections<WriteCommands> {
   //   others     as for all writes, and for the operations in the batch
   // All changes together may take 2 * key_bytes_max + value_bytes_max bytes;
   // more is kInvalidArgument. On a replica the forwarded message is limited,
-  // too, to about a hundred thousand short keys.
+  // too, to about as many bytes of keys and values.
   virtual absl::StatusOr<BatchResult> Write(const Batch& batch,
                                             const WriteOptions& options = {}) {
-    return ExecuteAs<BatchResult>(internal::Command::Of(
-        internal::Command::Kind::kBatch, options, &batch.operations_));
+    return ExecuteAs<BatchResult>(batch.RequestWith(options));
   }
 
   // Runs the procedure `name` on the master, as one transaction over `keys` (procedure.h).
@@ -223,25 +212,23 @@ class WriteCommands : public Collections<WriteCommands> {
                                   std::string_view argument,
                                   const CallOptions& options = {}) {
     return ExecuteAs<CallResult>(
-        internal::ProcedureCall(name, keys, argument, options).command);
+        internal::CallRequest(name, keys, argument, options));
   }
 
   // Empties the database of `options`, or all of them. All keys disappear at
   // once; their memory is freed in the background.
   virtual absl::StatusOr<Receipt> FlushDatabase(
       const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::Command::Of(
-        internal::Command::Kind::kFlushDatabase, options));
+    return ExecuteAs<Receipt>(internal::FlushRequest(/*all=*/false, options));
   }
   virtual absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(
-        internal::Command::Of(internal::Command::Kind::kFlushAll, options));
+    return ExecuteAs<Receipt>(internal::FlushRequest(/*all=*/true, options));
   }
   // Exchanges the keys of two databases at once. A write that runs at the same
   // time may go to either.
   virtual absl::StatusOr<Receipt> SwapDatabases(
       int a, int b, const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::Command::SwapDatabases(a, b, options));
+    return ExecuteAs<Receipt>(internal::SwapRequest(a, b, options));
   }
 
   // Waits until an earlier write has reached `ack`, and returns its receipt
@@ -253,32 +240,28 @@ class WriteCommands : public Collections<WriteCommands> {
   //   others        as for all writes; but this write was applied already
   [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
       const Receipt& receipt, Ack ack, Duration timeout = absl::Seconds(5)) {
-    return ExecuteAs<Receipt>(internal::Command::Wait(receipt, ack, timeout));
+    return ExecuteAs<Receipt>(internal::WaitRequest(receipt, ack, timeout));
   }
 
  protected:
   WriteCommands() = default;
 
  private:
-  friend struct internal::Request;
+  friend struct internal::Sender;
 
   // Not pure, so that an application's test double need only override the
-  // methods above.
-  virtual absl::StatusOr<internal::Outcome> ExecuteCommand(
-      const internal::Command&) {
+  // methods above. `outcome` means something only if it returns OK.
+  virtual absl::Status ExecuteCommand(const internal::Command&,
+                                      internal::Outcome&) {
     return absl::UnimplementedError("this object executes no commands");
   }
 
   template <typename Result>
-  absl::StatusOr<Result> ExecuteAs(const internal::Command& command) {
-    absl::StatusOr<internal::Outcome> outcome = ExecuteCommand(command);
-    if (!outcome.ok()) return std::move(outcome).status();
-    return std::move(*outcome).As<Result>();
-  }
-  template <typename Result, typename Options>
-  absl::StatusOr<Result> ExecuteAs(const internal::Operation& operation,
-                                   const Options& options) {
-    return ExecuteAs<Result>(internal::Command::Of(operation, options));
+  absl::StatusOr<Result> ExecuteAs(internal::Request&& request) {
+    internal::Outcome outcome;
+    absl::Status status = ExecuteCommand(request.command(), outcome);
+    if (!status.ok()) return status;
+    return outcome.AsStatusOr<Result>();
   }
 };
 

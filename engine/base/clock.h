@@ -8,6 +8,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <utility>
 
 #include "absl/time/time.h"
 
@@ -60,6 +61,27 @@ class SystemClock final : public Clock {
  public:
   MonoTime Mono() const override;
   WallTime Wall() const override;
+};
+
+// The end of a time-out. Most calls never wait, so the clock is read only when one is about
+// to, and the time-out counts from then. Thread-compatible.
+class Deadline {
+ public:
+  constexpr Deadline(MonoTime at = {})
+      : at_(at) {}  // NOLINT: a moment is a deadline.
+  Deadline(const Clock& clock, absl::Duration timeout)
+      : clock_(&clock), timeout_(timeout) {}
+
+  MonoTime at() const {
+    if (clock_ != nullptr)
+      at_ = std::exchange(clock_, nullptr)->Mono() + timeout_;
+    return at_;
+  }
+
+ private:
+  mutable const Clock* clock_ = nullptr;  // null: at_ is known
+  mutable MonoTime at_;
+  absl::Duration timeout_;
 };
 
 }  // namespace vigil

@@ -10,36 +10,47 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
+#include "vigil/internal/bytes.h"
+#include "vigil/internal/tuple.h"
+
 namespace vigil::engine {
 
-// Byte by byte; compilers turn these into one instruction where they can.
+using internal::AppendPrefixed;
+using internal::AppendVarint;
+using internal::ByteBuffer;
+using internal::CopyBytes;
+using internal::kVarintBytesMax;
+using internal::SmallBuffer;
+using internal::StoreVarint;
+using internal::TakeVarint;
+using internal::TupleReader;
+using internal::TupleWriter;
+using internal::UnZigZag;
+using internal::ZigZag;
+
+// The machine is little-endian: tuple.h has made sure of it.
 template <size_t kBytes>
 void StoreLittleEndian(uint64_t value, char* out) {
-  for (size_t i = 0; i < kBytes; ++i)
-    out[i] = static_cast<char>(value >> (8 * i));
+  std::memcpy(out, &value, kBytes);
 }
 
 template <size_t kBytes>
 uint64_t LoadLittleEndian(const char* in) {
   uint64_t value = 0;
-  for (size_t i = 0; i < kBytes; ++i)
-    value |= uint64_t{static_cast<uint8_t>(in[i])} << (8 * i);
+  std::memcpy(&value, in, kBytes);
   return value;
 }
 
 inline void StoreBigEndian64(uint64_t value, char* out) {
-  for (size_t i = 0; i < 8; ++i)
-    out[7 - i] = static_cast<char>(value >> (8 * i));
+  StoreLittleEndian<8>(__builtin_bswap64(value), out);
 }
 
 inline uint64_t LoadBigEndian64(const char* in) {
-  uint64_t value = 0;
-  for (size_t i = 0; i < 8; ++i)
-    value = value << 8 | static_cast<uint8_t>(in[i]);
-  return value;
+  return __builtin_bswap64(LoadLittleEndian<8>(in));
 }
 
 inline void AppendFixed64(uint64_t value, std::string& out) {
@@ -48,52 +59,14 @@ inline void AppendFixed64(uint64_t value, std::string& out) {
   out.append(bytes, sizeof bytes);
 }
 
-// Makes negative numbers short varints, too, not ten bytes.
-inline uint64_t ZigZag(int64_t value) {
-  return (static_cast<uint64_t>(value) << 1) ^
-         static_cast<uint64_t>(value >> 63);
-}
-inline int64_t UnZigZag(uint64_t value) {
-  return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
-}
-
-inline constexpr size_t kVarintBytesMax = 10;
-
-// Returns the end of what it has written.
-inline char* StoreVarint(uint64_t value, char* out) {
-  while (value >= 0x80) {
-    *out++ = static_cast<char>(value | 0x80);
-    value >>= 7;
-  }
-  *out++ = static_cast<char>(value);
-  return out;
-}
-
-inline void AppendVarint(uint64_t value, std::string& out) {
-  for (; value >= 0x80; value >>= 7)
-    out.push_back(static_cast<char>(value | 0x80));
-  out.push_back(static_cast<char>(value));
-}
-
-// Removes a varint from the front of `in`; false if it has no end or
-// more than 64 bits.
-inline bool TakeVarint(std::string_view& in, uint64_t& value) {
-  if (!in.empty() && static_cast<uint8_t>(in[0]) < 0x80) {
-    value = static_cast<uint8_t>(in[0]);
-    in.remove_prefix(1);
-    return true;
-  }
-  value = 0;
-  for (size_t i = 0; i < in.size() && i < kVarintBytesMax; ++i) {
-    const uint64_t bits = static_cast<uint8_t>(in[i]) & 0x7f;
-    if (i == kVarintBytesMax - 1 && bits > 1) return false;
-    value |= bits << (7 * i);
-    if ((static_cast<uint8_t>(in[i]) & 0x80) == 0) {
-      in.remove_prefix(i + 1);
-      return true;
-    }
-  }
-  return false;
+// a == b. Many keys have 8 to 16 bytes, which are compared without a call.
+inline bool BytesEqual(std::string_view a, std::string_view b) {
+  const size_t size = a.size();
+  if (size != b.size()) return false;
+  if (size < 8 || size > 16)
+    return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
+  return LoadLittleEndian<8>(&a[0]) == LoadLittleEndian<8>(&b[0]) &&
+         LoadLittleEndian<8>(&a[size - 8]) == LoadLittleEndian<8>(&b[size - 8]);
 }
 
 }  // namespace vigil::engine

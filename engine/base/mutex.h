@@ -15,9 +15,10 @@
 
 namespace vigil {
 
-// Tries to lock `mu` for a short while. Most locks here are held for one lookup, some
+// Calls try_lock() for a short while. Most locks here are held for one lookup, some
 // for a few microseconds: less than it costs to sleep and be woken.
-inline bool SpinToLock(std::mutex& mu) {
+template <typename TryLock>
+bool SpinToLock(TryLock try_lock) {
   // By the clock: a pause takes 3 cycles on one processor, 140 on another.
   constexpr std::chrono::microseconds kSpin{50};
   constexpr int kPausesMax = 512;  // between two tries
@@ -31,7 +32,7 @@ inline bool SpinToLock(std::mutex& mu) {
       asm volatile("isb");
 #endif
     }
-    if (mu.try_lock()) return true;
+    if (try_lock()) return true;
   }
   return false;
 }
@@ -43,7 +44,8 @@ class ABSL_LOCKABLE Mutex {
   Mutex& operator=(const Mutex&) = delete;
 
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
-    if (!mu_.try_lock() && !SpinToLock(mu_)) mu_.lock();
+    if (!mu_.try_lock() && !SpinToLock([this] { return mu_.try_lock(); }))
+      mu_.lock();
   }
   // Returns false if the mutex is locked.
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {

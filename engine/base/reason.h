@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <iterator>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/strings/cord.h"
@@ -37,6 +38,17 @@ inline absl::Status WithReason(Reason reason, absl::Status status) {
                       absl::Cord(kReasonNames[static_cast<int>(reason)]));
   }
   return status;
+}
+
+[[gnu::cold, gnu::noinline]] inline absl::Status TooLargeError(
+    const std::string& why) {
+  return WithReason(Reason::kTooLarge, absl::InvalidArgumentError(why));
+}
+
+[[gnu::cold, gnu::noinline]] inline absl::Status WrongTypeError() {
+  return WithReason(
+      Reason::kWrongType,
+      absl::InvalidArgumentError("the key holds a value of another type"));
 }
 
 // Of a number from the wire or the disk. A newer version's reason is none.

@@ -11,7 +11,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <cstring>
 
 namespace vigil {
 
@@ -27,14 +27,17 @@ class SeqLock {
     ++sequence_;
   }
 
-  // nullopt: a Store() is under way. Do not spin then: its thread may have no core.
-  std::optional<T> TryLoad() const {
+  // False: a Store() is under way, and `value` is nonsense. Do not spin then: its thread may
+  // have no core.
+  bool TryLoad(T& value) const {
     const uint64_t before = sequence_;
-    Words words;
 #pragma GCC unroll 8
-    for (size_t i = 0; i < kWords; ++i) words[i] = words_[i];
-    if (before % 2 != 0 || sequence_ != before) return std::nullopt;
-    return std::bit_cast<T>(words);
+    for (size_t i = 0; i < kWords; ++i) {
+      const uint64_t word = words_[i];
+      std::memcpy(reinterpret_cast<char*>(&value) + i * sizeof word, &word,
+                  sizeof word);
+    }
+    return before % 2 == 0 && sequence_ == before;
   }
 
  private:

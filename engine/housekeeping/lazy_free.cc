@@ -27,17 +27,18 @@ bool LazyFree::DeleteHead(const CellCopy& head, Cause cause) {
                 .database = PageDatabaseOf(head.database)},
                effects);
   RecordView record{.type = RecordType::kBatch, .value = effects};
-  data_.WriteMany(data_.ShardsOf(record), [&](auto at) {
+  DataSet::Effects changed = data_.EffectsOf(record);
+  data_.ReadMany(changed.shards.Sorted(), [&](DataSet::At at) {
     const uint64_t hash = data_.Hash(head.database, head.key);
     const KeyState present =
-        StateOf(at(ShardOf(hash, data_.shards()))
-                    .FindStored(hash, head.database, head.key));
+        StateOf(at.Find(hash, head.database, head.key).cell);
     // The version alone could be that of another history, after a resync.
     if (present.version != head.entry.version ||
         present.value != head.entry.value)
       return;
     record.index = log_.Append(record);
-    if (record.index != 0) data_.ApplyLocked(record, at);
+    if (record.index != 0)
+      DataSet::Commit(data_, at).Apply(changed, record.index);
   });
   if (record.index != 0) log_.Announce();
   return record.index != 0;
@@ -65,7 +66,7 @@ bool LazyFree::FreeSomeIn(Shard& shard) {
   const uint8_t database = shard.orphans().begin()->first;
   const uint64_t id = shard.orphans().begin()->second;
   const auto find = [&](uint64_t number) {
-    const std::string key = PageKey(id, number);
+    const PageKey key(id, number);
     return shard.FindStored(data_.Hash(database, key), database, key);
   };
   const Cell* const orphan = find(0);

@@ -11,12 +11,10 @@ static_assert(std::endian::native == std::endian::little,
 Cell* Cell::Make(void* memory, const Content& content) {
   Cell* const cell = new (memory) Cell;
   char* out = static_cast<char*>(memory) + kHeadBytes;
-  cell->flags_ =
-      static_cast<uint8_t>(static_cast<int>(content.type) << kTypeShift);
+  cell->flags_ = FlagsFor(content);
   cell->set_access(0);
   cell->SetVersion(content.database, content.version);
   if (IsWide(content)) {
-    cell->flags_ |= kWide;
     Store<4>(content.key.size(), out);
     Store<4>(content.value_bytes(), out + 4);
     out += kWideSizes;
@@ -26,7 +24,6 @@ Cell* Cell::Make(void* memory, const Content& content) {
     out += kNarrowSizes;
   }
   if (content.expires_at != WallTime{}) {
-    cell->flags_ |= kExpires;
     Store<8>(static_cast<uint64_t>(content.expires_at.ms), out);
     out += kExpiryBytes;
   }
@@ -40,18 +37,20 @@ Cell* Cell::Make(void* memory, const Content& content) {
 }
 
 void Cell::Replace(const Content& content) {
-  SetVersion(database(), content.version);
   char* const sizes = reinterpret_cast<char*>(this) + kHeadBytes;
-  wide() ? Store<4>(content.value_bytes(), sizes + 4)
-         : Store<2>(content.value_bytes(), sizes + 1);
-  if (expires())
+  char* const out = mutable_value();
+  const bool is_wide = wide();
+  SetVersion(content.database, content.version);
+  is_wide ? Store<4>(content.value_bytes(), sizes + 4)
+          : Store<2>(content.value_bytes(), sizes + 1);
+  if (content.expires_at != WallTime{})
     Store<8>(static_cast<uint64_t>(content.expires_at.ms),
-             sizes + SizesBytes());
+             sizes + (is_wide ? kWideSizes : kNarrowSizes));
   // The value may be this cell's own: for a patch, or if only the expiry changes.
-  if (!content.value.empty() && content.value.data() != value().data())
-    std::memmove(mutable_value(), content.value.data(), content.value.size());
+  if (!content.value.empty() && content.value.data() != out)
+    std::memmove(out, content.value.data(), content.value.size());
   if (content.zeros != 0)
-    std::memset(mutable_value() + content.value.size(), 0, content.zeros);
+    std::memset(out + content.value.size(), 0, content.zeros);
 }
 
 }  // namespace vigil::engine

@@ -62,11 +62,10 @@ class Cell {
   // number of bytes and the same layout. The caller knows that the key is the
   // same.
   bool Fits(const Content& content) const {
-    return bytes() == BytesFor(content) && HasLayoutOf(content);
+    return value().size() == content.value_bytes() && HasLayoutOf(content);
   }
   bool HasLayoutOf(const Content& content) const {
-    return wide() == IsWide(content) && type() == content.type &&
-           expires() == (content.expires_at != WallTime{});
+    return (flags() & ~(kDirty | kStored | kOverflow)) == FlagsFor(content);
   }
   // These three REQUIRE that no reader shares the cell. This one also:
   // HasLayoutOf(content), and the cell's memory has room for that.
@@ -76,10 +75,8 @@ class Cell {
     Store<8>(version << 8 | database, database_and_version_);
   }
 
-  std::string_view key() const { return {Tail(), key_bytes()}; }
-  std::string_view value() const {
-    return {Tail() + key_bytes(), value_bytes()};
-  }
+  std::string_view key() const { return Parts().key; }
+  std::string_view value() const { return Parts().value; }
   uint8_t database() const { return database_and_version_[0]; }
   uint64_t version() const { return Load<8>(database_and_version_) >> 8; }
   ValueType type() const {
@@ -94,7 +91,8 @@ class Cell {
     return expires() && expires_at() <= now;
   }
   size_t bytes() const {
-    return static_cast<size_t>(Tail() - Base()) + key_bytes() + value_bytes();
+    const std::string_view last = value();
+    return static_cast<size_t>(last.data() - Base()) + last.size();
   }
   // Prefetches all but the head. Unless it is inlined, g++ drops the call as one
   // without effect.
@@ -149,6 +147,12 @@ class Cell {
   static bool IsWide(const Content& content) {
     return content.key.size() > 0xff || content.value_bytes() > 0xffff;
   }
+  static uint8_t FlagsFor(const Content& content) {
+    return static_cast<uint8_t>(
+        static_cast<int>(content.type) << kTypeShift |
+        (IsWide(content) ? kWide : 0) |
+        (content.expires_at != WallTime{} ? kExpires : 0));
+  }
   // Atomic, because a reader with a pin reads the flags of a large cell without
   // a lock, while a checkpoint clears kDirty. They are only changed under the
   // lock.
@@ -161,15 +165,19 @@ class Cell {
   const char* Base() const { return reinterpret_cast<const char*>(this); }
   const char* Sizes() const { return Base() + kHeadBytes; }
   size_t SizesBytes() const { return wide() ? kWideSizes : kNarrowSizes; }
-  size_t key_bytes() const {
-    return static_cast<size_t>(wide() ? Load<4>(Sizes()) : Load<1>(Sizes()));
-  }
-  size_t value_bytes() const {
-    return static_cast<size_t>(wide() ? Load<4>(Sizes() + 4)
-                                      : Load<2>(Sizes() + 1));
-  }
-  const char* Tail() const {
-    return Sizes() + SizesBytes() + (expires() ? kExpiryBytes : 0);
+  struct KeyAndValue {
+    std::string_view key, value;
+  };
+  [[gnu::always_inline]] KeyAndValue Parts() const {
+    const uint8_t all = flags();
+    const char* key = Sizes() + kNarrowSizes + (all & kExpires) * kExpiryBytes;
+    size_t key_bytes = Load<1>(Sizes()), value_bytes = Load<2>(Sizes() + 1);
+    if ((all & kWide) != 0) [[unlikely]] {
+      key += kWideSizes - kNarrowSizes;
+      key_bytes = Load<4>(Sizes());
+      value_bytes = Load<4>(Sizes() + 4);
+    }
+    return {{key, key_bytes}, {key + key_bytes, value_bytes}};
   }
 
   uint8_t flags_;

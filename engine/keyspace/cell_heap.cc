@@ -86,6 +86,10 @@ size_t LargeBytes(const Cell& cell) {
   return cell.bytes() + sizeof(Share) + kSharedBytes;
 }
 
+size_t RoomOf(const Cell& cell) {
+  return RoomFor(cell.database(), cell.bytes());
+}
+
 size_t OverflowBytes(size_t cell_bytes) {
   constexpr size_t kAlignment = alignof(std::max_align_t);
   return (cell_bytes + kAlignment - 1) / kAlignment * kAlignment;
@@ -110,7 +114,7 @@ CellDraft::CellDraft(const Cell::Content& content,
 }
 
 size_t CellHeap::BytesOf(const Cell& cell) {
-  if (cell.overflow()) return OverflowBytes(cell.bytes());
+  if (cell.overflow()) return OverflowBytes(RoomOf(cell));
   return IsLarge(cell) ? LargeBytes(cell) : Slab<CellSizes>::SlotBytesAt(&cell);
 }
 
@@ -132,13 +136,16 @@ Cell* CellHeap::MakeSmall(size_t bytes, MakeIn make) {
 Cell* CellHeap::Make(const Cell::Content& content, CellDraft* draft) {
   const size_t bytes = Cell::BytesFor(content);
   if (bytes <= CellSizes::kBytesMax) {
-    return MakeSmall(bytes, [&](void* at) { return Cell::Make(at, content); });
+    return MakeSmall(RoomFor(content.database, bytes),
+                     [&](void* at) { return Cell::Make(at, content); });
   }
   Share memory;
   if (draft != nullptr) memory = std::move(draft->memory_);
-  if (memory == nullptr || CellIn(memory)->expires_at() != content.expires_at)
-    memory = MakeLarge(content, bytes, large_memory_);
-  CellIn(memory)->SetVersion(content.database, content.version);
+  if (memory == nullptr || !CellIn(memory)->Fits(content))
+    return Adopt(MakeLarge(content, bytes, large_memory_));
+  Cell::Content drafted = content;
+  drafted.value = CellIn(memory)->value();
+  CellIn(memory)->Replace(drafted);
   return Adopt(memory);
 }
 
@@ -154,7 +161,7 @@ Cell* CellHeap::Copy(const Cell& cell) {
     std::memcpy(memory, static_cast<const void*>(&cell), cell.bytes());
     return static_cast<Cell*>(memory);
   };
-  if (!IsLarge(cell)) return MakeSmall(cell.bytes(), copy_to);
+  if (!IsLarge(cell)) return MakeSmall(RoomOf(cell), copy_to);
   const Share memory =
       AllocateShared(sizeof(Share) + cell.bytes(), large_memory_);
   copy_to(CellIn(memory));
@@ -181,8 +188,8 @@ void CellHeap::Free(Cell* cell) {
     return;
   }
   if (cell->overflow()) {
-    large_bytes_ -= OverflowBytes(cell->bytes());
-    large_memory_->Free(cell, cell->bytes());
+    large_bytes_ -= OverflowBytes(RoomOf(*cell));
+    large_memory_->Free(cell, RoomOf(*cell));
     return;
   }
   large_bytes_ -= LargeBytes(*cell);

@@ -20,6 +20,7 @@
 #include "engine/keyspace/cell.h"
 #include "engine/memory/large_memory.h"
 #include "engine/memory/slab.h"
+#include "engine/record/databases.h"
 
 namespace vigil::engine {
 
@@ -64,6 +65,11 @@ inline bool IsLarge(const Cell& cell) {
 
 inline bool IsInSlab(const Cell& cell) {
   return !IsLarge(cell) && !cell.overflow();
+}
+
+// The memory for a small cell. A page grows by a few bytes at a time, and shall not move for each.
+inline size_t RoomFor(uint8_t database, size_t bytes) {
+  return IsPageDatabase(database) ? (bytes + 63) / 64 * 64 : bytes;
 }
 
 // Keeps a large cell alive, even when its key is deleted or the engine
@@ -115,8 +121,8 @@ class CellHeap {
   // The memory that `cell` takes, with its allocation.
   static size_t BytesOf(const Cell& cell);
 
-  // `draft`, if not null, is empty or has the same key and value. It is used if
-  // it also has the same expiry.
+  // `draft`, if not null, is empty or has the same key and value. It is used
+  // unless only one of the two expires.
   Cell* Make(const Cell::Content& content, CellDraft* draft = nullptr);
   // Copies a cell to another place. The caller frees `cell`.
   Cell* Copy(const Cell& cell);

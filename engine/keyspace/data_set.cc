@@ -32,60 +32,55 @@ bool DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
 }
 
 bool DataSet::Apply(const RecordView& record) {
-  if (record.type != RecordType::kBatch && record.database != kOwnDatabase) {
-    const uint64_t hash = Hash(record.database, record.key);
-    CellDraft draft = Draft(record);
-    return WriteHash(hash, [&](Shard& shard) {
-      return shard.Apply(hash, record, /*found=*/nullptr, &draft) ||
-             record.type != RecordType::kPatch;
-    });
-  }
-  const std::vector<size_t> shards = ShardsOf(record);
-  return WriteMany(shards, [&](auto at) { return ApplyLocked(record, at); });
+  Effects effects = EffectsOf(record);
+  CellDraft large = Draft(record);
+  return ReadMany(effects.shards.Sorted(), [&](At at) {
+    return Commit(*this, at).Apply(effects, record.index, &large);
+  });
 }
 
-void DataSet::ApplyHeld(const RecordView& record, absl::Span<const size_t> held,
-                        At at) {
-  if (record.type != RecordType::kBatch) {
-    const uint64_t hash = Hash(record.database, record.key);
-    Shard& shard = at(ShardOf(hash, shards_));
-    const Written after(*this, [&] { return SumsOf(shard); });
-    shard.Apply(hash, record);
-    return;
-  }
-  std::vector<size_t> changed;
-  if (held.size() > 1) held = changed = ShardsOf(record);
-  const Written after(*this, [&] { return SumsOf(at, held); });
-  ApplyLocked(record, at);
-}
-
-DataSet::Sums DataSet::SumsOf(const At& at,
-                              absl::Span<const size_t> shards) const {
-  Sums all;
-  for (const size_t i : shards) {
-    const Sums one = SumsOf(at(i));
-    all.bytes += one.bytes;
-    all.flushed += one.flushed;
-    all.orphans += one.orphans;
-  }
-  return all;
-}
-
-std::vector<size_t> DataSet::ShardsOf(const RecordView& record) const {
-  std::vector<size_t> shards;
-  bool all = false;
+DataSet::Effects DataSet::EffectsOf(const RecordView& record) const {
+  Effects effects;
   ForEachEffect(record, [&](const RecordView& effect) {
     if (!ChangesKey(effect)) return;
-    shards.push_back(ShardOf(Hash(effect.database, effect.key), shards_));
-    // A flush concerns every shard. The mapping may only change with all shards
-    // locked.
-    all = all ||
-          (effect.database == kOwnDatabase && ConcernsDatabases(effect.key));
+    const uint64_t hash = Hash(effect.database, effect.key);
+    effects.with_hashes.emplace_back(effect, hash);
+    effects.shards.Add(ShardOf(hash, shards_));
+    if (effect.database != kOwnDatabase || !ConcernsDatabases(effect.key))
+      return;
+    for (size_t i = 0; i < shards_; ++i) effects.shards.Add(i);
   });
-  if (all) return AllShards();
-  std::sort(shards.begin(), shards.end());
-  shards.erase(std::unique(shards.begin(), shards.end()), shards.end());
-  return shards;
+  return effects;
+}
+
+bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
+                            CellDraft* large) {
+  bool found_bases = true;
+  for (auto [effect, hash] : effects.with_hashes) {
+    effect.index = index;
+    found_bases &=
+        Apply(effect, at_.Find(hash, effect.database, effect.key), large);
+  }
+  return found_bases;
+}
+
+[[gnu::noinline, gnu::cold]] void DataSet::Commit::ApplyToDatabases(
+    const RecordView& own) {
+  if (own.key == kMapKey) at_.array_->map.Set(own.value);
+  if (own.key == kExternalReplicaKey)
+    data_.external_replica_phase_ = ExternalReplicaPhaseOf(own.value);
+  const std::optional<uint8_t> flushed = FlushedBy(own.key);
+  for (size_t i = 0; flushed && i < data_.shards_; ++i)
+    tally_.Around(at_(i), [&] { at_(i).Flush(*flushed, own.index); });
+}
+
+void DataSet::Commit::Restore(const RecordView& entry) {
+  const uint64_t hash = data_.Hash(entry.database, entry.key);
+  Shard& shard = at_(ShardOf(hash, data_.shards_));
+  tally_.Around(shard, [&] {
+    shard.Restore(hash, entry.database, entry.key,
+                  entry.type == RecordType::kSet ? &entry : nullptr);
+  });
 }
 
 void DataSet::SetEviction(Eviction policy) {

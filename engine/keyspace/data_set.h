@@ -24,21 +24,37 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/fair_mutex.h"
 #include "engine/base/mutex.h"
 #include "engine/keyspace/database_map.h"
 #include "engine/keyspace/shard.h"
+#include "engine/keyspace/shard_list.h"
 #include "engine/keyspace/shard_set.h"
 #include "engine/record/hash.h"
 
 namespace vigil::engine {
 
+// Where a key is stored, or would be. Valid while its shard is locked, and the key unchanged.
+struct CellRef {
+  Shard* shard = nullptr;
+  uint64_t hash = 0;
+  Cell* cell = nullptr;  // as Shard::FindStored returns it
+};
+struct KeyRef {
+  uint8_t database = 0;  // physical
+  std::string_view key;
+  CellRef stored;
+};
+
 class DataSet {
  public:
-  // What WriteMany and ReadMany pass to `use`: the locked shards.
+  // What ReadMany passes to `use`: the locked shards.
   class At;
+  // Applies effects to locked shards. It is the same on a master and on a replica.
+  class Commit;
 
   // `metered`: used_bytes() is kept up to date, which costs a few nanoseconds
   // per write.
@@ -90,8 +106,8 @@ class DataSet {
   template <typename Use>
   auto Write(size_t shard_id, Use use) {
     return Locked(shard_id, [&](Shard& shard) {
-      const Written after(*this, [&] { return SumsOf(shard); });
-      return use(shard);
+      Tally tally(*this);
+      return tally.Around(shard, [&] { return use(shard); });
     });
   }
   // Likewise, for threads that go through a shard segment by segment in the
@@ -108,15 +124,11 @@ class DataSet {
     const BackOff afterwards(*this, shard_id);
     return Write(shard_id, use);
   }
-  // These two find the shard by the hash of a key. The shard is not const
-  // for reads either, because a read may record in a cell that it was read.
+  // Finds the shard by the hash of a key. The shard is not const, because a
+  // read may record in a cell that it was read.
   template <typename Use>
   auto ReadHash(uint64_t hash, Use use) const {
     return Locked(ShardOf(hash, shards_), use);
-  }
-  template <typename Use>
-  auto WriteHash(uint64_t hash, Use use) {
-    return Write(ShardOf(hash, shards_), use);
   }
 
   // The location of a key, valid while its shard is locked.
@@ -130,36 +142,26 @@ class DataSet {
   template <typename Use, typename OnWait>
   auto ReadKey(int database, std::string_view key, Use use,
                OnWait on_wait) const {
-    return LockedKey(database, key, use, on_wait);
+    for (;;) {
+      Array& array = *present_.load(std::memory_order_acquire);
+      const uint8_t physical = array.map.Get(database);
+      const uint64_t hash = Hash(physical, key);
+      GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
+      LockOne(guarded.mu, on_wait);
+      FairLock lock(guarded.mu, FairLock::Held());
+      if (!guarded.shard.has_value() || array.map.Get(database) != physical)
+        continue;
+      return use(*guarded.shard, Location{physical, hash});
+    }
   }
   template <typename Use>
   auto ReadKey(int database, std::string_view key, Use use) const {
-    return LockedKey(database, key, use, [] {});
-  }
-  template <typename Use>
-  auto WriteKey(int database, std::string_view key, Use use) {
-    const auto write = [&](Shard& shard, Location location) {
-      const Written after(*this, [&] { return SumsOf(shard); });
-      return use(shard, location);
-    };
-    return LockedKey(database, key, write, [] {});
+    return ReadKey(database, key, use, [] {});
   }
 
-  // Locks all of `shards` and calls use(at). at(shard_id) is the shard of one
-  // of them, and at.Physical(database) the physical database of an
-  // application's number. Compare it with the one from which you computed the
-  // shards: databases may have been swapped before the locks were taken.
-  // REQUIRES: `shards` are ascending, none twice.
-  template <typename Use>
-  auto WriteMany(absl::Span<const size_t> shards, Use use) {
-    return LockedMany(shards, [&](auto at) {
-      const Written after(*this, [&] { return SumsOf(at, shards); });
-      return use(at);
-    });
-  }
-  template <typename Use>
-  auto ReadMany(absl::Span<const size_t> shards, Use use) const {
-    return LockedMany(shards, use);
+  // Whether a thread is waiting for any shard.
+  bool contended() const {
+    return waiting_.load(std::memory_order_relaxed) > 0;
   }
   std::vector<size_t> AllShards() const {
     std::vector<size_t> all(shards_);
@@ -168,31 +170,17 @@ class DataSet {
   }
 
   // Applies a decoded record. Readers see all of it or nothing. This and the next
-  // two return false if a patch did not find its base.
+  // return false if a patch did not find its base.
   bool Apply(const RecordView& record);
   // Applies records in order, in less time than one by one: it prefetches the
   // memory for the next ones.
   bool ApplyAll(absl::Span<const EncodedRecord> records);
-  // Applies a record to shards that the caller has locked: `at` is that of a
-  // WriteMany over at least ShardsOf(record).
-  template <typename At>
-  bool ApplyLocked(const RecordView& record, At at) {
-    bool found_bases = true;
-    ForEachEffect(record, [&](const RecordView& effect) {
-      found_bases &= ApplyTo(effect, seed_, shards_, at);
-      if (effect.database != kOwnDatabase) return;
-      if (effect.key == kMapKey) at.SetMap(effect.value);
-      if (effect.key == kExternalReplicaKey)
-        external_replica_phase_ = ExternalReplicaPhaseOf(effect.value);
-    });
-    return found_bases;
-  }
-  // Likewise, but `at` is that of a ReadMany of `held`: for a transaction, which may lock
-  // many more shards than it changes.
-  void ApplyHeld(const RecordView& record, absl::Span<const size_t> held,
-                 At at);
-  // The shards that the record concerns, in ascending order.
-  std::vector<size_t> ShardsOf(const RecordView& record) const;
+  // A record taken apart: its effects that change keys, and the shards that they concern.
+  struct Effects {
+    SmallVector<std::pair<RecordView, uint64_t>, 8> with_hashes;
+    ShardList shards;
+  };
+  Effects EffectsOf(const RecordView& record) const;
 
   // The physical database that an application's number means now.
   uint8_t Physical(int logical) const {
@@ -300,42 +288,37 @@ class DataSet {
     DatabaseMap map;
   };
 
-  // The part that some shards have in used_, flushed_ and orphans_.
-  struct Sums {
-    int64_t bytes = 0;
-    int64_t flushed = 0;
-    int64_t orphans = 0;
-  };
-  Sums SumsOf(const Shard& shard) const {
-    return {metered_ ? static_cast<int64_t>(shard.bytes().used()) : 0,
-            static_cast<int64_t>(shard.flushed_cells()),
-            std::ssize(shard.orphans())};
-  }
-  Sums SumsOf(const At& at, absl::Span<const size_t> shards) const;
-
-  // Updates the sums over all shards after a change, still under the locks. It
-  // does so in one step, or a value that moves between shards would count twice.
-  template <typename Measure>
-  class Written {
+  // Brings used_, flushed_ and orphans_ up to date after changes, still under the locks. It
+  // changes used_ in one step, or a value that moves between shards would count twice.
+  class Tally {
    public:
-    Written(DataSet& data, Measure measure)
-        : data_(data), measure_(measure), before_(measure()) {}
-    ~Written() {
-      const Sums after = measure_();
-      Add(after.bytes - before_.bytes, data_.used_);
-      Add(after.flushed - before_.flushed, data_.flushed_);
-      Add(after.orphans - before_.orphans, data_.orphans_);
+    explicit Tally(DataSet& data) : data_(data) {}
+    ~Tally() { Publish(bytes_, data_.used_); }
+    Tally(const Tally&) = delete;
+
+    // Returns change(), which changes `shard`.
+    template <typename Change>
+    auto Around(const Shard& shard, Change change) {
+      const bool metered = data_.metered_;
+      const size_t flushed = shard.flushed_cells(),
+                   orphans = shard.orphans().size();
+      if (metered) bytes_ -= shard.bytes().used();
+      const absl::Cleanup after = [&] {
+        if (metered) bytes_ += shard.bytes().used();
+        Publish(shard.flushed_cells() - flushed, data_.flushed_);
+        Publish(shard.orphans().size() - orphans, data_.orphans_);
+      };
+      return change();
     }
-    Written(const Written&) = delete;
-    Written& operator=(const Written&) = delete;
 
    private:
-    static void Add(int64_t change, std::atomic<int64_t>& sum) {
-      if (change != 0) sum.fetch_add(change, std::memory_order_relaxed);
+    static void Publish(size_t change, std::atomic<int64_t>& sum) {
+      if (change != 0)
+        sum.fetch_add(static_cast<int64_t>(change), std::memory_order_relaxed);
     }
+
     DataSet& data_;
-    const Measure measure_;
-    const Sums before_;
+    size_t bytes_ = 0;  // modulo 2^64, as are the other differences
   };
 
   class BackOff {
@@ -358,82 +341,112 @@ class DataSet {
     const size_t shard_id_;
   };
 
+  template <typename OnWait>
+  void LockOne(FairMutex& mu, OnWait on_wait) const
+      ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) {
+    if (mu.TryLock()) [[likely]]
+      return;
+    on_wait();
+    ++waiting_;
+    mu.Lock();
+    --waiting_;
+  }
+
   template <typename Use>
   auto Locked(size_t number, Use use) const {
     for (;;) {
       GuardedShard& guarded =
           present_.load(std::memory_order_acquire)->shards[number];
-      FairLock lock(guarded.mu);
+      LockOne(guarded.mu, [] {});
+      FairLock lock(guarded.mu, FairLock::Held());
       if (!guarded.shard.has_value()) continue;
       return use(*guarded.shard);
-    }
-  }
-
-  template <typename Use, typename OnWait>
-  auto LockedKey(int database, std::string_view key, Use use,
-                 OnWait on_wait) const {
-    for (;;) {
-      Array& array = *present_.load(std::memory_order_acquire);
-      const uint8_t physical = array.map.Get(database);
-      const uint64_t hash = Hash(physical, key);
-      GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
-      FairLock lock(guarded.mu, on_wait);
-      if (!guarded.shard.has_value() || array.map.Get(database) != physical)
-        continue;
-      return use(*guarded.shard, Location{physical, hash});
     }
   }
 
  public:
   class At {
    public:
-    explicit At(Array& array) : array_(array) {}
+    At() = default;
+    At(Array& array, size_t shards) : array_(&array), shards_(shards) {}
     Shard& operator()(size_t shard_id) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      return *array_.shards[shard_id].shard;
+      return *array_->shards[shard_id].shard;
     }
-    uint8_t Physical(int logical) const { return array_.map.Get(logical); }
-    std::string MapBytes() const { return array_.map.Bytes(); }
-    // REQUIRES: all shards are locked.
-    void SetMap(std::string_view bytes) const { array_.map.Set(bytes); }
+    CellRef Find(uint64_t hash, uint8_t database, std::string_view key) const {
+      Shard& shard = (*this)(ShardOf(hash, shards_));
+      return {&shard, hash, shard.FindStored(hash, database, key)};
+    }
+    uint8_t Physical(int logical) const { return array_->map.Get(logical); }
+    std::string MapBytes() const { return array_->map.Bytes(); }
+    void Unlock(absl::Span<const size_t> shards) const
+        ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      for (const size_t i : shards) array_->shards[i].mu.Unlock();
+    }
 
    private:
-    Array& array_;
+    friend class Commit;
+    Array* array_ = nullptr;
+    size_t shards_ = 0;
   };
 
- private:
-  // The thread-safety analysis cannot follow a number of locks that is known
-  // only at run time.
+  // Locks all of `shards` and calls use(at). at(shard_id) is the shard of one
+  // of them, and at.Physical(database) the physical database of an
+  // application's number. Compare it with the one from which you computed the
+  // shards: databases may have been swapped before the locks were taken.
+  // REQUIRES: `shards` are ascending, none twice.
+  // To change them, use a Commit.
   template <typename Use>
-  auto LockedMany(absl::Span<const size_t> numbers,
-                  Use use) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    class Locks {
-     public:
-      Locks(GuardedShard* shards, absl::Span<const size_t> of)
-          : shards_(shards), of_(of) {
-        for (const size_t i : of_) shards_[i].mu.Lock();
-      }
-      ~Locks() {
-        for (const size_t i : of_) shards_[i].mu.Unlock();
-      }
-      bool Retired() const ABSL_NO_THREAD_SAFETY_ANALYSIS {
-        for (const size_t i : of_) {
-          if (!shards_[i].shard.has_value()) return true;
-        }
-        return false;
-      }
-
-     private:
-      GuardedShard* const shards_;
-      const absl::Span<const size_t> of_;
-    };
+  auto ReadMany(absl::Span<const size_t> shards, Use use) const {
+    const At at = Lock(shards, [] {});
+    const absl::Cleanup unlock = [&] { at.Unlock(shards); };
+    return use(at);
+  }
+  // Likewise, until At::Unlock(). The thread-safety analysis cannot follow a number of
+  // locks that is known only at run time.
+  template <typename OnWait>
+  At Lock(absl::Span<const size_t> shards,
+          OnWait on_wait) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
     for (;;) {
       Array& array = *present_.load(std::memory_order_acquire);
-      const Locks locks(array.shards.get(), numbers);
-      if (locks.Retired()) continue;
-      return use(At(array));
+      bool retired = false;
+      for (const size_t i : shards) {
+        LockOne(array.shards[i].mu, on_wait);
+        retired |= !array.shards[i].shard.has_value();
+      }
+      const At at(array, shards_);
+      if (!retired) return at;
+      at.Unlock(shards);
     }
   }
 
+  // An effect that ConcernsDatabases() needs all shards locked. The results are as those
+  // of DataSet::Apply; `large` is as for Shard::Apply.
+  class Commit {
+   public:
+    Commit(DataSet& data, At at) : data_(data), at_(at), tally_(data) {}
+
+    bool Apply(const RecordView& effect, const CellRef& stored,
+               CellDraft* large = nullptr) {
+      const bool changed = tally_.Around(*stored.shard, [&] {
+        return stored.shard->Apply(stored.hash, effect, stored.cell, large);
+      });
+      if (effect.database == kOwnDatabase) ApplyToDatabases(effect);
+      return changed || effect.type != RecordType::kPatch;
+    }
+    bool Apply(const Effects& effects, uint64_t index,
+               CellDraft* large = nullptr);
+    // As Shard::Restore, by a kSet or a kDelete.
+    void Restore(const RecordView& entry);
+
+   private:
+    void ApplyToDatabases(const RecordView& own);
+
+    DataSet& data_;
+    const At at_;
+    Tally tally_;
+  };
+
+ private:
   const size_t shards_;
   const uint64_t seed_;
   const ShardOptions options_;  // but for the eviction policy
@@ -450,6 +463,7 @@ class DataSet {
   std::atomic<ExternalReplicaPhase> external_replica_phase_{
       ExternalReplicaPhase::kOff};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
+  mutable std::atomic<int> waiting_{0};
 };
 
 }  // namespace vigil::engine

@@ -69,16 +69,19 @@ inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
   const size_t buckets = link.buckets();
   const uint64_t tag = hash & kTagMask;
   const size_t home = Segment::HomeOf(tag, buckets);
-  for (size_t n = 0; n < std::min(kProbes, buckets); ++n) {
-    const uint64_t* const bucket =
-        segment.slots() + Segment::ProbeOf(home, n, buckets) * kBucketSlots;
+  for (size_t n = 0, probe = home;;
+       probe = Segment::ProbeOf(home, n, buckets)) {
+    const uint64_t* const bucket = segment.slots() + probe * kBucketSlots;
     // Compared one by one. With all at once (SSE2) a lookup that misses the
     // cache took a sixth longer, because it had to wait for the whole bucket.
+#pragma GCC unroll 8
     for (size_t i = 0; i < kBucketSlots; ++i) {
       if (bucket[i] >> kTagShift != tag || bucket[i] == 0) continue;
       if (visit(CellIn(bucket[i]))) return;
     }
-    if ((segment.overflowed & Segment::OverflowBit(home)) == 0) return;
+    if ((segment.overflowed & Segment::OverflowBit(home)) == 0 ||
+        ++n == std::min(kProbes, buckets))
+      return;
   }
 }
 
@@ -122,19 +125,19 @@ uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
          reinterpret_cast<uint64_t>(cell);
 }
 
-Cell* HashTable::Find(uint64_t hash, uint8_t database,
-                      std::string_view key) const {
-  Cell* found = nullptr;
-  VisitTagged(LinkAt(hash), hash, [&](Cell* cell) {
-    // The value will be wanted next; its lines arrive together with the key's.
-    const char* const bytes = reinterpret_cast<const char*>(cell);
-    __builtin_prefetch(bytes + kCacheLine);
-    __builtin_prefetch(bytes + 2 * kCacheLine);
-    if (cell->database() != database || cell->key() != key) return false;
-    found = cell;
-    return true;
-  });
-  return found;
+[[gnu::flatten]] Cell* HashTable::Find(uint64_t hash, uint8_t database,
+                                       std::string_view key) const {
+  // The first cell with the tag is the one, but once in some thousand lookups.
+  Cell* const first = PrefetchCell(hash);
+  if (first == nullptr || IsThere(first, database, key)) return first;
+  return FindAmongTagged(hash, database, key);
+}
+
+[[gnu::noinline]] Cell* HashTable::FindAmongTagged(uint64_t hash,
+                                                   uint8_t database,
+                                                   std::string_view key) const {
+  return FindByHash(
+      hash, [&](const Cell& cell) { return IsThere(&cell, database, key); });
 }
 
 void HashTable::ForEachTagged(uint64_t hash,

@@ -34,6 +34,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
+#include "engine/base/coding.h"
 #include "engine/keyspace/cell.h"
 #include "engine/memory/slab.h"
 
@@ -64,7 +65,7 @@ class HashTable {
   static bool IsThere(const Cell* cell, uint8_t database,
                       std::string_view key) {
     return cell != nullptr && cell->database() == database &&
-           cell->key() == key;
+           BytesEqual(cell->key(), key);
   }
 
   // REQUIRES: Find() finds no such key.
@@ -174,6 +175,8 @@ class HashTable {
   static void VisitTagged(Link link, uint64_t hash, Visit visit);
   // Calls visit(cell) for each cell with the tag of `hash`, until it returns
   // true.
+  Cell* FindAmongTagged(uint64_t hash, uint8_t database,
+                        std::string_view key) const;
   void ForEachTagged(uint64_t hash, absl::FunctionRef<bool(Cell*)> visit) const;
   static uint64_t* FindSlot(const Segment& segment, uint64_t hash,
                             const Cell* cell);

@@ -1,8 +1,10 @@
 #include "engine/keyspace/shard.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/base/small_vector.h"
 #include "engine/record/hash.h"
 #include "engine/record/patch.h"
 
@@ -25,11 +27,17 @@ Cell::Content ContentOf(const RecordView& effect) {
 }
 
 bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
-  if (!cell.Fits(content)) {
+  if (cell.type() != content.type ||
+      cell.expires() != (content.expires_at != WallTime{}))
+    return false;
+  if (cell.value().size() != content.value_bytes()) {
+    const size_t before = RoomFor(content.database, cell.bytes());
+    const size_t after = RoomFor(content.database, Cell::BytesFor(content));
     // A slot has room for all sizes of its class.
-    return IsInSlab(cell) && cell.HasLayoutOf(content) &&
-           CellSizes::ClassOf(Cell::BytesFor(content)) ==
-               CellSizes::ClassOf(cell.bytes());
+    return cell.HasLayoutOf(content) && !IsLarge(cell) &&
+           (before == after ||
+            (!cell.overflow() &&
+             CellSizes::ClassOf(before) == CellSizes::ClassOf(after)));
   }
   // Another large value is not copied here: it has a draft, made without the lock.
   return !IsLarge(cell) ||
@@ -64,12 +72,6 @@ uint64_t Shard::HashOf(const Cell& cell) const {
 
 // --- Reading
 
-Cell* Shard::FindStored(uint64_t hash, uint8_t database,
-                        std::string_view key) const {
-  Cell* const cell = table_.Find(hash, database, key);
-  return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
-}
-
 Cell* Shard::Find(uint64_t hash, uint8_t database, std::string_view key,
                   WallTime now) const {
   Cell* const cell = FindStored(hash, database, key);
@@ -85,15 +87,15 @@ Shard::Database& Shard::Of(uint8_t database) {
 
 void Shard::Count(const Cell& cell, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
+  ++moves_;
   evictable_bytes_ += one * EvictableBytes(cell);
-  if (cell.type() != ValueType::kString) collections_ += one;
   if (!IsEvictable(cell.database())) unevictable_ += one;
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
     if (orphan.second != 0 && comes) orphans_.insert(orphan);
     if (orphan.second != 0 && !comes) orphans_.erase(orphan);
   }
-  if (IsFlushed(cell)) {
+  if (IsBelowFloor(cell)) {
     flushed_ += one;
     return;
   }
@@ -102,41 +104,30 @@ void Shard::Count(const Cell& cell, bool comes) {
   if (cell.expires()) database.expiring += one;
 }
 
-Cell* Shard::CellOf(uint64_t hash, const RecordView& effect,
-                    Cell* found) const {
-  return found != nullptr ? found
-                          : table_.Find(hash, effect.database, effect.key);
-}
-
 CellDraft Shard::Draft(const RecordView& effect,
                        const std::shared_ptr<LargeMemory>& large_memory) {
   if (effect.type != RecordType::kSet) return {};
   return CellDraft(ContentOf(effect), large_memory);
 }
 
-bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
-                  CellDraft* draft) {
-  if (effect.cause == Cause::kCommand && ChangesKey(effect))
-    watches_.OnWrite(hash);
-  if (options_.observer != nullptr && ChangesKey(effect))
+[[gnu::flatten]] bool Shard::Apply(uint64_t hash, const RecordView& effect,
+                                   Cell* found, CellDraft* draft) {
+  if (!ChangesKey(effect)) return false;
+  if (effect.cause == Cause::kCommand) watches_.OnWrite(hash);
+  if (options_.observer != nullptr)
     options_.observer->OnChange(effect.database, effect.key);
-  switch (effect.type) {
-    case RecordType::kSet:
-      if (effect.index < Of(effect.database).floor) return false;
-      return MarkDirty(hash,
-                       Store(hash, effect, found, /*loaded=*/false, draft));
-    case RecordType::kPatch:
-      return MarkDirty(hash, ApplyPatch(hash, effect, found));
-    case RecordType::kDelete:
-      return Erase(hash, effect, found);
-    case RecordType::kBatch:
-    case RecordType::kPublish:
-    case RecordType::kElement:
-    case RecordType::kEpoch:
-    case RecordType::kConfiguration:
+  if (found == nullptr) {
+    if (effect.database < databases_.size() &&
+        effect.type == RecordType::kSet &&
+        effect.index < databases_[effect.database].floor)
       return false;
+    if (flushed_ != 0) found = table_.Find(hash, effect.database, effect.key);
   }
-  return false;
+  if (effect.type == RecordType::kDelete) return Erase(hash, effect, found);
+  return MarkDirty(hash,
+                   effect.type == RecordType::kPatch
+                       ? ApplyPatch(hash, effect, found)
+                       : Store(hash, effect, found, /*loaded=*/false, draft));
 }
 
 bool Shard::MarkDirty(uint64_t hash, Cell* cell) {
@@ -148,30 +139,61 @@ bool Shard::MarkDirty(uint64_t hash, Cell* cell) {
   return true;
 }
 
-Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found) {
-  const Patch patch(effect.value);
-  Cell* const cell = CellOf(hash, effect, found);
+Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
+  Patch patch(effect.value);
   if (cell == nullptr || IsFlushed(*cell) || cell->version() != patch.base() ||
       effect.index <= patch.base()) {
     return nullptr;
   }
   newest_ = std::max(newest_, effect.index);
+  if (cell->expires_at() != effect.expires_at ||
+      cell->type() != effect.value_type || (IsLarge(*cell) && IsPinned(*cell)))
+    return Resize(hash, effect, patch, cell);
+  // The bytes that a head counts for depend on its value.
+  evictable_bytes_ -= EvictableBytes(*cell);
+  patch.TakeOverwrites(cell->mutable_value(), cell->value().size());
+  evictable_bytes_ += EvictableBytes(*cell);
+  if (!patch.edits().empty()) return Resize(hash, effect, patch, cell);
+  cell->SetVersion(effect.database, effect.index);
+  if (PolicyKnows(*cell)) Touch(*cell);
+  return cell;
+}
+
+[[gnu::noinline, gnu::flatten]] Cell* Shard::Resize(uint64_t hash,
+                                                    const RecordView& effect,
+                                                    Patch patch, Cell* cell) {
   Cell::Content content = ContentOf(effect);
-  if (patch.shrinks()) {
-    std::string value;
-    value.reserve(cell->value().size() + patch.edits().size());
-    patch.ApplyTo(value.append(cell->value()));
-    content.value = value;
+  content.value = cell->value();
+  bool shrinks = false;
+  SmallVector<Patch::Edit, 8> edits;
+  patch.ForEachEdit([&](const Patch::Edit& edit) {
+    edits.emplace_back(edit);
+    shrinks |= edit.removed > edit.bytes.size();
+    content.zeros =
+        edit.SizeAfter(content.value_bytes()) - content.value.size();
+  });
+  if (shrinks) {
+    SmallBuffer<CellSizes::kBytesMax> value(content.value);
+    for (const Patch::Edit& edit : edits) edit.ApplyTo(value);
+    content.value = value.view();
+    content.zeros = 0;
     return Overwrite(hash, *cell, content, /*draft=*/nullptr);
   }
-  content.value = cell->value();
-  content.zeros = patch.SizeAfter(content.value.size()) - content.value.size();
-  Cell* const patched = Overwrite(hash, *cell, content, /*draft=*/nullptr);
-  // Those of a head depend on its value.
-  evictable_bytes_ -= EvictableBytes(*patched);
-  patch.WriteTo(patched->mutable_value(), content.value.size());
-  evictable_bytes_ += EvictableBytes(*patched);
-  return patched;
+  // It gets its final size first, and is then edited in place.
+  size_t size = content.value.size();
+  cell = Overwrite(hash, *cell, content, /*draft=*/nullptr);
+  evictable_bytes_ -= EvictableBytes(*cell);
+  char* const value = cell->mutable_value();
+  for (const Patch::Edit& edit : edits) {
+    const size_t behind = edit.BytesBehind(size);
+    const size_t end = edit.offset + edit.bytes.size();
+    if (end + behind != size)
+      std::memmove(value + end, value + size - behind, behind);
+    CopyBytes(edit.bytes, value + edit.offset);
+    size = end + behind;
+  }
+  evictable_bytes_ += EvictableBytes(*cell);
+  return cell;
 }
 
 void Shard::Load(uint64_t hash, const RecordView& entry) {
@@ -179,10 +201,10 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
     if (options_.track_changes) AddTombstone(entry.database, entry.key);
     return;
   }
-  Cell* cell = Store(hash, entry, nullptr, /*loaded=*/true);
+  Cell* const present = table_.Find(hash, entry.database, entry.key);
+  Cell* const cell = Store(hash, entry, present, /*loaded=*/true);
   // There is a newer cell already, but this row is on disk all the same.
-  if (cell == nullptr) cell = table_.Find(hash, entry.database, entry.key);
-  cell->set_stored(true);
+  (cell != nullptr ? cell : present)->set_stored(true);
 }
 
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
@@ -194,22 +216,20 @@ void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
   if (entry != nullptr) Load(hash, *entry);
 }
 
-Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* found,
+Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell,
                    bool loaded, CellDraft* draft) {
   // Not for the entry of a flush, which is stored just before Flush() is
   // called: otherwise Flush() would look at all cells of the shard.
   if (effect.database != kOwnDatabase)
     newest_ = std::max(newest_, effect.index);
-  const Cell::Content content = ContentOf(effect);
-  Cell* const cell = CellOf(hash, effect, found);
-  if (cell == nullptr) return Insert(hash, content, loaded, draft);
+  if (cell == nullptr) return Insert(hash, effect, loaded, draft);
   if (effect.index <= cell->version()) return nullptr;
-  return Overwrite(hash, *cell, content, draft);
+  return Overwrite(hash, *cell, ContentOf(effect), draft);
 }
 
-Cell* Shard::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
-                    CellDraft* draft) {
-  Cell* const cell = heap_.Make(content, draft);
+[[gnu::noinline]] Cell* Shard::Insert(uint64_t hash, const RecordView& effect,
+                                      bool loaded, CellDraft* draft) {
+  Cell* const cell = heap_.Make(ContentOf(effect), draft);
   table_.Insert(hash, cell);
   Count(*cell, true);
   if (PolicyKnows(*cell)) evictor_->Inserted(hash, *cell, loaded, table_);
@@ -218,32 +238,45 @@ Cell* Shard::Insert(uint64_t hash, const Cell::Content& content, bool loaded,
 
 Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                        CellDraft* draft) {
-  Count(cell, false);
-  Cell* fresh = &cell;
-  if (MayOverwriteInPlace(cell, content)) {
-    cell.Replace(content);
-    if (cell.expires()) table_.Replace(hash, &cell, &cell);
-  } else {
-    fresh = heap_.Make(content, draft);
-    fresh->set_stored(cell.stored());
-    fresh->set_dirty(cell.dirty());
-    fresh->set_access(cell.access());
-    table_.Replace(hash, &cell, fresh);
-    heap_.Free(&cell);
+  if (!MayOverwriteInPlace(cell, content) || IsFlushed(cell))
+    return Relocate(
+        hash, cell,
+        {content.database, content.key, content.value, content.version,
+         content.expires_at, content.type, content.zeros},
+        draft);
+  // Of all that Count() counts, only the bytes change in place.
+  const size_t before = EvictableBytes(cell);
+  cell.Replace(content);
+  if (content.expires_at != WallTime{}) table_.Replace(hash, &cell, &cell);
+  if (PolicyKnows(cell)) {
+    evictable_bytes_ += EvictableBytes(cell) - before;
+    Touch(cell);
   }
+  return &cell;
+}
+
+[[gnu::noinline]] Cell* Shard::Relocate(uint64_t hash, Cell& cell,
+                                        Cell::Content content,
+                                        CellDraft* draft) {
+  Count(cell, false);
+  Cell* const fresh = heap_.Make(content, draft);
+  fresh->set_stored(cell.stored());
+  fresh->set_dirty(cell.dirty());
+  fresh->set_access(cell.access());
+  table_.Replace(hash, &cell, fresh);
+  heap_.Free(&cell);
   Count(*fresh, true);
   if (PolicyKnows(*fresh)) Touch(*fresh);
   return fresh;
 }
 
-bool Shard::Erase(uint64_t hash, const RecordView& effect, Cell* found) {
-  Cell* const cell = CellOf(hash, effect, found);
+bool Shard::Erase(uint64_t hash, const RecordView& effect, Cell* cell) {
   if (cell == nullptr || effect.index <= cell->version()) return false;
   Remove(hash, *cell, effect.cause == Cause::kEvicted);
   return true;
 }
 
-void Shard::Remove(uint64_t hash, Cell& cell, bool evicted) {
+[[gnu::noinline]] void Shard::Remove(uint64_t hash, Cell& cell, bool evicted) {
   Count(cell, false);
   if (options_.track_changes && cell.stored())
     AddTombstone(cell.database(), cell.key());

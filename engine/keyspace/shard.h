@@ -35,10 +35,10 @@
 #include "engine/keyspace/key_watches.h"
 #include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
-#include "engine/mutation/mutation.h"
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
 #include "engine/record/head.h"
+#include "engine/record/patch.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
@@ -92,7 +92,7 @@ inline RecordView RecordOf(const Cell& cell) {
           .value_type = cell.type()};
 }
 
-// A key as a mutation sees it. `cell` is null if there is no such key.
+// `cell` is null if there is no such key.
 inline KeyState StateOf(const Cell* cell) {
   if (cell == nullptr) return {};
   return {.exists = true,
@@ -145,7 +145,11 @@ class Shard {
   // expired keys, which the disk and replicas must still have.
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key,
              WallTime now) const;
-  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key) const;
+  Cell* FindStored(uint64_t hash, uint8_t database,
+                   std::string_view key) const {
+    Cell* const cell = table_.Find(hash, database, key);
+    return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
+  }
   // FindStored in three steps, which may overlap with those for other keys:
   // PrefetchBucket, PrefetchCell, and then FindStored with the cell that
   // PrefetchCell has returned.
@@ -153,6 +157,7 @@ class Shard {
   Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key,
                    Cell* likely) const {
+    if (likely == nullptr) return nullptr;
     if (!HashTable::IsThere(likely, database, key))
       return FindStored(hash, database, key);
     return IsFlushed(*likely) ? nullptr : likely;
@@ -169,10 +174,13 @@ class Shard {
 
   // --- Changing.
   // Applies an effect that ChangesKey(), and ignores others. Returns whether
-  // anything changed. `found`: what FindStored() has just found for the key, or
-  // nullptr. `draft`: what Draft() returned for the same key and value, or
-  // nullptr.
-  bool Apply(uint64_t hash, const RecordView& effect, Cell* found = nullptr,
+  // anything changed.
+  bool Apply(uint64_t hash, const RecordView& effect) {
+    return Apply(hash, effect, FindStored(hash, effect.database, effect.key));
+  }
+  // `found`: what FindStored() has returned for the key, perhaps null. `draft`: what Draft()
+  // has returned for the same key and value, or null.
+  bool Apply(uint64_t hash, const RecordView& effect, Cell* found,
              CellDraft* draft = nullptr);
   // The cell for a kSet of a large value, or an empty draft. For callers that
   // have not locked the shard yet.
@@ -281,7 +289,8 @@ class Shard {
   // The cells of all databases, including flushed ones.
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
-  size_t collections() const { return collections_; }
+  // Grows whenever a write makes, moves or frees a cell.
+  uint64_t moves() const { return moves_; }
   // The database and the id of each (record/head.h), including flushed ones.
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
@@ -292,23 +301,29 @@ class Shard {
  private:
   Database& Of(uint8_t database);
   bool IsFlushed(const Cell& cell) const {
+    return flushed_ != 0 && IsBelowFloor(cell);
+  }
+  bool IsBelowFloor(const Cell& cell) const {
     return cell.database() < databases_.size() &&
            cell.version() < databases_[cell.database()].floor;
   }
+  // In these, `cell` is that of the key, even if it was flushed; or null.
   // Returns the cell, or nullptr for a stale effect.
-  Cell* Store(uint64_t hash, const RecordView& effect, Cell* found, bool loaded,
+  Cell* Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
               CellDraft* draft = nullptr);
-  Cell* Insert(uint64_t hash, const Cell::Content& content, bool loaded,
+  Cell* Insert(uint64_t hash, const RecordView& effect, bool loaded,
                CellDraft* draft);
   Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                   CellDraft* draft);
+  Cell* Relocate(uint64_t hash, Cell& cell, Cell::Content content,
+                 CellDraft* draft);
   // Returns the cell, or nullptr if it is not the one that the patch was made for.
-  Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* found);
+  Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell);
+  Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch,
+               Cell* cell);
   // `cell`, unless it is null, has changed. Returns whether it has.
   bool MarkDirty(uint64_t hash, Cell* cell);
-  bool Erase(uint64_t hash, const RecordView& effect, Cell* found);
-  // `found`, or else the cell of the effect's key, even if it was flushed.
-  Cell* CellOf(uint64_t hash, const RecordView& effect, Cell* found) const;
+  bool Erase(uint64_t hash, const RecordView& effect, Cell* cell);
   void Remove(uint64_t hash, Cell& cell, bool evicted);
   void Count(const Cell& cell, bool comes);
   const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
@@ -325,13 +340,13 @@ class Shard {
   HashTable table_;
   std::unique_ptr<Evictor> evictor_;
   std::vector<Database> databases_;
-  uint64_t newest_ = 0;      // highest version of an application's key
+  uint64_t newest_ = 0;  // highest version of an application's key
+  uint64_t moves_ = 0;
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
   size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
   size_t unevictable_ = 0;  // hidden and protected cells
-  size_t collections_ = 0;
   Orphans orphans_;
   uint32_t tick_ = 0;  // for the next policy
   Tombstones tombstones_;

@@ -26,7 +26,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
-#include "engine/mutation/mutation.h"
+#include "vigil/operation.h"
 
 namespace vigil::engine {
 

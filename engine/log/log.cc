@@ -89,45 +89,53 @@ void Log::NotifyAll() {
   sync_waiters_.WakeAll();
 }
 
-uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft draft) {
-  const size_t bytes = draft.empty() ? ring_.Append(record)
-                                     : ring_.Append(record, std::move(draft));
+uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
+  const size_t bytes = draft == nullptr
+                           ? ring_.Append(record)
+                           : ring_.Append(record, std::move(*draft));
   const uint64_t index = ring_.last_index();
   marks_.SetLast(index);
   // After that, so that a thread which reads the bytes first never gets more
   // than the records up to its index have.
-  appended_bytes_ = appended_bytes_.load(std::memory_order_relaxed) + bytes;
+  appended_bytes_.store(appended_bytes_ + bytes, std::memory_order_release);
   if (memory_only_) {
     marks_.SetAllDurable();
   } else {
-    unpersisted_bytes_ += bytes;
+    unpersisted_bytes_.store(unpersisted_bytes_ + bytes,
+                             std::memory_order_release);
     quota_.Take(bytes);
   }
   return index;
 }
 
-LogRing::Draft Log::Draft(const RecordView& record) {
+[[gnu::noinline]] LogRing::Draft Log::Draft(const RecordView& record) {
   std::vector<LogRing::Keep> dropped;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     dropped = ring_.Trim(droppable_index(), memory_bytes_, record.value.size());
   }
   dropped.clear();
   return LogRing::Draft(record, memory_);
 }
 
-uint64_t Log::Append(const RecordView& record, uint64_t gate,
-                     LogRing::Draft draft) {
-  if (draft.empty() && LogRing::IsLarge(record)) draft = Draft(record);
-  std::vector<LogRing::Keep> dropped;
-  uint64_t index = 0;
-  {
-    MutexLock lock(mu_);
-    if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
-    index = AppendLocked(record, std::move(draft));
-    // Not left to the log writer: the ring would grow while the disk is busy.
+[[gnu::noinline]] uint64_t Log::AppendLarge(const RecordView& record,
+                                            uint64_t gate) {
+  LogRing::Draft draft = Draft(record);
+  return Append(record, gate, &draft);
+}
+
+[[gnu::flatten]] uint64_t Log::Append(const RecordView& record, uint64_t gate,
+                                      LogRing::Draft* draft) {
+  if (draft == nullptr && LogRing::IsLarge(record))
+    return AppendLarge(record, gate);
+  std::optional<std::vector<LogRing::Keep>>
+      dropped;  // freed after the lock is released
+  FairLock lock(mu_);
+  if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
+  const uint64_t index = AppendLocked(record, draft);
+  // Not left to the log writer: the ring would grow while the disk is busy.
+  if (ring_.bytes() > memory_bytes_)
     dropped = ring_.Trim(droppable_index(), memory_bytes_);
-  }
   return index;
 }
 
@@ -153,13 +161,14 @@ void Log::WakeOnPersisted(uint64_t index) {
   uint64_t before = wake_up_to_;
   while (before < index && !wake_up_to_.compare_exchange_weak(before, index)) {
   }
-  if (persisted_index() >= index) progress_signal_.Notify();
+  // Without a disk nothing else will, and an append may be about to move the index.
+  if (memory_only_ || persisted_index() >= index) progress_signal_.Notify();
 }
 
 uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
   {
-    MutexLock lock(mu_);
-    for (const RecordView& marker : markers) AppendLocked(marker, {});
+    FairLock lock(mu_);
+    for (const RecordView& marker : markers) AppendLocked(marker, nullptr);
     gate_open_ = true;
     ++gate_;
   }
@@ -170,7 +179,7 @@ uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
 uint64_t Log::CloseGate() {
   uint64_t last = 0;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     gate_open_ = false;
     last = last_index();
   }
@@ -182,7 +191,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
                           bool durable) {
   std::vector<LogRing::Keep> dropped;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     size_t bytes = 0;
     for (const EncodedRecord& each : records)
       bytes += ring_.AppendEncoded(each.bytes);
@@ -202,7 +211,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
 void Log::Replace(LogRing ring) {
   ring.AllocateFrom(memory_);
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     std::swap(ring_, ring);
     marks_.Reset(ring_.last_index());
     unpersisted_bytes_ = 0;
@@ -213,14 +222,14 @@ void Log::Replace(LogRing ring) {
 }
 
 LogRing Log::RingUpTo(uint64_t last) const {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return ring_.UpTo(last);
 }
 
 LogSlice Log::Unpersisted(size_t bytes_max) const {
   LogRing::View view;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     if (persisted_index() == last_index() || failed_) return {};
     view = ring_.Read(persisted_index() + 1, bytes_max);
   }
@@ -230,7 +239,7 @@ LogSlice Log::Unpersisted(size_t bytes_max) const {
 void Log::MarkPersisted(const LogSlice& slice) {
   std::vector<LogRing::Keep> dropped;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     marks_.SetPersisted(slice.last);
     unpersisted_bytes_ -= slice.records.size();
     dropped = ring_.Trim(slice.last, memory_bytes_);
@@ -243,17 +252,17 @@ void Log::MarkPersisted(const LogSlice& slice) {
 void Log::Shrink(uint64_t index) {
   if (!shrinks_) return;
   std::vector<LogRing::Keep> dropped;  // freed after the lock is released
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   dropped = ring_.Trim(std::min(index, droppable_index()), 0);
 }
 
 Log::Mark Log::persisted_mark() const {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return marks_.persisted_mark();
 }
 
 bool Log::SetDurable(const Mark& mark) {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return marks_.SetDurable(mark);
 }
 
@@ -277,7 +286,7 @@ void Log::EndSync(const Mark& mark) {
 
 void Log::Fail(const absl::Status& cause) {
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     if (failed_) return;
     health_ = absl::InternalError(
         absl::StrCat("the storage failed: ", cause.ToString()));
@@ -310,17 +319,17 @@ absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
 }
 
 uint64_t Log::first_index() const {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return ring_.first_index();
 }
 
 size_t Log::bytes() const {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return ring_.bytes();
 }
 
 absl::Status Log::health() const {
-  MutexLock lock(mu_);
+  FairLock lock(mu_);
   return health_;
 }
 
@@ -338,7 +347,7 @@ BackPressureStatus Log::back_pressure() const {
 LogSlice Log::Read(uint64_t from, size_t bytes_max) const {
   LogRing::View view;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     if (from < ring_.first_index() || from > ring_.last_index()) return {};
     view = ring_.Read(from, bytes_max);
   }
@@ -348,7 +357,7 @@ LogSlice Log::Read(uint64_t from, size_t bytes_max) const {
 std::optional<LogSlice> Log::ReadRecent(uint64_t from, size_t bytes_max) const {
   LogRing::View view;
   {
-    MutexLock lock(mu_);
+    FairLock lock(mu_);
     if (from > ring_.last_index()) return LogSlice{};
     if (from < ring_.first_index()) return std::nullopt;
     view = ring_.Read(from, bytes_max);

@@ -27,8 +27,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "engine/base/fair_mutex.h"
 #include "engine/base/limit.h"
-#include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/wait_meter.h"
 #include "engine/base/worker.h"
@@ -70,6 +70,10 @@ class Log {
   // Unless the write `adds` nothing to the data, it also waits while the volume
   // is low.
   absl::Status Admit(MonoTime deadline, bool adds = true);
+  // Whether Admit() is sure to return OK at once.
+  bool Admits(bool adds) const {
+    return gate_open_ && !ending_ && accepts() && HasCapacity(adds);
+  }
   // Makes Admit() fail from now on, also for the writers that are
   // waiting in it.
   void EndWaits();
@@ -86,7 +90,7 @@ class Log {
   // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
   // copy of the record's key and value, if the caller has made one.
   uint64_t Append(const RecordView& record, uint64_t gate = 0,
-                  LogRing::Draft draft = {});
+                  LogRing::Draft* draft = nullptr);
   // Wakes the threads that wait for new records. Call it after Append(), when
   // no shard is locked any more. `manual_flush`: but not the log writer, because the
   // caller is going to persist them. One locked instruction, unless it wakes a thread.
@@ -215,7 +219,8 @@ class Log {
     return failed_ ? last_index() : persisted_index();
   }
   bool SetDurable(const Mark& mark);
-  uint64_t AppendLocked(const RecordView& record, LogRing::Draft draft)
+  uint64_t AppendLarge(const RecordView& record, uint64_t gate);
+  uint64_t AppendLocked(const RecordView& record, LogRing::Draft* draft)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const size_t memory_bytes_;
@@ -225,7 +230,7 @@ class Log {
   const std::shared_ptr<LargeMemory> memory_;
   Shortage* const shortage_;
 
-  mutable Mutex mu_;
+  mutable FairMutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 

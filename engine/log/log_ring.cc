@@ -39,6 +39,10 @@ LogRing::Chunk& LogRing::Reserve(size_t bytes) {
     Chunk& newest = *chunks_.back();
     if (newest.bytes.room() >= bytes) return newest;
   }
+  return Begin(bytes);
+}
+
+[[gnu::noinline]] LogRing::Chunk& LogRing::Begin(size_t bytes) {
   return Begin(std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_));
 }
 
@@ -53,14 +57,13 @@ size_t LogRing::Appended(Chunk& chunk, size_t offset) {
 size_t LogRing::Append(const RecordView& record) {
   Chunk& chunk =
       Reserve(EncodedSizeMax(record.key.size(), record.value.size()));
-  RecordView next = record;
-  next.index = last_ + 1;
   const size_t offset = chunk.bytes.size();
-  chunk.bytes.Extend(EncodeRecord(next, chunk.bytes.end()));
+  chunk.bytes.Extend(EncodeRecord(record, last_ + 1, chunk.bytes.end()));
   return Appended(chunk, offset);
 }
 
-size_t LogRing::Append(const RecordView& record, Draft draft) {
+[[gnu::noinline]] size_t LogRing::Append(const RecordView& record,
+                                         Draft draft) {
   Chunk& chunk = Begin(std::move(draft.chunk_));
   RecordView next = record;
   next.index = last_ + 1;
@@ -143,8 +146,9 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   return view;
 }
 
-std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto, size_t bytes_max,
-                                         size_t coming) {
+[[gnu::noinline]] std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto,
+                                                           size_t bytes_max,
+                                                           size_t coming) {
   std::vector<Keep> dropped;
   const size_t counted_max = bytes_max / 2 + 1;
   const auto uncounted = [&](const Chunk& chunk) {

@@ -139,6 +139,7 @@ class LogRing {
   Chunk& Reserve(size_t bytes);
   // Makes `chunk` the newest one.
   Chunk& Begin(std::shared_ptr<Chunk> chunk);
+  Chunk& Begin(size_t bytes);  // a new one
   size_t Appended(Chunk& chunk, size_t offset);
 
   uint64_t last_;

@@ -39,7 +39,7 @@ class Watermarks {
   void SetVisible(uint64_t index) {
     applying_ = std::max<uint64_t>(applying_, index);
   }
-  void SetLast(uint64_t index) { last_ = index; }
+  void SetLast(uint64_t index) { last_.store(index, kRelease); }
   void SetPersisted(uint64_t index) { persisted_ = index; }
   // Returns whether durable() has moved.
   bool SetDurable(const Mark& mark) {
@@ -50,8 +50,8 @@ class Watermarks {
   // The whole log is durable.
   void SetAllDurable() {
     const uint64_t index = last_;
-    persisted_ = index;
-    durable_ = index;
+    persisted_.store(index, kRelease);
+    durable_.store(index, kRelease);
   }
   // Begins the log of another data set, which is durable up to `index`.
   void Reset(uint64_t index) {
@@ -62,6 +62,10 @@ class Watermarks {
   }
 
  private:
+  // For the stores of every write. A sequentially consistent one would be a locked
+  // instruction, and the Signal that wakes a sleeper orders them anyway.
+  static constexpr std::memory_order kRelease = std::memory_order_release;
+
   std::atomic<uint64_t> applying_{0};
   std::atomic<uint64_t> last_{0};
   std::atomic<uint64_t> persisted_{0};

@@ -26,7 +26,15 @@ size_t IdleBytesMax(size_t max_memory) {
 Reclaimer::Reclaimer(Signal& wakeup, size_t max_memory)
     : wakeup_(wakeup), heap_(IdleBytesMax(max_memory)) {}
 
+void* Reclaimer::Allocate(size_t bytes) {
+  auto* const spare = SpareOf(bytes);
+  void* const block = spare == nullptr ? nullptr : spare->exchange(nullptr);
+  return block != nullptr ? block : heap_.Allocate(bytes);
+}
+
 void Reclaimer::Free(void* memory, size_t bytes) {
+  if (auto* const spare = SpareOf(bytes)) memory = spare->exchange(memory);
+  if (memory == nullptr) return;
   heap_.Free(memory, bytes);
   if (heap_.over_idle_max()) RequestDrain(0, 0);
 }
@@ -53,28 +61,13 @@ void Reclaimer::RequestDrain(uint64_t values, size_t bytes) {
   heap_.ReturnIdle(0);
 }
 
-void Reclaimer::Take(std::shared_ptr<void> owner, size_t bytes) {
-  MutexLock lock(mu_);
-  if (closed_) return;  // `owner` is destroyed after the lock is released
-  owned_.push_back({std::move(owner), bytes});
-  waiting_bytes_ += bytes;
-  wakeup_.Notify();
-}
-
 void Reclaimer::Drain() {
   uint64_t given = 0;
   size_t given_bytes = 0;
-  std::vector<Owned> owned;
   {
     MutexLock lock(mu_);
     given = std::exchange(given_, 0);
     given_bytes = std::exchange(given_bytes_, 0);
-    owned.swap(owned_);
-  }
-  for (Owned& each : owned) {
-    each.owner.reset();
-    waiting_bytes_ -= each.bytes;
-    drained_.Notify();
   }
   // Well below the maximum, or each further Free() would wake the caller.
   if (heap_.over_idle_max()) heap_.ReturnIdle(heap_.idle_bytes_max() / 2);
@@ -85,7 +78,10 @@ void Reclaimer::Drain() {
   drained_.Notify();
 }
 
-void Reclaimer::Trim() { heap_.ReturnIdle(kIdleBytesMin); }
+void Reclaimer::Trim() {
+  for (size_t i = 1; i < spares_.size(); ++i) Free(nullptr, 64 * i);
+  heap_.ReturnIdle(kIdleBytesMin);
+}
 
 void Reclaimer::Close() {
   {

@@ -1,25 +1,23 @@
-// Reclaimer: the LargeMemory of an engine. It returns the memory of large values,
-// and of their copies, to the system in the background.
+// Reclaimer: the LargeMemory of an engine. It returns the memory of large values
+// to the system in the background.
 //
 //   writer, eviction, reader's pin ─▶ Give, Free ─▶ idle in the BlockHeap ─▶ Drain
-//   writer: copies ─▶ FreeLater ─▶ list ─────────────────────────────────────┘
 //
 // What is given can be allocated again at once. The housekeeper calls Drain(),
 // and writes wait in AwaitCapacity() while it is more than kWaitingMax behind.
 //
 // Thread-safety: thread-safe.
 // Lifetime: shared with the cells, because a reader's pin may outlive the
-// engine. After Close() no thread calls Drain() any more, so Give() and
-// FreeLater() free the memory themselves.
+// engine. After Close() no thread calls Drain() any more, so Give() frees
+// the memory itself.
 #ifndef VIGIL_ENGINE_MEMORY_RECLAIMER_H_
 #define VIGIL_ENGINE_MEMORY_RECLAIMER_H_
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
@@ -41,7 +39,7 @@ class Reclaimer final : public LargeMemory {
   explicit Reclaimer(Signal& wakeup, size_t max_memory = 0);
   ~Reclaimer() override { Close(); }
 
-  void* Allocate(size_t bytes) override { return heap_.Allocate(bytes); }
+  void* Allocate(size_t bytes) override;
   void Free(void* memory, size_t bytes) override;
   void Give(void* memory, size_t bytes) override;
   bool SparseAt(const void* inner, size_t bytes) const override {
@@ -49,20 +47,12 @@ class Reclaimer final : public LargeMemory {
   }
   double fragmentation() const override { return heap_.fragmentation(); }
 
-  // If `owner` owns as much memory as is worth it (`bytes`, about), moves it out
-  // and destroys it in Drain(). If not, leaves it as it is.
-  template <typename Owner>
-  void FreeLater(Owner& owner, size_t bytes) {
-    if (bytes >= kBytesMin)
-      Take(std::make_shared<Owner>(std::move(owner)), bytes);
-  }
   // Frees what was given, on the caller's thread. Keeps what busy writers are
   // likely to allocate again.
   void Drain();
   // Returns that to the system, too. Call it some times a second.
   void Trim();
-  // Frees everything, and makes Give() and FreeLater() free memory themselves
-  // from now on.
+  // Frees everything, and makes Give() free memory itself from now on.
   void Close();
 
   bool HasCapacity() const { return waiting_bytes_ < kWaitingMax; }
@@ -71,7 +61,7 @@ class Reclaimer final : public LargeMemory {
 
   struct Counts {
     uint64_t waiting = 0;        // given, to be freed
-    uint64_t waiting_bytes = 0;  // of them, and of what FreeLater() took
+    uint64_t waiting_bytes = 0;  // of them
     uint64_t freed = 0;          // given, and freed by Drain
     size_t free_bytes = 0;       // resident in the heap, but not in use
     uint64_t refused = 0;        // by AwaitCapacity
@@ -80,23 +70,22 @@ class Reclaimer final : public LargeMemory {
   Counts counts() const;
 
  private:
-  // What FreeLater() took.
-  struct Owned {
-    std::shared_ptr<void> owner;
-    size_t bytes;
-  };
-
+  // Pages of collections move from size to size as they grow, and the heap takes 3,000
+  // instructions for that. So the last block of each of their sizes is kept. Null: not such a size.
+  std::atomic<void*>* SpareOf(size_t bytes) {
+    return bytes % 64 == 0 && bytes / 64 < spares_.size() ? &spares_[bytes / 64]
+                                                          : nullptr;
+  }
   // `values` with `bytes` were given.
   void RequestDrain(uint64_t values, size_t bytes);
-  void Take(std::shared_ptr<void> owner, size_t bytes);
 
   Signal& wakeup_;
   BlockHeap heap_;
+  std::array<std::atomic<void*>, 33> spares_{};
   Mutex mu_;
   // Very large values that were given since the last Drain().
   uint64_t given_ ABSL_GUARDED_BY(mu_) = 0;
   size_t given_bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  std::vector<Owned> owned_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<uint64_t> waiting_{0};
   std::atomic<size_t> waiting_bytes_{0};

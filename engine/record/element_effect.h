@@ -7,11 +7,9 @@
 #define VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
 
 #include <cstdint>
-#include <string>
 #include <string_view>
 
-#include "engine/record/record.h"
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 #include "vigil/change.h"
 
 namespace vigil::engine {
@@ -30,7 +28,8 @@ struct ElementEffect {
   uint64_t count = 0;
   double score = 0;
 
-  void EncodeTo(std::string& out) const {
+  template <typename Out>
+  void EncodeTo(Out& out) const {
     TupleWriter tuple(out);
     tuple.Add(kind, name, value, position, count);
     if (score != 0) tuple.Add(score);
@@ -48,18 +47,6 @@ struct ElementEffect {
             in.Real()};
   }
 };
-
-// `key` gives the database, the name, the type and the expiry of the collection.
-inline void AppendElementEffect(RecordView key, const ElementEffect& change,
-                                std::string& batch) {
-  constexpr size_t kNumbersBytes = 40;
-  std::string encoded;
-  encoded.reserve(change.name.size() + change.value.size() + kNumbersBytes);
-  change.EncodeTo(encoded);
-  key.type = RecordType::kElement;
-  key.value = encoded;
-  AppendEffect(key, batch);
-}
 
 }  // namespace vigil::engine
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "engine/base/clock.h"
 #include "vigil/operation.h"
@@ -14,6 +15,15 @@ struct Entry {
   std::string value;
   uint64_t version = 0;  // index of the record that last changed it
   WallTime expires_at;   // zero: never
+  ValueType type = ValueType::kString;
+};
+
+// A key as a write finds it. It does not own its value.
+struct KeyState {
+  bool exists = false;
+  std::string_view value;
+  uint64_t version = 0;
+  WallTime expires_at;
   ValueType type = ValueType::kString;
 };
 

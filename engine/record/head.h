@@ -20,6 +20,8 @@
 #include <string_view>
 
 #include "engine/base/clock.h"
+#include "engine/base/coding.h"
+#include "engine/record/databases.h"
 
 namespace vigil::engine {
 
@@ -35,13 +37,15 @@ struct Head {
 
   // Any bytes are some head.
   static Head Decode(std::string_view bytes);
-  static uint64_t DecodeId(std::string_view bytes);
-  std::string Encode() const;
+  static uint64_t DecodeId(std::string_view bytes) {
+    return TupleReader(bytes).Unsigned();
+  }
+  void EncodeTo(ByteBuffer& bytes) const;
   // The value of the orphan that this head leaves.
   std::string Orphan() const;
 
-  uint64_t id =
-      0;  // random; 0: it has no page, and the next three are not stored
+  // Random. 0: it has no page, and the next three are not stored.
+  uint64_t id = 0;
   uint64_t next_page = kFirstPage;
   uint64_t page_bytes = 0;  // of the values of all pages but page 0
   WallTime due = {};        // of the timer; zero: there is none
@@ -50,7 +54,20 @@ struct Head {
   std::array<Root, 2> roots = {};
 };
 
-std::string PageKey(uint64_t id, uint64_t number);
+class PageKey {
+ public:
+  PageKey(uint64_t id, uint64_t number)
+      : size_(static_cast<size_t>(
+            StoreVarint(number, bytes_ + kCollectionIdBytes) - bytes_)) {
+    StoreLittleEndian<kCollectionIdBytes>(id, bytes_);
+  }
+  operator std::string_view() const { return {bytes_, size_}; }  // NOLINT
+
+ private:
+  char bytes_[kCollectionIdBytes + kVarintBytesMax];
+  size_t size_;
+};
+
 // Of a page's key, if that is page 0; otherwise 0.
 uint64_t IdOfPageZero(std::string_view key);
 

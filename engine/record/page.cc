@@ -2,17 +2,14 @@
 
 namespace vigil::engine {
 
-void LeafEntry::AppendTo(std::string& leaf) const {
+[[gnu::flatten]] void LeafEntry::AppendTo(ByteBuffer& leaf) const {
   const bool has_value = overflow != 0 || !value.empty();
-  if (!key.empty() || !has_value) {
-    AppendVarint(4 * key.size() + (has_value ? kKey : kKeyAlone), leaf);
-    leaf.append(key);
-  }
+  if (!key.empty() || !has_value)
+    AppendPrefixed(4 * key.size() + (has_value ? kKey : kKeyAlone), key, leaf);
   if (!has_value) return;
-  AppendVarint(
+  AppendPrefixed(
       overflow != 0 ? 4 * overflow + kOverflow : 4 * value.size() + kValue,
-      leaf);
-  leaf.append(value);
+      value, leaf);
 }
 
 InnerPage::InnerPage(std::string_view bytes) : bytes_(bytes) {
@@ -26,7 +23,8 @@ std::string InnerPage::Encode(absl::Span<const Child> children) {
   std::string bytes(slots_end, kInnerPage);
   StoreLittleEndian<2>(children.size(), &bytes[1]);
   for (size_t i = 0; i < children.size(); ++i) {
-    if (i > 0) bytes.append(children[i].separator);
+    if (i > 0 && !children[i].separator.empty())
+      bytes.append(children[i].separator);
     StoreLittleEndian<8>(children[i].page, &bytes[Slot(i)]);
     StoreLittleEndian<kCountBytes>(children[i].count, &bytes[CountOffset(i)]);
     StoreLittleEndian<4>(bytes.size() - slots_end, &bytes[Slot(i) + 12]);
@@ -34,27 +32,35 @@ std::string InnerPage::Encode(absl::Span<const Child> children) {
   return bytes;
 }
 
-std::vector<InnerPage::Child> InnerPage::Decode() const {
-  std::vector<Child> children;
-  children.reserve(size_ + 1);
+InnerPage::Children InnerPage::Decode() const {
+  Children children;
   for (size_t i = 0; i < size_; ++i)
-    children.push_back({page(i), count(i), std::string(separator(i))});
+    children.push_back({page(i), count(i), separator(i)});
   return children;
 }
 
-std::string_view InnerPage::separator(size_t i) const {
-  if (i == 0) return {};
-  const size_t begin = LoadLittleEndian<4>(&bytes_[Slot(i - 1) + 12]);
-  const size_t end = LoadLittleEndian<4>(&bytes_[Slot(i) + 12]);
-  return bytes_.substr(std::min(Slot(size_) + begin, bytes_.size()),
-                       end - begin);
-}
-
-size_t InnerPage::Find(std::string_view key) const {
+[[gnu::flatten]] size_t InnerPage::Find(std::string_view key) const {
+  const auto prefix = [](const char* bytes, size_t size) {
+    const uint64_t eight = LoadBigEndian64(bytes);
+    return size >= 8 ? eight : eight & ~(UINT64_MAX >> 8 * size);
+  };
+  char padded[8] = {};
+  key.copy(padded, sizeof padded);
+  const uint64_t wanted = LoadBigEndian64(padded);
+  const std::string_view all =
+      bytes_.substr(std::min(Slot(size_), bytes_.size()));
   size_t low = 0;
   for (size_t high = size_; high - low > 1;) {
     const size_t middle = (low + high) / 2;
-    (separator(middle) <= key ? low : high) = middle;
+    const size_t begin = SeparatorEnd(middle - 1);
+    // The first eight bytes nearly always decide.
+    const uint64_t there =
+        begin + 8 <= all.size()
+            ? prefix(&all[begin], SeparatorEnd(middle) - begin)
+            : wanted;
+    ((wanted != there ? wanted < there : key < separator(middle)) ? high
+                                                                  : low) =
+        middle;
   }
   return low;
 }

@@ -18,8 +18,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "engine/base/coding.h"
@@ -29,11 +29,22 @@ namespace vigil::engine {
 enum PageKind : char { kLeafPage = 'L', kInnerPage = 'I', kOverflowPage = 'O' };
 inline constexpr std::string_view kEmptyLeaf = "L";
 
+// a < b. The first bytes nearly always decide, and are compared without a call.
+inline bool KeyLess(std::string_view a, std::string_view b) {
+  if (a.size() >= 8 && b.size() >= 8) {
+    const uint64_t x = LoadBigEndian64(a.data()), y = LoadBigEndian64(b.data());
+    if (x != y) return x < y;
+  } else if (!a.empty() && !b.empty() && a[0] != b[0]) {
+    return static_cast<uint8_t>(a[0]) < static_cast<uint8_t>(b[0]);
+  }
+  return a < b;
+}
+
 // An element as its leaf has it.
 struct LeafEntry {
   enum Form { kKeyAlone, kKey, kValue, kOverflow };
 
-  void AppendTo(std::string& leaf) const;
+  void AppendTo(ByteBuffer& leaf) const;
 
   std::string_view key = {};
   std::string_view value = {};
@@ -43,11 +54,10 @@ struct LeafEntry {
 class LeafReader {
  public:
   // REQUIRES: `leaf` is not empty.
-  explicit LeafReader(std::string_view leaf)
-      : size_(leaf.size()), rest_(leaf.substr(1)) {}
+  explicit LeafReader(std::string_view leaf) : leaf_(leaf) {}
 
-  bool done() const { return rest_.empty(); }
-  size_t offset() const { return size_ - rest_.size(); }  // of the next entry
+  bool done() const { return at_ == leaf_.size(); }
+  size_t offset() const { return at_; }  // of the next entry
   // The inner loop of every search: a call would cost as much as the work.
   [[gnu::always_inline]] LeafEntry Next() {
     LeafEntry entry;
@@ -64,25 +74,54 @@ class LeafReader {
     }
     return entry;
   }
+  // Skips entries while skips(key), as long as their parts have less than 32 bytes, so that
+  // each tag is one byte. Returns how many. It takes half the time of Next(). The 31 bytes from
+  // the start of `key` on may be read.
+  template <typename Skips>
+  [[gnu::always_inline]] uint64_t SkipShortWhile(Skips skips) {
+    constexpr size_t kKeyBytesMax = 31;
+    uint64_t skipped = 0;
+    for (; at_ + kKeyBytesMax + 1 < leaf_.size(); ++skipped) {
+      const size_t tag = Byte(at_);
+      if ((tag & 0x82) != 0 ||
+          !skips(std::string_view(&leaf_[at_ + 1], tag / 4)))
+        break;
+      size_t end = at_ + 1 + tag / 4;
+      if (tag % 4 == LeafEntry::kKey) {
+        if ((Byte(end) & 0x83) != LeafEntry::kValue) break;
+        end += 1 + Byte(end) / 4;
+      }
+      at_ = end;
+    }
+    at_ = std::min(at_, leaf_.size());
+    return skipped;
+  }
   void Skip(uint64_t entries) {
     for (; entries > 0 && !done(); --entries) Next();
   }
 
  private:
-  uint64_t Tag() {
-    uint64_t tag = 0;
-    if (!TakeVarint(rest_, tag)) rest_.remove_prefix(rest_.size());
+  size_t Byte(size_t at) const { return static_cast<uint8_t>(leaf_[at]); }
+  [[gnu::always_inline]] uint64_t Tag() {
+    if (done()) [[unlikely]]
+      return 0;
+    if (Byte(at_) < 0x80) [[likely]]
+      return Byte(at_++);
+    const auto [tag, bytes] =
+        internal::LoadLongVarint({&leaf_[at_], leaf_.size() - at_});
+    at_ = bytes == 0 ? leaf_.size() : at_ + bytes;
     return tag;
   }
-  std::string_view Bytes(uint64_t size) {
-    const std::string_view bytes(rest_.data(),
-                                 std::min<uint64_t>(size, rest_.size()));
-    rest_.remove_prefix(bytes.size());
-    return bytes;
+  [[gnu::always_inline]] std::string_view Bytes(uint64_t size) {
+    const char* const begin = leaf_.data() + at_;
+    if ((at_ += size) <= leaf_.size()) [[likely]]
+      return {begin, size};
+    at_ = leaf_.size();
+    return {};
   }
 
-  size_t size_;
-  std::string_view rest_;
+  std::string_view leaf_;
+  size_t at_ = 1;
 };
 
 class InnerPage {
@@ -90,13 +129,15 @@ class InnerPage {
   struct Child {
     uint64_t page = 0;
     uint64_t count = 0;  // of the elements below it
-    std::string separator = {};
+    std::string_view separator = {};
   };
+  // So many fit into a page of the default size.
+  using Children = absl::InlinedVector<Child, 128>;
 
   // A page of another kind has no children.
   explicit InnerPage(std::string_view bytes);
   static std::string Encode(absl::Span<const Child> children);
-  std::vector<Child> Decode() const;
+  Children Decode() const;  // views of this page
 
   size_t size() const { return size_; }
   // These REQUIRE: i < size().
@@ -106,7 +147,12 @@ class InnerPage {
   uint64_t count(size_t i) const {
     return LoadLittleEndian<kCountBytes>(&bytes_[CountOffset(i)]);
   }
-  std::string_view separator(size_t i) const;
+  std::string_view separator(size_t i) const {
+    if (i == 0) return {};
+    const size_t begin = SeparatorEnd(i - 1), end = SeparatorEnd(i);
+    return bytes_.substr(std::min(Slot(size_) + begin, bytes_.size()),
+                         end - begin);
+  }
 
   static constexpr size_t kCountBytes = 4;
   static constexpr size_t CountOffset(size_t i) { return Slot(i) + 8; }
@@ -116,6 +162,9 @@ class InnerPage {
 
  private:
   static constexpr size_t Slot(size_t i) { return 3 + 16 * i; }
+  size_t SeparatorEnd(size_t i) const {
+    return LoadLittleEndian<4>(&bytes_[Slot(i) + 12]);
+  }
 
   std::string_view bytes_;
   size_t size_ = 0;

@@ -15,58 +15,118 @@
 #ifndef VIGIL_ENGINE_RECORD_PATCH_H_
 #define VIGIL_ENGINE_RECORD_PATCH_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
+#include "engine/base/coding.h"
+
+// g++ 12 takes an empty std::optional for uninitialized (GCC bug 80635).
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 
 namespace vigil::engine {
 
 class Patch {
  public:
   struct Edit {
+    static constexpr size_t kHeadBytesMax = 3 * kVarintBytesMax;
+
+    bool empty() const { return bytes.empty() && !removed; }
+    // Stores what precedes the bytes, and returns its end.
+    char* StoreHead(char* out) const {
+      if (empty()) return out;
+      out = StoreVarint(offset, out);
+      out = StoreVarint(2 * bytes.size() + removed.has_value(), out);
+      return removed ? StoreVarint(*removed, out) : out;
+    }
+    // Of a value of `size` bytes: those that follow the edit and stay; and the new size.
+    size_t BytesBehind(size_t size) const {
+      size -= std::min<size_t>(size, offset);
+      return size - std::min<size_t>(size, removed.value_or(bytes.size()));
+    }
+    size_t SizeAfter(size_t size) const {
+      return offset + bytes.size() + BytesBehind(size);
+    }
+    template <typename Bytes>
+    void ApplyTo(Bytes& value) const {
+      if (offset > value.size()) value.resize(offset);
+      value.replace(offset, removed.value_or(bytes.size()), bytes);
+    }
+
     uint64_t offset = 0;
-    std::string_view bytes;  // empty, and no splice: there is no edit
+    std::string_view bytes;
     std::optional<uint64_t> removed = {};  // of a splice; strings have none
   };
+  using Visitor = absl::FunctionRef<void(const Edit&)>;
 
-  static std::string Encode(uint64_t base, const Edit& edit);
-  // Appends the edits that turn `from` into `to`. They are short if some numbers have
-  // changed in place, and behind them something was inserted or removed.
-  static void AppendDifference(std::string_view from, std::string_view to,
-                               std::string& encoded);
+  // The edits that turn `from` into `to`: at least one, which may be empty. They are short
+  // if some numbers have changed in place, and behind them something was inserted or removed.
+  // `visit` may make each in `from`.
+  static void ForEachDifference(std::string_view from, std::string_view to,
+                                Visitor visit);
   // False also if it would make a value that no record can hold.
   static bool IsValid(std::string_view encoded);
 
   // REQUIRES: IsValid(encoded).
-  explicit Patch(std::string_view encoded);
+  explicit Patch(std::string_view encoded) : edits_(encoded) {
+    TakeVarint(edits_, base_);
+  }
 
   uint64_t base() const { return base_; }
   // Still encoded. Appended to the patch that made `base`, they merge the two.
   std::string_view edits() const { return edits_; }
-  void ForEachEdit(absl::FunctionRef<void(const Edit&)> visit) const;
+  template <typename Visit>
+  void ForEachEdit(Visit visit) const {
+    std::string_view rest = edits_;
+    for (Edit edit; !rest.empty() && Take(rest, edit);) visit(edit);
+  }
   // Likewise, for reports: a patch without edits has one empty one.
-  void ForEachChange(absl::FunctionRef<void(const Edit&)> visit) const {
+  void ForEachChange(Visitor visit) const {
     edits_.empty() ? visit({}) : ForEachEdit(visit);
   }
-
-  // The size of a value of `size` bytes after the patch.
-  size_t SizeAfter(size_t size) const;
-  // Whether any edit removes more bytes than it brings.
-  bool shrinks() const;
-  // Edits a value of `size` bytes in place.
-  // REQUIRES: !shrinks(); `value` has been filled up with zero bytes to SizeAfter().
-  void WriteTo(char* value, size_t size) const;
-  void ApplyTo(std::string& value) const;
+  size_t SizeAfter(size_t size) const {
+    ForEachEdit([&](const Edit& edit) { size = edit.SizeAfter(size); });
+    return size;
+  }
+  template <typename Bytes>
+  void ApplyTo(Bytes& value) const {
+    ForEachEdit([&](const Edit& edit) { edit.ApplyTo(value); });
+  }
+  // Makes the first edits, as far as they keep the size of the value, and removes them.
+  void TakeOverwrites(char* value, size_t size) {
+    Edit edit;
+    for (std::string_view rest = edits_;
+         !rest.empty() && Take(rest, edit) && !edit.removed &&
+         edit.offset <= size && edit.bytes.size() <= size - edit.offset;
+         edits_ = rest)
+      CopyBytes(edit.bytes, value + edit.offset);
+  }
 
  private:
+  // Removes the first edit from `in`; false if there is none.
+  static bool Take(std::string_view& in, Edit& edit) {
+    uint64_t size = 0;
+    if (!TakeVarint(in, edit.offset) || !TakeVarint(in, size) || size == 0)
+      return false;
+    edit.removed.reset();
+    if (size % 2 != 0 && !TakeVarint(in, edit.removed.emplace())) return false;
+    if (size / 2 > in.size()) return false;
+    edit.bytes = {in.data(), size / 2};
+    in.remove_prefix(size / 2);
+    return true;
+  }
+
   uint64_t base_ = 0;
   std::string_view edits_;
 };
 
 }  // namespace vigil::engine
+#pragma GCC diagnostic pop
 
 #endif  // VIGIL_ENGINE_RECORD_PATCH_H_

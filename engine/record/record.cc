@@ -6,7 +6,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/coding.h"
 #include "engine/record/databases.h"
 #include "engine/record/patch.h"
 
@@ -31,6 +30,7 @@ constexpr uint8_t kFlagsKnown =
 constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
 // The same, with them.
 constexpr size_t kHeadroomBytes = kHeadBytes + kFieldBytesMax;
+static_assert(kHeadroomBytes == EncodedSizeMax(0, 0));
 
 uint32_t Checksum(std::string_view body) {
   return static_cast<uint32_t>(XXH3_64bits(body.data(), body.size()));
@@ -87,10 +87,10 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
 }
 
 // Stores what stands between the checksum and the key. Returns its end.
-char* StoreFields(const RecordView& record, char* end) {
+char* StoreFields(const RecordView& record, uint64_t index, char* end) {
   *end++ = static_cast<char>(record.type);
   *end++ = static_cast<char>(FlagsOf(record));
-  end = StoreVarint(record.index, end);
+  end = StoreVarint(index, end);
   end = StoreOptional(record, end);
   return StoreVarint(record.key.size(), end);
 }
@@ -106,8 +106,17 @@ void StoreHead(char* start, size_t bytes) {
 
 // Returns the end of what it has stored.
 char* StoreKeyAndValue(const RecordView& record, char* end) {
-  end = std::copy(record.key.begin(), record.key.end(), end);
-  return std::copy(record.value.begin(), record.value.end(), end);
+  return CopyBytes(record.value, CopyBytes(record.key, end));
+}
+
+// Returns its end. It takes less than EncodedSizeMax().
+char* StoreEffect(const RecordView& effect, char* end) {
+  *end++ = static_cast<char>(effect.type);
+  *end++ = static_cast<char>(FlagsOf(effect));
+  end = StoreOptional(effect, end);
+  end = StoreVarint(effect.key.size(), end);
+  end = StoreVarint(effect.value.size(), end);
+  return StoreKeyAndValue(effect, end);
 }
 
 // Removes the first effect from the value of a batch; false if it is
@@ -194,13 +203,9 @@ uint64_t ChecksumOf(std::string_view records) {
   return sum;
 }
 
-size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {
-  return kHeadroomBytes + key_bytes + value_bytes;
-}
-
 size_t EncodeRecord(const RecordView& record, std::string& out) {
   char head[kHeadroomBytes];
-  const char* const end = StoreFields(record, head + kHeadBytes);
+  const char* const end = StoreFields(record, record.index, head + kHeadBytes);
   const size_t start = out.size();
   out.append(head, static_cast<size_t>(end - head));
   out.append(record.key);
@@ -209,9 +214,10 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
   return out.size() - start;
 }
 
-size_t EncodeRecord(const RecordView& record, char* out) {
+[[gnu::flatten]] size_t EncodeRecord(const RecordView& record, uint64_t index,
+                                     char* out) {
   const char* const end =
-      StoreKeyAndValue(record, StoreFields(record, out + kHeadBytes));
+      StoreKeyAndValue(record, StoreFields(record, index, out + kHeadBytes));
   const auto bytes = static_cast<size_t>(end - out);
   StoreHead(out, bytes);
   return bytes;
@@ -223,7 +229,8 @@ void DraftRecord(const RecordView& record, char* draft) {
 
 size_t FinishDraft(const RecordView& record, char* draft) {
   char fields[kFieldBytesMax];
-  const auto bytes = static_cast<size_t>(StoreFields(record, fields) - fields);
+  const auto bytes =
+      static_cast<size_t>(StoreFields(record, record.index, fields) - fields);
   std::memcpy(draft + kHeadroomBytes - bytes, fields, bytes);
   const size_t start = kFieldBytesMax - bytes;
   StoreHead(draft + start,
@@ -231,17 +238,18 @@ size_t FinishDraft(const RecordView& record, char* draft) {
   return start;
 }
 
+[[gnu::flatten]] void AppendEffect(const RecordView& effect,
+                                   ByteBuffer& batch) {
+  batch.EndAt(StoreEffect(
+      effect,
+      batch.Reserve(EncodedSizeMax(effect.key.size(), effect.value.size()))));
+}
+
 void AppendEffect(const RecordView& effect, std::string& batch) {
-  char head[kFieldBytesMax];
-  char* end = head;
-  *end++ = static_cast<char>(effect.type);
-  *end++ = static_cast<char>(FlagsOf(effect));
-  end = StoreOptional(effect, end);
-  end = StoreVarint(effect.key.size(), end);
-  end = StoreVarint(effect.value.size(), end);
-  batch.append(head, static_cast<size_t>(end - head));
-  batch.append(effect.key);
-  batch.append(effect.value);
+  const size_t size = batch.size();
+  batch.resize(size + EncodedSizeMax(effect.key.size(), effect.value.size()));
+  batch.resize(
+      static_cast<size_t>(StoreEffect(effect, &batch[size]) - batch.data()));
 }
 
 void ForEachEffect(const RecordView& record,

@@ -32,6 +32,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/coding.h"
 #include "engine/record/databases.h"
 #include "vigil/operation.h"
 
@@ -84,11 +85,14 @@ inline bool IsOfATree(const RecordView& effect) {
 
 // Appends the encoding of `record` to `out`. Returns the bytes added.
 size_t EncodeRecord(const RecordView& record, std::string& out);
-// Likewise, into memory with room for EncodedSizeMax().
-size_t EncodeRecord(const RecordView& record, char* out);
+// Likewise, with another index, into memory with room for EncodedSizeMax().
+size_t EncodeRecord(const RecordView& record, uint64_t index, char* out);
 
 // An upper bound of the bytes that EncodeRecord() adds.
-size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes);
+constexpr size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {
+  constexpr size_t kOtherBytesMax = 51;
+  return kOtherBytesMax + key_bytes + value_bytes;
+}
 
 // EncodeRecord() in two steps, for a large record whose index is not known yet.
 // DraftRecord() writes its key and value, with headroom in front of them, into
@@ -99,6 +103,7 @@ size_t FinishDraft(const RecordView& record, char* draft);
 
 // Appends `effect` (its type, expiry, database, cause, key and value) to the
 // value of a batch that is being built. REQUIRES: neither a batch nor a marker.
+void AppendEffect(const RecordView& effect, ByteBuffer& batch);
 void AppendEffect(const RecordView& effect, std::string& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The

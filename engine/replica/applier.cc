@@ -31,9 +31,10 @@ bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
     if (!plain.empty()) log_.MarkVisible(plain.back().record.index);
     found_bases &= data_.ApplyAll(plain);
     if (swap == records.end()) return found_bases;
-    found_bases &= data_.WriteMany(data_.AllShards(), [&](auto at) {
+    found_bases &= data_.ReadMany(data_.AllShards(), [&](auto at) {
       log_.MarkVisible(swap->record.index);
-      return data_.ApplyLocked(swap->record, at);
+      return DataSet::Commit(data_, at).Apply(data_.EffectsOf(swap->record),
+                                              swap->record.index);
     });
     records.remove_prefix(plain.size() + 1);
   }

@@ -35,16 +35,12 @@ absl::Status StagedRewind::CommitToStorage(const MetaMap& meta) {
 
 LogRing StagedRewind::CommitToMemory(DataSet& data) {
   // With all shards locked, so that no reader sees half a batch.
-  data.WriteMany(data.AllShards(), [&](auto at) {
+  data.ReadMany(data.AllShards(), [&](DataSet::At at) {
+    DataSet::Commit commit(data, at);
     rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
-      if (!of_tail) {
-        data.ApplyLocked(effect, at);  // a flush may have taken a patch's base
-        return;
-      }
-      const uint64_t hash = data.Hash(effect.database, effect.key);
-      at(ShardOf(hash, data.shards()))
-          .Restore(hash, effect.database, effect.key,
-                   effect.type == RecordType::kSet ? &effect : nullptr);
+      if (of_tail) return commit.Restore(effect);
+      // A flush may have taken a patch's base.
+      commit.Apply(data.EffectsOf(effect), effect.index);
     });
   });
   return rewind_.TakeRing();

@@ -1,8 +1,8 @@
 // OperationStats: how often each kind of operation was called, and its times.
 //
-// Calls, hits and misses are exact, and so are the times of writes and of long
-// reads. The times of short reads are sampled (base/sampling.h), because
-// reading the clock twice costs more than such a read.
+// Calls, hits and misses are exact, and so are the times of long operations.
+// Those of short ones are sampled (base/sampling.h), because reading the clock
+// twice costs more than a read, and a quarter of a write.
 //
 // Thread-safety: thread-safe, no lock. Memory: 0.4 MB, most of it histograms.
 #ifndef VIGIL_ENGINE_STATS_OPERATION_STATS_H_
@@ -16,50 +16,56 @@
 #include <vector>
 
 #include "engine/base/striped_counters.h"
-#include "engine/mutation/mutation.h"
 #include "engine/stats/histogram.h"
 #include "vigil/status.h"
 
 namespace vigil::engine {
 
-// Short reads come first: IsShortRead() relies on it.
 enum class OperationKind : uint8_t {
-  kGet,  // also pinned reads, and reads of a range
+  // Short reads.
+  kGet,  // also pinned reads, reads of a range, and those of collections
   kExists,
   kTtl,  // and other questions about a key
   // Long reads.
   kGetMany,
   kScan,
   kRandomKey,
-  // Writes. First one for each of kMutationNames: see KindOf().
+  // Short writes.
   kSet,
-  kTouch = kSet + std::size(kMutationNames),
+  kDelete,
+  kIncrement,
+  kIncrementFloat,
+  kAppend,
+  kSetRange,
+  kExpire,
+  kPersist,
+  kRename,
+  kCollection,
+  kTouch,
+  // Long writes.
   kBatch,
   kFlush,
   kSwap,
 };
-inline constexpr size_t kOperationKinds =
-    static_cast<size_t>(OperationKind::kSwap) + 1;
+// As in Redis' commandstats, in the order above.
+inline constexpr std::string_view kOperationNames[] = {
+    "get",        "exists",   "pttl",    "mget",    "scan",
+    "randomkey",  "set",      "del",     "incrby",  "incrbyfloat",
+    "append",     "setrange", "pexpire", "persist", "rename",
+    "collection", "touch",    "exec",    "flushdb", "swapdb"};
+inline constexpr size_t kOperationKinds = std::size(kOperationNames);
+static_assert(kOperationKinds == static_cast<size_t>(OperationKind::kSwap) + 1);
 
-inline OperationKind KindOf(const Mutation& mutation) {
-  const bool persists = mutation.kind == Mutation::Kind::kExpire &&
-                        mutation.expires_at == WallTime{};
-  auto kind = static_cast<size_t>(OperationKind::kSet);
-  for (const MutationName& each : kMutationNames) {
-    if (each.kind == mutation.kind)
-      return static_cast<OperationKind>(kind + persists);
-    ++kind;
-  }
-  return OperationKind::kBatch;  // a check or a message
+inline std::string_view NameOf(OperationKind kind) {
+  return kOperationNames[static_cast<size_t>(kind)];
 }
-
-// Names as in Redis' commandstats: "get", "mget", "del", "incrby", "exec"
-// for a batch, ...
-std::string_view NameOf(OperationKind kind);
-
-// RecordTime() gets its time only if the call is sampled.
 constexpr bool IsShortRead(OperationKind kind) {
   return kind <= OperationKind::kTtl;
+}
+// RecordTime() gets its time only if the call is sampled.
+constexpr bool IsShort(OperationKind kind) {
+  return IsShortRead(kind) ||
+         (kind >= OperationKind::kSet && kind < OperationKind::kBatch);
 }
 
 class OperationStats {

@@ -7,17 +7,23 @@ namespace vigil::engine {
 void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
   slow_from_ns = length == 0 ? INT64_MAX : absl::ToInt64Nanoseconds(threshold);
   slow_length_max = length;
+  uint64_t kinds = 0;
+  for (size_t i = 0; i < kOperationKinds; ++i) {
+    const auto kind = static_cast<OperationKind>(i);
+    if (!(slow_from_ns < 1'000'000 ? IsShortRead(kind) : IsShort(kind)))
+      kinds |= uint64_t{1} << i;
+  }
+  timed_kinds = kinds;
   slow.Trim(length);
 }
 
-void OperationTimer::Finish() {
+[[gnu::noinline]] void OperationTimer::Finish() {
   // A forked child may go on reading in its transaction. These locks may be held there for ever.
   if (stats_.process.forked()) return;
   const int64_t took_ns = clock_.Mono().ns - began_.ns;
-  // The other short reads are timed because they may be slow. With them, the
-  // sample would make all reads look slower.
-  if (sampled_ || !IsShortRead(kind_))
-    stats_.operations.RecordTime(kind_, took_ns);
+  // The other short operations are timed because they may be slow. With them, the
+  // sample would make all look slower.
+  if (sampled_ || !IsShort(kind_)) stats_.operations.RecordTime(kind_, took_ns);
   if (took_ns >= stats_.slow_from_ns.load(std::memory_order_relaxed)) {
     constexpr size_t kKeyBytes = 128;  // as in Redis
     stats_.slow.Add({.ended = absl::FromUnixMillis(clock_.Wall().ms),

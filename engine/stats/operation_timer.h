@@ -5,10 +5,9 @@
 //   const Slot* slot = ...;
 //   timer.Found(slot != nullptr);
 //
-// A short read that is not sampled only adds to a counter, and does not read
-// the clock (measured: a few ns, against about 70 for a write; see
-// OperationTimerTest and engine/README.md). If it turns out that it may take
-// longer, MayBeSlow() starts the clock for the slow log.
+// A short operation that is not sampled only adds to a counter, and does not read
+// the clock. If it turns out that it may take longer, MayBeSlow() starts the
+// clock for the slow log.
 //
 // Thread-safety: used by one thread. Lifetime: a local variable;
 // `key` outlives it.
@@ -38,8 +37,16 @@ struct Stats {
   }
   // See EngineOptions. Drops the oldest entries if there are too many now.
   void SetSlowLog(absl::Duration threshold, size_t length);
+  // Whether all calls of this kind are timed: those that are not short, and also the
+  // short writes if the threshold is so low that one may reach it without any wait.
+  bool times_all(OperationKind kind) const {
+    return timed_kinds.load(std::memory_order_relaxed) >>
+               static_cast<int>(kind) &
+           1;
+  }
 
   OperationStats operations;
+  std::atomic<uint64_t> timed_kinds;
   std::atomic<int64_t> slow_from_ns;
   std::atomic<size_t> slow_length_max;
   SlowLog<SlowOperation> slow;
@@ -51,14 +58,15 @@ class OperationTimer {
  public:
   // `key`: empty when the operation has none, or several.
   OperationTimer(Stats& stats, const Clock& clock, OperationKind kind,
-                 uint8_t database, std::string_view key)
+                 uint8_t database, std::string_view key, size_t value_bytes = 0)
       : stats_(stats),
         clock_(clock),
         key_(key),
+        value_bytes_(value_bytes),
         kind_(kind),
         database_(database),
         sampled_(SampleThisCall()) {
-    if (sampled_ || !IsShortRead(kind)) began_ = clock.Mono();
+    if (sampled_ || stats.times_all(kind)) began_ = clock.Mono();
   }
   ~OperationTimer() {
     stats_.operations.CountCall(kind_);
@@ -71,7 +79,7 @@ class OperationTimer {
   void Found(bool found) {
     found ? stats_.operations.CountHits() : stats_.operations.CountMisses();
   }
-  // To be called when a short read meets something that may take long, before
+  // To be called when a short operation meets something that may take long, before
   // it begins.
   void MayBeSlow() {
     if (!timed()) began_ = clock_.Mono();
@@ -91,7 +99,7 @@ class OperationTimer {
   const Clock& clock_;
   const std::string_view key_;
   MonoTime began_;  // zero: not timed
-  size_t value_bytes_ = 0;
+  size_t value_bytes_;
   const OperationKind kind_;
   const uint8_t database_;
   const bool sampled_;

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
+#include "engine/draft/memory_need.h"
 #include "engine/housekeeping/lazy_free.h"
 #include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
@@ -28,8 +29,6 @@
 #include "engine/keyspace/exempt_keys.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"
-#include "engine/mutation/memory_need.h"
-#include "engine/mutation/mutation.h"
 
 namespace vigil::engine {
 
@@ -46,6 +45,10 @@ class MemoryLimit {
         clock_(clock),
         compactors_(data.shards(), Compactor(kEmptyPercent)) {}
 
+  // Whether Admit() is sure to return OK at once.
+  bool Admits(bool adds) const {
+    return log_.Admits(adds) && reclaimer_.HasCapacity();
+  }
   // Waits until the log and the reclaimer have capacity for another write, at
   // most until `deadline`. Errors: as Log::Admit().
   absl::Status Admit(MonoTime deadline, bool adds = true) {
@@ -88,7 +91,7 @@ class MemoryLimit {
   bool EvictSurplus(MonoTime deadline);
 
   size_t max_memory() const {
-    const size_t bytes = target();
+    const size_t bytes = max_memory_ == kNoLimit ? kNoLimit : target();
     return bytes == kNoLimit ? 0 : bytes;
   }
   bool evicts() const {

@@ -1,6 +1,5 @@
 #include "engine/transaction/read_path.h"
 
-#include <bit>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
@@ -26,26 +25,21 @@ struct Probe {
   Cell* likely;  // probably the key's cell; set by PrefetchCell
 };
 
-// All of these keys, and their shards in ascending order.
+// All of these keys, and their shards.
 struct Probes {
   Probes(absl::Span<const std::string_view> keys, uint8_t physical,
          const DataSet& data)
       : of(keys.size()) {
-    absl::InlinedVector<uint64_t, 1> wanted((data.shards() + 63) / 64);
     for (size_t i = 0; i < keys.size(); ++i) {
       const uint64_t hash = data.Hash(physical, keys[i]);
       const size_t shard_id = ShardOf(hash, data.shards());
       of[i] = {hash, shard_id, nullptr, nullptr};
-      wanted[shard_id / 64] |= uint64_t{1} << shard_id % 64;
-    }
-    for (size_t i = 0; i < wanted.size(); ++i) {
-      for (uint64_t rest = wanted[i]; rest != 0; rest &= rest - 1)
-        shards.push_back(64 * i + static_cast<size_t>(std::countr_zero(rest)));
+      shards.Add(shard_id);
     }
   }
 
   absl::InlinedVector<Probe, 64> of;
-  absl::InlinedVector<size_t, 64> shards;
+  ShardList shards;
 };
 
 // How many keys ahead of the lookups their buckets, and then their cells, are
@@ -203,7 +197,7 @@ void ReadPath::VisitMany(
   for (bool read = false; !read;) {
     const uint8_t physical = data_.Physical(database);
     Probes probes(keys, physical, data_);
-    read = data_.ReadMany(probes.shards, [&](auto at) {
+    read = data_.ReadMany(probes.shards.Sorted(), [&](auto at) {
       // The databases were swapped before the locks were taken: these are the
       // shards of other keys.
       if (at.Physical(database) != physical) return false;
@@ -235,19 +229,6 @@ void ReadPath::VisitMany(
   for (const auto& [i, pin] : large) report(i, *pin.get());
   stats_.operations.CountHits(hits);
   stats_.operations.CountMisses(keys.size() - hits);
-}
-
-void ReadPath::Prefetch(absl::Span<const std::string_view> keys,
-                        int database) const {
-  const uint8_t physical = data_.Physical(database);
-  Probes probes(keys, physical, data_);
-  data_.ReadMany(probes.shards, [&](auto at) {
-    // It compares no keys, because that would wait for the cells.
-    for (const Probe& probe : probes.of)
-      at(probe.shard_id).PrefetchBucket(probe.hash);
-    for (const Probe& probe : probes.of)
-      at(probe.shard_id).PrefetchCell(probe.hash);
-  });
 }
 
 std::vector<std::optional<Entry>> ReadPath::GetMany(

@@ -76,8 +76,6 @@ class ReadPath {
   // or not at all. The cache misses of the keys overlap.
   std::vector<std::optional<Entry>> GetMany(
       absl::Span<const std::string_view> keys, int database) const;
-  // The cache misses of GetMany, and nothing else of it.
-  void Prefetch(absl::Span<const std::string_view> keys, int database) const;
   // Like GetMany, without copying: calls found(i, entry) for each keys[i] that
   // exists, in any order. `found` usually runs under the locks of all these
   // keys, so it must only copy what it needs and return.

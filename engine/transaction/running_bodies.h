@@ -33,7 +33,9 @@ class RunningBodies {
    public:
     Run(RunningBodies& bodies, absl::Span<const size_t> shards,
         absl::Duration busy_after)
-        : slot_(shards.empty() ? nullptr : &bodies.slots_[shards.front()]) {
+        : slot_(shards.empty() || busy_after == absl::InfiniteDuration()
+                    ? nullptr
+                    : &bodies.slots_[shards.front()]) {
       if (slot_ == nullptr) return;
       ended_ = slot_->state.load(kRelaxed) / kIdUnit * kIdUnit +
                bodies.slots_.size() * kIdUnit;
@@ -52,7 +54,7 @@ class RunningBodies {
     }
 
    private:
-    Slot* const slot_;  // null: it holds no lock
+    Slot* const slot_;  // null: it holds no lock, or may take any time
     uint64_t ended_ = 0;
   };
 

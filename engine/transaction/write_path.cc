@@ -1,236 +1,334 @@
 #include "engine/transaction/write_path.h"
 
-#include <algorithm>
+#include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "absl/container/inlined_vector.h"
-#include "absl/strings/str_cat.h"
+#include "absl/cleanup/cleanup.h"
 #include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
-#include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
-#include "engine/memory/reclaimer.h"
-#include "engine/mutation/batch.h"
-#include "engine/record/patch.h"
-#include "engine/record/tuple.h"
-#include "engine/transaction/lock_plan.h"
 #include "engine/transaction/memory_limit.h"
 #include "engine/transaction/running_bodies.h"
 #include "engine/transaction/transaction.h"
+#include "engine/types/invocation.h"
 
 namespace vigil::engine {
 namespace {
 
-// A write is retried if others took the memory that was freed for it, or
-// swapped the databases. It is retried at least this often, whatever its
+// A write is retried if others took the memory that was freed for it. It is retried
+// at least this often, whatever its
 // deadline is.
 constexpr int kRoundsMin = 16;
 
-absl::Status RetriesTimedOut() {
+[[gnu::noinline, gnu::cold]] absl::Status RetriesTimedOut() {
   return BackPressureError(
       "the write was retried until its time-out, because other writers took "
-      "the freed memory or swapped the databases each time");
+      "the freed memory each time");
 }
 
-absl::Status RevokedError() {
+[[gnu::noinline, gnu::cold]] absl::Status RevokedError() {
   return absl::UnavailableError(
       "the transaction kept its keys locked for so long that this node counted "
       "as down; nothing was applied. Make it shorter, or raise its busy_after");
 }
 
-absl::Status ExternalReplicaError() {
+[[gnu::noinline, gnu::cold]] absl::Status ExternalReplicaError() {
   return WithReason(
       Reason::kExternalReplica,
       absl::UnavailableError("the store follows another system, and takes no "
                              "writes until it is promoted"));
 }
 
-// Every link and buffer is made for batches up to this size.
-absl::Status CheckBatchSize(size_t bytes, const MutationLimits& limits) {
-  if (bytes <= limits.batch_bytes_max()) return absl::OkStatus();
-  return TooLargeError(absl::StrCat(
-      "the batch has ", bytes, " bytes; allowed: ", limits.batch_bytes_max()));
-}
-
-// The scope of some mutations.
-struct MutatedKeys {
-  // kInvalidArgument: the mutation is not valid.
-  absl::Status Add(const Mutation& mutation, const MutationLimits& limits) {
-    if (mutation.kind != Mutation::Kind::kRule) {
-      keys.push_back({mutation.key, mutation.database});
-      if (mutation.kind == Mutation::Kind::kRename)
-        keys.push_back({mutation.value, mutation.database});
-      return Validate(mutation, limits);
-    }
-    absl::StatusOr<RuleCall> decoded = RuleCall::Of(mutation, limits);
-    if (!decoded.ok()) return decoded.status();
-    call = *std::move(decoded);
-    keys.insert(keys.end(), call.keys.begin(), call.keys.end());
-    all_keys |= call.rule->has(Rule::kAnyKey);
-    return absl::OkStatus();
+// Whether the versions that the caller has read may mean something else by now.
+[[gnu::noinline, gnu::cold]] absl::Status CheckReadPoint(
+    const TransactionScope& scope, const LockPlan& locks) {
+  if (scope.lost) {
+    return absl::AbortedError(
+        "a failover has lost what the caller had read; nothing was applied");
   }
-
-  absl::InlinedVector<KeyName, 2> keys;
-  bool all_keys = false;
-  RuleCall call;  // the last one
-};
-
-// Appends a dedup entry to the effects of its write.
-void AddDedupEntry(const DedupEntry& dedup, std::string_view value,
-                   std::string& effects) {
-  AppendEffect({.type = RecordType::kSet,
-                .expires_at = dedup.expires_at,
-                .key = dedup.key,
-                .value = value,
-                .database = kOwnDatabase},
-               effects);
-}
-
-// Deletions are the way out of a volume that the data have filled.
-bool MayAdd(const Mutation& mutation) {
-  return mutation.kind != Mutation::Kind::kDelete &&
-         mutation.kind != Mutation::Kind::kCheck;
+  if (StateOf(locks.Find(kOwnDatabase, kMapKey).stored.cell).version <=
+      scope.read_at)
+    return absl::OkStatus();
+  return absl::AbortedError("the databases were swapped meanwhile");
 }
 
 }  // namespace
 
-// --- One key
+struct WritePath::Write {
+  // Why an attempt has applied nothing.
+  struct Lack {
+    bool adds = false;  // as for Log::Admit
+    MemoryNeed need = {};
+    std::vector<std::pair<uint8_t, std::string>> keys =
+        {};  // by logical database
+    // Its record, if that has a large value. The first use of much memory takes the system
+    // long, so the copies are made while no shard is locked.
+    std::optional<RecordView> large = {};
+  };
+  struct Copies {
+    const char* of;
+    LogRing::Draft record;
+    CellDraft cell;
+  };
 
-// The copies of a large value that a Set needs, made before its shard is
-// locked.
-struct WritePath::Drafts {
-  LogRing::Draft record;
-  CellDraft cell;
+  const TransactionScope& scope;
+  DedupEntry* dedup;
+
+  absl::Status verdict = {};
+  uint64_t index = 0;  // of a record with changes
+  bool appended = false;
+  bool has_ended = false;  // within its body: nothing is left to commit
+  std::unique_ptr<Lack> lack = nullptr;
+  std::unique_ptr<Copies> copies = nullptr;
 };
 
-// Empty unless the mutation is a Set of a large value that will probably be
-// applied, and that fits: the keys that it evicts go first, so that their memory
-// can be used for it.
-WritePath::Drafts WritePath::DraftsOf(const Mutation& mutation) const {
-  if (mutation.kind != Mutation::Kind::kSet ||
-      mutation.value.size() < LargeMemory::kBytesMin) {
-    return {};
-  }
-  RecordView record{.type = RecordType::kSet,
-                    .expires_at = mutation.expires_at,
-                    .key = mutation.key,
-                    .value = mutation.value};
-  const auto holds = [&](const Shard& shard, DataSet::Location at) {
-    const KeyState present =
-        StateOf(shard.Find(at.hash, at.database, mutation.key, clock_.Wall()));
-    if (mutation.keep_expiry) record.expires_at = present.expires_at;
-    const MemoryNeed need{
-        .before =
-            present.exists ? MemoryNeed::Of(mutation.key, present.value) : 0,
-        .after = MemoryNeed::Of(mutation.key, mutation.value)};
-    return Holds(mutation, present) && memory_.Fits(need);
-  };
-  if (!data_.ReadKey(mutation.database, mutation.key, holds)) return {};
-  Drafts drafts;
-  drafts.cell = data_.Draft(record);
-  if (LogRing::IsLarge(record)) drafts.record = log_.Draft(record);
-  return drafts;
+auto WritePath::ContextOf(const TransactionScope& scope) const {
+  return Workspace::Context{
+      scope, limits_, stats_, clock_, memory_.max_memory(), log_.last_index()};
 }
 
-absl::StatusOr<WritePath::Attempt> WritePath::TryOne(const Mutation& mutation,
-                                                     Drafts& drafts,
-                                                     MutationResult& result,
-                                                     MemoryNeed& need) {
-  Attempt attempt = Attempt::kDone;
-  Effect effect;
-  CellPin previous;  // if it is large
-  const auto write = [&](Shard& shard, DataSet::Location at) {
-    if (data_.is_external_replica()) return ExternalReplicaError();
-    Cell* const found = shard.FindStored(at.hash, at.database, mutation.key);
-    if (found != nullptr && found->type() != ValueType::kString) {
-      attempt = Attempt::kNeedsTransaction;
-      return absl::OkStatus();
-    }
-    const Cell* cell = found;
-    WallTime now;
-    if (mutation.kind == Mutation::Kind::kExpire ||
-        (cell != nullptr && cell->expires())) {
-      now = clock_.Wall();
-      if (cell != nullptr && cell->ExpiredAt(now)) cell = nullptr;
-    }
-    if (mutation.want_previous && cell != nullptr) {
-      if (cell->bytes() <= kCopiedLockedMax) {
-        result.previous = CopyOf(*cell);
-      } else {
-        previous = CellPin(*cell);
-      }
-    }
-    absl::Status s =
-        Decide(mutation, StateOf(cell), now, limits_, effect, result);
-    if (!s.ok() || !effect.type) return s;
-    if (*effect.type != RecordType::kDelete) {
-      need.after = MemoryNeed::Of(
-          mutation.key,
-          *effect.type == RecordType::kPatch
-              ? Patch(effect.value).SizeAfter(cell->value().size())
-              : effect.value.size());
-      if (found != nullptr)
-        need.before = MemoryNeed::Of(mutation.key, found->value());
-      if (!memory_.Fits(need)) {
-        attempt = Attempt::kNeedsMemory;
-        return absl::OkStatus();
-      }
-    }
-    RecordView record{.type = *effect.type,
-                      .expires_at = effect.expires_at,
-                      .key = mutation.key,
-                      .value = effect.value,
-                      .database = at.database};
-    record.index = log_.Append(record, /*gate=*/0, std::move(drafts.record));
-    if (record.index == 0) return GateClosedError();
-    shard.Apply(at.hash, record, found, &drafts.cell);
-    result.index = record.index;
-    return absl::OkStatus();
+[[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Transact(
+    const TransactionScope& scope, TransactionBody body,
+    const Deadline& deadline, DedupEntry* dedup) {
+  Write write{scope, dedup};
+  const auto attempt = [&] {
+    std::optional<RunningBodies::Run> run;
+    const auto commit = [&](Transaction* within) {
+      return data_.contended() || run->revoked()
+                 ? std::nullopt
+                 : CommitAndContinue(*within, write);
+    };
+    Transaction transaction(ContextOf(scope), data_, memory_, commit);
+    const auto run_body = [&] {
+      run.emplace(bodies_, transaction.locks().shards(), scope.busy_after);
+      const absl::Cleanup end = [&] { run.reset(); };
+      absl::Status returned = body(&transaction);
+      // The gate may still be open although the group has another master.
+      if (returned.ok() && scope.mode == TransactionScope::Mode::kWrite &&
+          run->revoked() && !std::exchange(write.has_ended, true))
+        write.verdict = RevokedError();
+      return returned;
+    };
+    Attempt(transaction, write, run_body, [] {});
   };
-  const absl::Status s = data_.WriteKey(mutation.database, mutation.key, write);
-  reclaimer_.FreeLater(effect.built, effect.built.size());
-  if (!s.ok()) return s;
-  if (attempt == Attempt::kDone && previous.get() != nullptr)
-    result.previous = CopyOf(*previous.get());
-  return attempt;
+  return Run(write, scope.keys, deadline, attempt, [] {});
 }
 
-absl::StatusOr<MutationResult> WritePath::Mutate(const Mutation& mutation,
-                                                 MonoTime deadline,
-                                                 DedupEntry* dedup) {
-  constexpr auto kWrite = TransactionScope::Mode::kWrite;
-  if (mutation.kind == Mutation::Kind::kRename ||
-      mutation.kind == Mutation::Kind::kPublish ||
-      mutation.kind == Mutation::Kind::kRule || dedup != nullptr) {
-    return TransactOne(mutation, kWrite, deadline, dedup);
+[[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Execute(
+    const internal::Command& command, internal::Outcome& outcome,
+    const TransactionScope& scope, const Deadline& deadline,
+    DedupEntry* dedup) {
+  RuleCall call(command);
+  if (absl::Status s = call.Decode(limits_); !s.ok()) return s;
+  OperationTimer timer = call.StartTimer(stats_, clock_);
+  if (timer.sampled() && call.rule->has(Rule::kKeyless) && !call.keys.empty()) {
+    // A random one of them: a caller may write the same keys again and again.
+    const KeyName& one =
+        call.keys[static_cast<size_t>(clock_.Mono().ns) % call.keys.size()];
+    stats_.hot.Sample(static_cast<uint8_t>(one.database), one.name);
   }
-  OperationTimer timer(stats_, clock_, KindOf(mutation), mutation.database,
-                       mutation.key);
-  timer.set_value_bytes(mutation.value.size());
-  if (absl::Status s = Validate(mutation, limits_); !s.ok()) return s;
-  if (absl::Status s = memory_.Admit(deadline, MayAdd(mutation)); !s.ok())
+  Write write{scope, dedup};
+  const auto on_wait = [&timer] { timer.MayBeSlow(); };
+  const auto attempt = [&] {
+    Workspace workspace(ContextOf(scope), data_, call.keys, call.all_keys);
+    workspace.draft().Borrow(command.value);
+    Attempt(
+        workspace, write,
+        [&] { return Invocation::Run(call, workspace, timer, outcome); },
+        on_wait);
+  };
+  return Run(write, call.keys, deadline, attempt, on_wait);
+}
+
+template <typename MakeAttempt, typename OnWait>
+absl::StatusOr<uint64_t> WritePath::Run(Write& write,
+                                        absl::Span<const KeyName> keys,
+                                        const Deadline& deadline,
+                                        MakeAttempt attempt, OnWait on_wait) {
+  const absl::Cleanup announce = [&] {
+    if (write.appended) log_.Announce(write.scope.manual_flush);
+  };
+  // Whether it adds anything is not known before the body has run.
+  const bool admitted = write.scope.mode != TransactionScope::Mode::kWrite ||
+                        memory_.Admits(/*adds=*/false);
+  if (admitted) attempt();
+  if (!admitted || write.lack != nullptr) {
+    on_wait();
+    Retry(write, keys, deadline, [attempt] { attempt(); });
+  }
+  if (!write.verdict.ok()) return std::move(write.verdict);
+  return write.index;
+}
+
+[[gnu::noinline]] void WritePath::Retry(Write& write,
+                                        absl::Span<const KeyName> keys,
+                                        const Deadline& deadline,
+                                        absl::FunctionRef<void()> attempt) {
+  if (write.lack == nullptr) write.lack = std::make_unique<Write::Lack>();
+  for (int rounds = 0; write.lack != nullptr; ++rounds) {
+    write.verdict = Provide(write, keys, deadline);
+    if (write.verdict.ok() && rounds >= kRoundsMin &&
+        clock_.Mono() >= deadline.at())
+      write.verdict = RetriesTimedOut();
+    if (!write.verdict.ok()) return;
+    attempt();
+  }
+}
+
+template <typename Body, typename OnWait>
+void WritePath::Attempt(Workspace& workspace, Write& write, Body body,
+                        OnWait on_wait) {
+  LockPlan& locks = workspace.locks();
+  if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
+  if (write.scope.read_at != 0) locks.AddOwn(kMapKey);
+  const absl::Cleanup unlock = [&] { locks.Unlock(); };
+  locks.Lock(on_wait);
+  if (RunBody(workspace, write, body) &&
+      write.scope.mode == TransactionScope::Mode::kWrite)
+    Commit(workspace, write);
+}
+
+// Returns whether its outcome is to be committed.
+template <typename Body>
+bool WritePath::RunBody(Workspace& workspace, Write& write, Body body) {
+  const TransactionScope& scope = write.scope;
+  const LockPlan& locks = workspace.locks();
+  absl::Status& verdict = write.verdict;
+  if (write.dedup != nullptr) {
+    verdict = write.dedup->check(
+        workspace.Read(locks.Find(kOwnDatabase, write.dedup->key)));
+    if (!verdict.ok()) return false;
+  }
+  if (data_.is_external_replica() && !scope.from_source &&
+      scope.mode == TransactionScope::Mode::kWrite) {
+    verdict = ExternalReplicaError();
+    return false;
+  }
+  if (scope.read_at != 0 && !(verdict = CheckReadPoint(scope, locks)).ok())
+    return true;
+  const absl::Status returned = body();
+  if (std::exchange(write.has_ended, false)) return false;
+  // That is likely to be the cause of the body's error.
+  if (!workspace.status().ok()) {
+    verdict = workspace.status();
+  } else if (!returned.ok()) {
+    verdict = returned;
+  }
+  return true;
+}
+
+[[gnu::noinline, gnu::flatten]] std::optional<uint64_t>
+WritePath::CommitAndContinue(Transaction& transaction, Write& write) {
+  if (!transaction.status().ok()) return std::nullopt;
+  if (!transaction.draft().empty()) {
+    if (!memory_.Admits(/*adds=*/false)) return std::nullopt;
+    Commit(transaction, write);
+    write.has_ended = write.lack != nullptr || !write.verdict.ok();
+    if (write.has_ended) return std::nullopt;
+  }
+  transaction.Reset();
+  return std::exchange(write.index, 0);
+}
+
+void WritePath::Commit(Workspace& workspace, Write& write) {
+  Draft& draft = workspace.draft();
+  DedupEntry* const dedup = write.dedup;
+  // The record of a plain write costs every node less.
+  const RecordView* plain = dedup == nullptr ? draft.plain_record() : nullptr;
+  if (write.verdict.ok() && plain == nullptr && !draft.empty()) {
+    draft.Encode();
+    const bool keeps =
+        dedup != nullptr && dedup->outcome && dedup->outcome->popped;
+    write.verdict = limits_.CheckBatch(
+        draft.record().size() + (keeps ? dedup->outcome->tuple.size() : 0));
+  }
+  if (!write.verdict.ok()) draft.Clear();
+  const bool changed = !draft.empty();
+  const bool is_large =
+      plain != nullptr && plain->value.size() >= LargeMemory::kBytesMin;
+  if (changed &&
+      (is_large || workspace.max_memory() != 0 || !log_.HasCapacity(true)) &&
+      Lacks(workspace, is_large ? plain : nullptr, write))
+    return;
+  if (dedup != nullptr) {
+    const std::string value = dedup->value(write.verdict, changed);
+    if (changed || dedup->always)
+      draft.Attach(dedup->key, value, dedup->expires_at);
+  }
+  if (draft.empty()) return;
+
+  Write::Copies* const copies =
+      write.copies && plain && plain->value.data() == write.copies->of
+          ? write.copies.get()
+          : nullptr;
+  LogRing::Draft* const copy =
+      copies && !copies->record.empty() ? &copies->record : nullptr;
+  const uint64_t index =
+      plain ? log_.Append(*plain, write.scope.gate, copy)
+            : log_.Append({.type = RecordType::kBatch, .value = draft.record()},
+                          write.scope.gate);
+  if (index == 0) {
+    write.verdict = GateClosedError();
+    return;
+  }
+  draft.Apply(data_, index, copies ? &copies->cell : nullptr);
+  if (write.scope.from_source) memory_.AcceptSurplus();
+  write.appended = true;
+  if (changed) write.index = index;
+  if (dedup != nullptr) dedup->index = index;
+}
+
+[[gnu::noinline]] bool WritePath::Lacks(Workspace& workspace,
+                                        const RecordView* large,
+                                        Write& write) const {
+  const Draft& draft = workspace.draft();
+  const MemoryNeed need =
+      workspace.max_memory() == 0 ? MemoryNeed{} : workspace.Need();
+  const bool lacks_disk =
+      !log_.HasCapacity(true) && log_.HasCapacity(false) && draft.Adds();
+  const bool lacks_copies = large != nullptr && write.copies == nullptr &&
+                            draft.IsBorrowed(large->value);
+  if (memory_.Fits(need) && !lacks_disk && !lacks_copies) return false;
+
+  write.lack = std::make_unique<Write::Lack>(Write::Lack{draft.Adds(), need});
+  if (lacks_copies) write.lack->large = *large;
+  const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
+  for (const Draft::Change& change : draft.changes()) {
+    if (!IsHidden(change.effect.database))
+      write.lack->keys.emplace_back(numbers.Logical(change.effect.database),
+                                    change.effect.key);
+  }
+  return true;
+}
+
+absl::Status WritePath::Provide(Write& write, absl::Span<const KeyName> keys,
+                                const Deadline& deadline) {
+  const std::unique_ptr<Write::Lack> lack = std::move(write.lack);
+  if (absl::Status s = memory_.Admit(deadline.at(), lack->adds); !s.ok())
     return s;
-  Drafts drafts = DraftsOf(mutation);
-  for (int rounds = 0;;) {
-    MutationResult result;
-    MemoryNeed need;
-    const absl::StatusOr<Attempt> done = TryOne(mutation, drafts, result, need);
-    if (!done.ok()) return done.status();
-    if (*done == Attempt::kNeedsTransaction)
-      return TransactOne(mutation, kWrite, deadline, nullptr);
-    if (*done == Attempt::kDone) {
-      if (result.index != 0) log_.Announce();
-      return result;
-    }
-    // Without the shard's lock, because victims are in other shards, too.
-    if (absl::Status s = memory_.EvictFor(
-            need, {{mutation.key, mutation.database}}, deadline);
-        !s.ok())
-      return s;
-    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
-      return RetriesTimedOut();
-    if (drafts.cell.empty()) drafts = DraftsOf(mutation);
+  std::vector<KeyName> exempt(keys.begin(), keys.end());
+  for (const auto& [database, name] : lack->keys)
+    exempt.push_back({name, database});
+  // First, so that the copies can use the memory of the keys that it evicts.
+  if (absl::Status s = memory_.EvictFor(lack->need, exempt, deadline.at());
+      !s.ok())
+    return s;
+  if (std::optional<RecordView>& large = lack->large) {
+    large->key = lack->keys[0].second;
+    write.copies = std::make_unique<Write::Copies>(Write::Copies{
+        large->value.data(),
+        LogRing::IsLarge(*large) ? log_.Draft(*large) : LogRing::Draft(),
+        data_.Draft(*large)});
   }
+  return absl::OkStatus();
+}
+
+bool WritePath::ExpireFields(const KeyName& hash) {
+  internal::Outcome outcome;
+  return Execute({.rule = kTimerRule, .key = hash}, outcome, {}, {}, nullptr)
+             .value_or(0) != 0;
 }
 
 absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
@@ -240,251 +338,6 @@ absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
   if (index == 0) return GateClosedError();
   log_.Announce();
   return index;
-}
-
-// --- Transactions
-
-struct WritePath::Write {
-  const TransactionScope& scope;
-  TransactionBody body;
-  DedupEntry* dedup = nullptr;
-
-  // What the last attempt leaves for after the locks.
-  absl::Status verdict = {};  // not OK: it has failed by itself
-  uint64_t index = 0;
-  bool changed = false;  // false: the record has only the dedup entry
-  std::vector<MutationResult> results = {};
-  // If it must be retried:
-  bool adds = false;
-  MemoryNeed need = {};
-  std::vector<std::pair<uint8_t, std::string>> written =
-      {};  // by logical database
-};
-
-template <typename At>
-absl::StatusOr<bool> WritePath::TryCommit(Transaction& transaction,
-                                          const LockPlan& locks, At at,
-                                          Write& write) {
-  DedupEntry* const dedup = write.dedup;
-  MutationBatch& batch = transaction.batch();
-  RecordView record{.type = RecordType::kBatch};
-  std::string effects;
-  transaction.Seal();
-  // The record of a plain write costs every node less.
-  const bool plain =
-      batch.is_one_change() && !transaction.changes_databases() &&
-      dedup == nullptr &&
-      std::ranges::all_of(batch.results(), [](const MutationResult& each) {
-        return each.tuple.empty();
-      });
-  if (write.verdict.ok() && !plain) {
-    effects = transaction.Encode();
-    size_t bytes = batch.empty() ? 0 : effects.size();
-    for (const MutationResult& result : batch.results())
-      bytes += result.tuple.size();
-    write.verdict = CheckBatchSize(bytes, limits_);
-  }
-  if (!write.verdict.ok()) {
-    effects.clear();
-    reclaimer_.FreeLater(batch, batch.value_bytes());
-    transaction.Discard();
-  }
-  write.changed = !batch.empty() || transaction.changes_databases();
-
-  // It looks every key up again.
-  if (memory_.max_memory() != 0) write.need = transaction.Need();
-  write.adds = batch.adds();
-  if (!memory_.Fits(write.need) ||
-      (write.adds && log_.HasCapacity(false) && !log_.HasCapacity(true))) {
-    const DatabaseNumbers numbers(at.MapBytes());
-    for (const MutationBatch::Change& change : batch.changes()) {
-      if (!IsHidden(change.database))
-        write.written.emplace_back(numbers.Logical(change.database),
-                                   change.key);
-    }
-    return false;
-  }
-  if (dedup != nullptr) {
-    const std::string value = dedup->value(write.verdict, batch.results());
-    if (write.changed || dedup->always) AddDedupEntry(*dedup, value, effects);
-  }
-  if (write.changed || !effects.empty()) {
-    record.value = effects;
-    if (plain)
-      batch.ForEachEffect([&](const RecordView& effect) { record = effect; });
-    write.index = record.index =
-        log_.Append(record, dedup == nullptr ? write.scope.gate : dedup->gate);
-    if (record.index == 0) return GateClosedError();
-    data_.ApplyHeld(record, locks.shards(), at);
-    if (write.scope.from_source) memory_.AcceptSurplus();
-  }
-  if (write.changed) batch.SetIndex(write.index);
-  write.results = std::move(batch.results());
-  reclaimer_.FreeLater(effects, effects.capacity());
-  reclaimer_.FreeLater(batch, batch.value_bytes());
-  return true;
-}
-
-absl::StatusOr<bool> WritePath::TryTransaction(Write& write) {
-  const TransactionScope& scope = write.scope;
-  LockPlan locks(data_, scope);
-  if (write.dedup != nullptr) locks.AddOwn(write.dedup->key);
-  if (scope.read_at != 0) locks.AddOwn(kMapKey);
-  const auto random = [this] { return data_.Draw(log_.last_index()); };
-  return locks.Lock([&](auto at) -> absl::StatusOr<bool> {
-    const Transaction::Context context{data_,          at,      scope,
-                                       locks.hashes(), limits_, memory_,
-                                       stats_,         clock_,  random};
-    const RunningBodies::Run run(bodies_, locks.shards(), scope.busy_after);
-    Transaction transaction(context);
-    if (write.dedup != nullptr) {
-      if (absl::Status s =
-              write.dedup->check(transaction.FindOwn(write.dedup->key));
-          !s.ok())
-        return s;
-    }
-    if (scope.mode == TransactionScope::Mode::kWrite && !scope.from_source &&
-        data_.is_external_replica())
-      return ExternalReplicaError();
-    const bool swapped = scope.read_at != 0 &&
-                         transaction.FindOwn(kMapKey).version > scope.read_at;
-    write.verdict =
-        swapped ? absl::AbortedError("the databases were swapped meanwhile")
-                : write.body(&transaction);
-    // It is likely to be the cause of the body's error.
-    if (!transaction.status().ok()) write.verdict = transaction.status();
-    if (scope.mode != TransactionScope::Mode::kWrite) return true;
-    // The gate may still be open although the group has another master.
-    if (write.verdict.ok() && run.revoked()) return RevokedError();
-    return TryCommit(transaction, locks, at, write);
-  });
-}
-
-absl::StatusOr<uint64_t> WritePath::Run(Write& write, MonoTime deadline) {
-  const bool writes = write.scope.mode == TransactionScope::Mode::kWrite;
-  for (int rounds = 0;;) {
-    // Whether it only deletes is not known before the body has run.
-    if (writes) {
-      if (absl::Status s = memory_.Admit(deadline, write.adds); !s.ok())
-        return s;
-    }
-    const absl::StatusOr<bool> done = TryTransaction(write);
-    if (!done.ok()) return done.status();
-    if (*done) break;
-    if (!writes) continue;  // the databases were swapped
-    const auto written = std::exchange(write.written, {});
-    std::vector<KeyName> exempt(write.scope.keys.begin(),
-                                write.scope.keys.end());
-    for (const auto& [database, name] : written)
-      exempt.push_back({name, database});
-    if (absl::Status s =
-            memory_.EvictFor(std::exchange(write.need, {}), exempt, deadline);
-        !s.ok())
-      return s;
-    if (++rounds > kRoundsMin && clock_.Mono() >= deadline)
-      return RetriesTimedOut();
-  }
-  if (write.index != 0) log_.Announce(write.scope.manual_flush);
-  if (write.dedup != nullptr) write.dedup->index = write.index;
-  if (!write.verdict.ok()) return write.verdict;
-  return write.changed ? write.index : 0;
-}
-
-absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
-                                             TransactionBody body,
-                                             MonoTime deadline,
-                                             DedupEntry* dedup) {
-  Write write{scope, body, dedup};
-  return Run(write, deadline);
-}
-
-// --- The other writes, as transactions
-
-absl::StatusOr<MutationResult> WritePath::TransactOne(
-    const Mutation& mutation, TransactionScope::Mode mode, MonoTime deadline,
-    DedupEntry* dedup) {
-  MutatedKeys used;
-  if (absl::Status s = used.Add(mutation, limits_); !s.ok()) return s;
-  absl::StatusOr<MutationResult> result;
-  const auto body = [&](Transaction* transaction) {
-    result = used.call.rule != nullptr ? transaction->Run(mutation, used.call)
-                                       : transaction->Mutate(mutation);
-    if (result.ok() && dedup != nullptr)
-      transaction->results().push_back(*result);
-    return result.status();
-  };
-  const absl::StatusOr<uint64_t> index =
-      Transact({used.keys, used.all_keys, mode}, body, deadline, dedup);
-  if (!index.ok()) return index.status();
-  result->index = *index;
-  return result;
-}
-
-absl::StatusOr<MutationResult> WritePath::Query(const Mutation& read) {
-  return TransactOne(read, TransactionScope::Mode::kRead, MonoTime{}, nullptr);
-}
-
-absl::StatusOr<MutationResult> WritePath::DryRun(const Mutation& write) {
-  return TransactOne(write, TransactionScope::Mode::kPropose, MonoTime{},
-                     nullptr);
-}
-
-bool WritePath::ExpireFields(const KeyName& hash) {
-  std::string call;
-  TupleWriter(call).Add(kTimerRule);
-  const absl::StatusOr<MutationResult> result =
-      Mutate({.kind = Mutation::Kind::kRule,
-              .database = static_cast<uint8_t>(hash.database),
-              .key = hash.name,
-              .value = call},
-             MonoTime{}, nullptr);
-  return result.ok() && result->applied;
-}
-
-absl::StatusOr<std::vector<MutationResult>> WritePath::MutateMany(
-    absl::Span<const Mutation> mutations, MonoTime deadline, DedupEntry* dedup,
-    uint64_t read_at) {
-  const OperationTimer timer(stats_, clock_, OperationKind::kBatch, 0, {});
-  if (timer.sampled() && !mutations.empty()) {
-    // Sample a random one of them: a caller may write the same keys again and
-    // again.
-    const auto drawn = static_cast<uint64_t>(clock_.Mono().ns);
-    const Mutation& one = mutations[drawn % mutations.size()];
-    stats_.hot.Sample(one.database, one.key);
-  }
-  MutatedKeys used;
-  for (const Mutation& mutation : mutations) {
-    if (absl::Status s = used.Add(mutation, limits_); !s.ok()) return s;
-  }
-  const auto body = [&](Transaction* transaction) {
-    return transaction->MutateAll(mutations);
-  };
-  const TransactionScope scope{
-      .keys = used.keys, .all_keys = used.all_keys, .read_at = read_at};
-  Write write{scope, body, dedup};
-  if (const auto index = Run(write, deadline); !index.ok())
-    return index.status();
-  return std::move(write.results);
-}
-
-absl::StatusOr<uint64_t> WritePath::Flush(absl::Span<const int> databases,
-                                          MonoTime deadline,
-                                          DedupEntry* dedup) {
-  const OperationTimer timer(stats_, clock_, OperationKind::kFlush, 0, {});
-  const auto body = [&](Transaction* transaction) {
-    return transaction->Flush(databases);
-  };
-  return Transact({.all_keys = true}, body, deadline, dedup);
-}
-
-absl::StatusOr<uint64_t> WritePath::SwapDatabases(int a, int b,
-                                                  MonoTime deadline,
-                                                  DedupEntry* dedup) {
-  const OperationTimer timer(stats_, clock_, OperationKind::kSwap, 0, {});
-  const auto body = [&](Transaction* transaction) {
-    return transaction->SwapDatabases(a, b);
-  };
-  return Transact({.all_keys = true}, body, deadline, dedup);
 }
 
 }  // namespace vigil::engine

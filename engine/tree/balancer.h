@@ -12,9 +12,9 @@
 #include <string>
 #include <string_view>
 
-#include "absl/container/inlined_vector.h"
+#include "engine/base/small_vector.h"
 #include "engine/record/page.h"
-#include "engine/tree/pager.h"
+#include "engine/tree/pages.h"
 
 namespace vigil::engine {
 
@@ -26,21 +26,24 @@ enum class TreeOrder {
   kHash,
 };
 
-// What the separators of TreeOrder::kHash are compared with, and the same as a number.
-std::string HashOrderKey(std::string_view key, uint64_t salt);
-std::string HashOrderKeyOf(uint64_t cursor);
+// JavaScript's clients keep a cursor in a double.
+inline constexpr size_t kCursorBytes = 6;
+
+// The place of a key in TreeOrder::kHash; what separators are compared with there; and back.
+uint64_t CursorOfKey(std::string_view key, uint64_t salt);
+std::string_view HashOrderKey(uint64_t cursor, char (&bytes)[kCursorBytes]);
 uint64_t CursorOf(std::string_view separator);
 
 // The way from the root to a page.
 struct TreePath {
   struct Step {
-    uint64_t page;
+    Pages::Ref page;
     size_t child;
     uint64_t count;  // of that child, when the path was found
     bool is_last;
   };
-  absl::InlinedVector<Step, 4> parents = {};
-  uint64_t page = 0;
+  SmallVector<Step, 4> parents;
+  Pages::Ref page = {};
 };
 
 class Balancer {
@@ -49,9 +52,9 @@ class Balancer {
   enum class Cut { kInHalf, kAfterFirst, kBeforeLast };
 
   // `path` leads to the leaf, and is used up. The counts on it are up to date.
-  Balancer(Pager& pager, size_t which, TreeOrder order, TreePath& path)
-      : pager_(pager),
-        root_(pager.head.roots[which]),
+  Balancer(Pages& pages, size_t which, TreeOrder order, TreePath& path)
+      : pages_(pages),
+        root_(pages.head.roots[which]),
         leaf_in_head_(which + 1),
         order_(order),
         path_(path) {}
@@ -60,13 +63,13 @@ class Balancer {
   void AfterShrinking(size_t leaf_bytes);
 
  private:
-  // The page of the path has given `right` a part of its elements.
-  void AddSibling(InnerPage::Child right);
+  // The page of the path has given the page `right` so many of its elements.
+  void AddSibling(uint64_t right, uint64_t count, std::string separator);
   // Merges the children `left` and `left` + 1 of `parent`, if they fit into a page.
-  bool Merge(uint64_t parent, size_t left);
+  bool Merge(const Pages::Ref& parent, size_t left);
   void ShrinkRoot();
 
-  Pager& pager_;
+  Pages& pages_;
   Head::Root& root_;
   const uint64_t leaf_in_head_;
   const TreeOrder order_;

@@ -11,34 +11,37 @@ constexpr uint64_t kElementsMax = UINT32_MAX;
 // Only pages that refer to each other in a circle are deeper.
 constexpr size_t kTreeDepthMax = 100;
 
-// Names tend to differ at their end.
-bool SameKey(std::string_view a, std::string_view b) {
-  return a.size() == b.size() &&
-         (a.empty() || (a.back() == b.back() && a == b));
-}
-
 }  // namespace
 
 // --- Finding
 
-Tree::Position Tree::Descend(
-    absl::FunctionRef<size_t(const InnerPage&)> choose) const {
-  Position at{.leaf_count = size()};
-  at.path.page = paged() ? root().page : which_ + 1;
-  for (;;) {
-    at.leaf = pager_.Read(at.path.page);
-    if (at.leaf[0] == kLeafPage) return at;
+template <typename Choose>
+Tree::Position Tree::Descend(Choose choose) const {
+  Position at;
+  at.leaf_count = size();
+  at.path.page = pages_.Find(paged() ? root().page : which_ + 1);
+  while ((at.leaf = pages_.Read(at.path.page))[0] != kLeafPage) {
     const InnerPage inner(at.leaf);
     if (inner.size() == 0 || at.path.parents.size() == kTreeDepthMax) {
-      pager_.FailAsDamaged();
-      return {.leaf = kEmptyLeaf};
+      pages_.FailAsDamaged();
+      at.leaf = kEmptyLeaf;
+      break;
     }
     const size_t child = choose(inner);
-    at.path.parents.push_back(
-        {at.path.page, child, inner.count(child), child + 1 == inner.size()});
-    at.path.page = inner.page(child);
     at.leaf_count = inner.count(child);
+    at.path.parents.emplace_back(at.path.page, child, at.leaf_count,
+                                 child + 1 == inner.size());
+    at.path.page = pages_.Find(inner.page(child));
   }
+  return at;
+}
+
+Tree::Position Tree::SeekEnd() const {
+  Position at =
+      Descend([](const InnerPage& inner) { return inner.size() - 1; });
+  at.index = at.leaf_count;
+  at.begin = at.end = at.leaf.size();
+  return at;
 }
 
 Tree::Position Tree::LeafOf(uint64_t rank) const {
@@ -64,32 +67,58 @@ Tree::Position Tree::Seek(uint64_t rank, bool with_entry) const {
   return at;
 }
 
-Tree::Position Tree::Seek(std::string_view key) const {
-  const bool hashed = order_ == TreeOrder::kHash;
-  const std::string hash =
-      hashed && paged() ? HashOrderKey(key, pager_.head.salt) : "";
-  Position at = Descend(
-      [&](const InnerPage& inner) { return inner.Find(hashed ? hash : key); });
-  uint64_t index = 0;
-  at.begin = at.end = at.leaf.size();
-  for (LeafReader leaf(at.leaf); !leaf.done(); ++index) {
-    const size_t begin = leaf.offset();
-    const LeafEntry entry = leaf.Next();
-    if (hashed ? !SameKey(entry.key, key) : entry.key < key) continue;
-    at.begin = at.end = begin;
-    if (entry.key != key) break;
-    at.entry = entry;
-    at.end = leaf.offset();
-    break;
+Tree::Position Tree::LeafOf(std::string_view key) const {
+  char hash[kCursorBytes];
+  if (order_ == TreeOrder::kHash && paged())
+    key = HashOrderKey(CursorOfKey(key, pages_.head.salt), hash);
+  return Descend([&](const InnerPage& inner) { return inner.Find(key); });
+}
+
+[[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(
+    std::string_view key) const {
+  Position at = LeafOf(key);
+  // The processor fetches lines in pairs.
+  for (size_t i = 0; paged() && i < at.leaf.size(); i += 2 * kCacheLine)
+    __builtin_prefetch(&at.leaf[i]);
+  LeafReader leaf(at.leaf);
+  // `surely` is a quick form of `passes`, which may fail to tell.
+  const auto find = [&](auto surely, auto passes) {
+    for (uint64_t index = 0;; ++index) {
+      index += leaf.SkipShortWhile(surely);
+      const size_t begin = leaf.offset();
+      const LeafEntry entry = leaf.Next();
+      if (begin != leaf.offset() && passes(entry.key)) continue;
+      at.index = index;
+      at.begin = at.end = begin;
+      if (order_ == TreeOrder::kKey && entry.key != key) return;
+      at.entry = entry;
+      at.end = leaf.offset();
+      return;
+    }
+  };
+  if (order_ == TreeOrder::kHash) {
+    // Names tend to differ at their end. An empty one has its tag there.
+    const char last = key.empty() ? 0 : key.back();
+    find(
+        [&](std::string_view each) {
+          return !key.empty() && each.data()[std::ssize(each) - 1] != last;
+        },
+        [&](std::string_view each) { return !BytesEqual(each, key); });
+  } else {
+    const uint64_t first = key.size() < 8 ? 0 : LoadBigEndian64(key.data());
+    find(
+        [&](std::string_view each) {
+          return LoadBigEndian64(each.data()) < first && each.size() >= 8;
+        },
+        [&](std::string_view each) { return KeyLess(each, key); });
   }
-  at.index = index;
   return at;
 }
 
 Element Tree::ElementOf(const LeafEntry& entry) const {
   return {entry.key, entry.overflow == 0
                          ? entry.value
-                         : pager_.Read(entry.overflow).substr(1)};
+                         : pages_.Read(entry.overflow).substr(1)};
 }
 
 // --- Reading
@@ -104,7 +133,7 @@ uint64_t Tree::LowerBound(std::string_view key) const {
   const Position at = Seek(key);
   uint64_t rank = at.index;
   for (const TreePath::Step& step : at.path.parents) {
-    const InnerPage inner(pager_.Read(step.page));
+    const InnerPage inner(pages_.Read(step.page));
     for (size_t i = 0; i < step.child; ++i) rank += inner.count(i);
   }
   return rank;
@@ -123,7 +152,7 @@ void Tree::Visit(uint64_t begin, uint64_t end, bool reverse,
         reverse ? std::min(end - begin, at.index + 1) : end - begin;
     LeafReader leaf(at.leaf);
     leaf.Skip(reverse ? at.index + 1 - wanted : at.index);
-    if (leaf.done()) return pager_.FailAsDamaged();
+    if (leaf.done()) return pages_.FailAsDamaged();
     for (; !reverse && begin < end && !leaf.done(); ++begin) {
       if (!visit(ElementOf(leaf.Next()))) return;
     }
@@ -138,7 +167,8 @@ void Tree::Visit(uint64_t begin, uint64_t end, bool reverse,
 uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
                     absl::FunctionRef<void(const Element&)> visit) const {
   for (uint64_t seen = 0;;) {
-    const std::string from = HashOrderKeyOf(cursor);
+    char bytes[kCursorBytes];
+    const std::string_view from = HashOrderKey(cursor, bytes);
     uint64_t next = 0;
     const Position at = Descend([&](const InnerPage& inner) {
       const size_t child = inner.Find(from);
@@ -155,44 +185,44 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
 
 // --- Changing
 
-bool Tree::Put(std::string_view key, std::string_view value) {
+[[gnu::flatten]] bool Tree::Put(std::string_view key, std::string_view value) {
   Position at = Seek(key);
-  if (!at.found() || ElementOf(at.entry).value != value) Store(at, key, value);
+  if (at.found() && BytesEqual(ElementOf(at.entry).value, value)) return false;
+  if (!Overwrite(at, value)) Store(at, key, value);
   return !at.found();
 }
 
 void Tree::Append(std::string_view key, std::string_view value) {
-  Position at =
-      Descend([](const InnerPage& inner) { return inner.size() - 1; });
+  Position at = order_ == TreeOrder::kHash ? LeafOf(key) : SeekEnd();
   at.index = at.leaf_count;
   at.begin = at.end = at.leaf.size();
   Store(at, key, value);
 }
 
 void Tree::Insert(uint64_t rank, std::string_view value) {
-  Position at = Seek(rank, /*with_entry=*/false);
+  Position at = rank == size() ? SeekEnd() : Seek(rank, /*with_entry=*/false);
   Store(at, {}, value);
 }
 
 void Tree::Assign(uint64_t rank, std::string_view value) {
   Position at = Seek(rank, /*with_entry=*/true);
-  Store(at, {}, value);
+  if (!Overwrite(at, value)) Store(at, {}, value);
 }
 
 bool Tree::Erase(std::string_view key) {
   Position at = Seek(key);
   if (!at.found()) return false;
-  if (at.entry.overflow != 0) pager_.Free(at.entry.overflow);
+  if (at.entry.overflow != 0) pages_.Free(at.entry.overflow);
   Splice(at, {}, -1);
   return true;
 }
 
 void Tree::EraseRange(uint64_t begin, uint64_t end) {
-  for (end = std::min(end, size()); begin < end && pager_.status().ok();) {
+  for (end = std::min(end, size()); begin < end && pages_.ok();) {
     Position at = LeafOf(begin);
     LeafReader leaf(at.leaf);
     leaf.Skip(at.index);
-    if (leaf.done()) return pager_.FailAsDamaged();
+    if (leaf.done()) return pages_.FailAsDamaged();
     at.begin = leaf.offset();
     int64_t erased = 0;
     std::vector<uint64_t> overflows;
@@ -200,30 +230,38 @@ void Tree::EraseRange(uint64_t begin, uint64_t end) {
       if (const uint64_t page = leaf.Next().overflow) overflows.push_back(page);
     }
     at.end = leaf.offset();
-    for (const uint64_t page : overflows) pager_.Free(page);
+    for (const uint64_t page : overflows) pages_.Free(page);
     Splice(at, {}, -erased);
   }
 }
 
-void Tree::Store(Position& at, std::string_view key, std::string_view value) {
-  if (!pager_.status().ok()) return;
+bool Tree::Overwrite(const Position& at, std::string_view value) {
+  if (value.empty() || value.size() != at.entry.value.size()) return false;
+  pages_.Edit(at.path.page, {at.end - value.size(), value});
+  return true;
+}
+
+[[gnu::noinline, gnu::flatten]] void Tree::Store(Position& at,
+                                                 std::string_view key,
+                                                 std::string_view value) {
+  if (!pages_.ok()) return;
   if (!at.found() && size() >= kElementsMax)
-    return pager_.Fail(absl::OutOfRangeError(
+    return pages_.Fail(absl::OutOfRangeError(
         "a collection holds at most 4294967295 elements"));
   LeafEntry entry{key, value};
-  if (value.size() > pager_.page_bytes_max() / 4)
-    entry = {key, {}, pager_.Add(std::string(1, kOverflowPage).append(value))};
-  std::string encoded;
-  encoded.reserve(key.size() + entry.value.size() + 2 * kVarintBytesMax);
+  if (value.size() > pages_.page_bytes_max() / 4)
+    entry = {key, {}, pages_.Add(std::string(1, kOverflowPage).append(value))};
+  SmallBuffer<512> encoded;
   entry.AppendTo(encoded);
-  if (at.entry.overflow != 0) pager_.Free(at.entry.overflow);
-  Splice(at, encoded, at.found() ? 0 : 1);
+  if (at.entry.overflow != 0) pages_.Free(at.entry.overflow);
+  Splice(at, encoded.view(), at.found() ? 0 : 1);
 }
 
 void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
+  if (!pages_.ok()) return;
   const size_t leaf_bytes =
-      pager_.Edit(at.path.page, {at.begin, entries, at.end - at.begin});
-  if (!pager_.status().ok()) return;
+      at.leaf.size() - (at.end - at.begin) + entries.size();
+  pages_.Edit(at.path.page, {at.begin, entries, at.end - at.begin});
   root().count += static_cast<uint64_t>(added);
   bool first = added > 0 && at.index == 0;
   bool last = added > 0 && at.index == at.leaf_count;
@@ -232,14 +270,14 @@ void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
     char count[InnerPage::kCountBytes];
     StoreLittleEndian<sizeof count>(step.count + static_cast<uint64_t>(added),
                                     count);
-    pager_.Edit(step.page,
+    pages_.Edit(step.page,
                 {InnerPage::CountOffset(step.child), {count, sizeof count}});
     first &= step.child == 0;
     last &= step.is_last;
   }
-  Balancer balancer(pager_, which_, order_, at.path);
+  Balancer balancer(pages_, which_, order_, at.path);
   if (added < 0) return balancer.AfterShrinking(leaf_bytes);
-  if (leaf_bytes <= pager_.page_bytes_max()) return;
+  if (leaf_bytes <= pages_.page_bytes_max()) return;
   balancer.SplitLeaf(last    ? Balancer::Cut::kBeforeLast
                      : first ? Balancer::Cut::kAfterFirst
                              : Balancer::Cut::kInHalf);

@@ -4,8 +4,8 @@
 // A value of more than a quarter of a page gets a page of its own. A long key makes an
 // oversized leaf.
 //
-// Pure. Errors: see Pager::status().
-// Lifetime: a view of its Pager; cheap to make. The bytes that it returns are valid until
+// Pure. Errors: see RuleRun::status().
+// Lifetime: a view of its Pages; cheap to make. The bytes that it returns are valid until
 // this tree is changed, and may be the arguments of that change.
 #ifndef VIGIL_ENGINE_TREE_TREE_H_
 #define VIGIL_ENGINE_TREE_TREE_H_
@@ -19,7 +19,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/record/page.h"
 #include "engine/tree/balancer.h"
-#include "engine/tree/pager.h"
+#include "engine/tree/pages.h"
 
 namespace vigil::engine {
 
@@ -34,8 +34,8 @@ class Tree {
   using Visitor = absl::FunctionRef<bool(const Element&)>;
 
   // `which`: 0 or 1. A tree always has the same order.
-  Tree(Pager& pager, size_t which, TreeOrder order)
-      : pager_(pager), which_(which), order_(order) {}
+  Tree(Pages& pages, size_t which, TreeOrder order)
+      : pages_(pages), which_(which), order_(order) {}
 
   uint64_t size() const { return root().count; }
   bool empty() const { return size() == 0; }
@@ -49,7 +49,8 @@ class Tree {
   bool Erase(std::string_view key);  // true: it was there
   // The number of smaller keys. REQUIRES: TreeOrder::kKey.
   uint64_t LowerBound(std::string_view key) const;
-  // Put, without the search. REQUIRES: TreeOrder::kKey; `key` is above all others.
+  // Put, without the search in the leaf. REQUIRES: `key` is new; and in TreeOrder::kKey,
+  // above all others.
   void Append(std::string_view key, std::string_view value);
 
   // --- By rank.
@@ -72,7 +73,7 @@ class Tree {
  private:
   // Some entries of a leaf, or a place between two.
   struct Position {
-    TreePath path = {};
+    TreePath path;
     std::string_view leaf = {};
     uint64_t leaf_count = 0;
     uint64_t index = 0;  // in the leaf
@@ -83,18 +84,23 @@ class Tree {
     bool found() const { return end > begin; }
   };
 
-  Head::Root& root() const { return pager_.head.roots[which_]; }
-  // These two find only the leaf. `choose` returns the child to go on with.
-  Position Descend(absl::FunctionRef<size_t(const InnerPage&)> choose) const;
+  Head::Root& root() const { return pages_.head.roots[which_]; }
+  // These three find only the leaf. choose(inner page) returns the child to go on with.
+  template <typename Choose>
+  Position Descend(Choose choose) const;
   Position LeafOf(uint64_t rank) const;
+  Position LeafOf(std::string_view key) const;
+  Position SeekEnd() const;
   Position Seek(std::string_view key) const;
   Position Seek(uint64_t rank, bool with_entry) const;
   Element ElementOf(const LeafEntry& entry) const;
+  // False: the entry has no value of this size.
+  bool Overwrite(const Position& at, std::string_view value);
   // In place of the entry, if it was found.
   void Store(Position& at, std::string_view key, std::string_view value);
   void Splice(Position& at, std::string_view entries, int64_t added);
 
-  Pager& pager_;
+  Pages& pages_;
   const size_t which_;
   const TreeOrder order_;
 };

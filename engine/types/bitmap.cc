@@ -36,7 +36,7 @@ void BitmapSet(Invocation& op) {
   const uint64_t offset = op.in.Unsigned();
   op.out.Add(BitAt(bytes, offset));
   SetBitAt(bytes, offset, op.in.Bool());
-  op.Edit(op.key(0), bytes);
+  bytes.Save(op);
 }
 
 // The bits of a string that a vigil::BitRange names.
@@ -97,9 +97,12 @@ void BitmapFind(Invocation& op) {
 }
 
 void StoreBitmap(Invocation& op, std::string_view bytes) {
-  op.Mutate(op.key(0), {.kind = bytes.empty() ? Mutation::Kind::kDelete
-                                              : Mutation::Kind::kSet,
-                        .value = bytes});
+  const KeyRef key = op.Locate();
+  if (!bytes.empty()) {
+    op.Set(key, bytes, {});
+  } else if (op.Peek(key).exists) {
+    op.Delete(key);
+  }
   op.out.Add(bytes.size());
 }
 
@@ -212,7 +215,7 @@ void BitmapFields(Invocation& op) {
   op.out.End();
   if (!writes) return;
   op.out.Add(bytes.changed());
-  if (!op.out.full()) op.Edit(op.key(0), bytes);
+  if (!op.out.full()) bytes.Save(op);
 }
 
 constexpr Rule kBitmapRules[] = {

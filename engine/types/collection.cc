@@ -2,111 +2,71 @@
 
 #include <utility>
 
-#include "engine/record/databases.h"
-
 namespace vigil::engine {
 
-Collection::Collection(RuleStore& store, const Origin& origin,
-                       const KeyState& state, const MutationLimits& limits,
-                       uint64_t random)
-    : store_(store),
-      origin_(origin),
-      existed_(state.exists),
-      expires_at_(state.expires_at),
-      pager_(
-          Head::Decode(state.value),
-          [this](std::string_view key) {
-            const KeyState page =
-                store_.Find(PageDatabaseOf(origin_.database), key);
-            return Pager::StoredPage{page.value, page.version};
-          },
-          limits.page_bytes_max, random, limits.batch_bytes_max()),
-      stored_due_(due()),
-      report_bytes_max_(origin.replaces ? 0 : limits.batch_bytes_max() / 3) {}
-
-void Collection::set_metadata(std::string bytes) {
-  if (bytes != metadata())
-    pager_.head.metadata = new_metadata_.emplace(std::move(bytes));
+void Collection::set_metadata(std::string_view bytes) {
+  if (bytes == metadata()) return;
+  pages_.head.metadata = new_metadata_.emplace(bytes).view();
+  changed_ = true;
 }
 
 void Collection::CopyFrom(Collection& source) {
-  pager_.CopyFrom(source.pager_);
+  pages_.CopyFrom(source.pages_);
+  set_metadata(std::exchange(pages_.head.metadata, {}));
   expires_at_ = source.expires_at_;
 }
 
 void Collection::Report(const ElementEffect& change) {
-  if (report_bytes_max_ == 0) return;
-  AppendElementEffect({.expires_at = expires_at_,
-                       .key = origin_.key,
-                       .database = origin_.database,
-                       .value_type = type()},
-                      change, reports_);
-  if (reports_.size() <= report_bytes_max_) return;
-  reports_.clear();
-  report_bytes_max_ = 0;
+  if (reports_ == Reports::kNone && !existed_)
+    TellOnly(ElementChange::Kind::kCreated);
+  if (reports_ == Reports::kOneForAll) return;
+  Tell(change);
+  reports_ = Reports::kEach;
+  reported_ = true;
+  if (3 * run_.draft().report_bytes() < run_.limits().batch_bytes_max()) return;
+  DropReports();
+  reports_ = Reports::kOneForAll;
 }
 
-void Collection::Seal() {
-  if (pager_.dirty().empty() && reports_.empty() && !new_metadata_ &&
-      due() == stored_due_)
-    return;
-  if (is_empty() && !existed_) return;
-  pager_.Finish();
-  Head& head = pager_.head;
-  const bool has_pages = head.page_bytes != 0 || due() != WallTime{};
-  if (has_pages && head.id == 0)
-    head.id = store_.NewCollectionId(origin_.database, origin_.key);
-  Head sealed = head;
-  if (!has_pages) sealed.id = 0;
-  sealed_ = sealed.Encode();
-}
-
-bool Collection::SaveTo(MutationBatch& batch) {
-  const auto present = [&] {
-    return store_.Find(origin_.database, origin_.key);
-  };
-  const bool deletes = origin_.replaces && present().exists;
-  if (deletes) batch.Delete(origin_.database, origin_.key, present());
-  if (sealed_.empty()) return deletes;
-
-  SavePages(batch);
-  MutationBatch::Change head{.database = origin_.database,
-                             .key = std::string(origin_.key),
-                             .exists = true,
-                             .value = std::move(sealed_),
-                             .expires_at = expires_at_,
-                             .type = type()};
-  if (batch.report_bytes() + reports_.size() >= report_bytes_max_) {
-    reports_.clear();
-    batch.Report(head, ElementChange::Kind::kReplaced);
-  } else if (!existed_) {
-    batch.Report(head, ElementChange::Kind::kCreated);
-  }
-  batch.AddReports(std::move(reports_));
-  batch.Rewrite(std::move(head), present());
-  if (is_empty()) batch.Delete(origin_.database, origin_.key, present());
-  return true;
-}
-
-void Collection::SavePages(MutationBatch& batch) {
-  const uint8_t database = PageDatabaseOf(origin_.database);
-  for (auto& [number, page] : pager_.dirty()) {
-    const bool is_new = page.stored.bytes.empty();
-    if (number < Head::kFirstPage || (is_new && page.bytes.empty())) continue;
-    std::string key = PageKey(pager_.head.id, number);
-    if (!page.patch.empty()) {
-      batch.PatchPage(database, key, page.stored.bytes, std::move(page.patch));
-      continue;
+void Collection::Save() {
+  Draft& draft = run_.draft();
+  const KeyRef& key = pages_.key();
+  const bool has_new_timer = due() != stored_due_;
+  const bool has_new_head = changed_ || pages_.changed() || has_new_timer;
+  if (!(has_new_head || pages_.patched() || reported_) ||
+      (is_empty() && !existed_)) {
+    if (reports_ == Reports::kEach) DropReports();
+    if (!origin_.replaces || !run_.workspace().Read(key).exists) return;
+  } else {
+    if (reports_ == Reports::kOneForAll)
+      TellOnly(ElementChange::Kind::kReplaced);
+    if (reports_ == Reports::kNone && !existed_)
+      TellOnly(ElementChange::Kind::kCreated);
+    if (has_new_timer) [[unlikely]] {
+      pages_.Id();
+      draft.SetTimer(key, pages_.head);
     }
-    const KeyState present = is_new ? KeyState{} : store_.Find(database, key);
-    batch.Rewrite({.database = database,
-                   .key = std::move(key),
-                   .exists = !page.bytes.empty(),
-                   .value = std::move(page.bytes)},
-                  present);
+    if (has_new_head || !pages_.patched()) SaveHead();
+    if (!is_empty()) return;
   }
-  if (due() != stored_due_)
-    batch.SetTimer(origin_.database, origin_.key, pager_.head);
+  draft.Orphan(key);
+  draft.Delete(key);
+}
+
+[[gnu::noinline, gnu::flatten]] void Collection::SaveHead() {
+  // One without a leaf. To compare it with the old one costs more than to log it.
+  constexpr size_t kLoggedWholeBytesMax = 96;
+  pages_.Unpatch();
+  Head& head = pages_.head;
+  if (head.page_bytes == 0 && due() == WallTime{}) head.id = 0;
+  SmallBuffer<2048> encoded;
+  head.EncodeTo(encoded);
+  Draft& draft = run_.draft();
+  if (existed_ && encoded.size() > kLoggedWholeBytesMax)
+    return draft.Rewrite(pages_.key(), encoded.view(), expires_at_);
+  if (!existed_)
+    draft.Orphan(pages_.key());  // what has expired, or is replaced
+  draft.Put(pages_.key(), encoded.view(), expires_at_, type());
 }
 
 }  // namespace vigil::engine

@@ -10,44 +10,46 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
+#include <utility>
 
-#include "engine/mutation/batch.h"
 #include "engine/record/element_effect.h"
 #include "engine/tree/tree.h"
-#include "engine/types/rule_store.h"
 
 namespace vigil::engine {
 
 class Collection {
  public:
   struct Origin {
-    uint8_t database;  // physical
-    std::string_view key;
     ValueType type;
-    bool
-        replaces;  // it begins empty, and takes the place of whatever the key is
+    // It begins empty, and takes the place of whatever the key is.
+    bool replaces;
+    size_t first_report;  // Draft::report_bytes() before its rule
   };
-  Collection(RuleStore& store, const Origin& origin, const KeyState& state,
-             const MutationLimits& limits, uint64_t random);
-  Collection(const Collection&) = delete;
-  Collection& operator=(const Collection&) = delete;
+  Collection(RuleRun& run, const KeyRef& key, const KeyState& state,
+             const Origin& origin)
+      : run_(run),
+        origin_(origin),
+        existed_(state.exists),
+        expires_at_(state.expires_at),
+        pages_(run, key, state.value),
+        stored_due_(due()),
+        reports_(origin.replaces ? Reports::kOneForAll : Reports::kNone) {}
 
   ValueType type() const { return origin_.type; }
   bool existed() const { return existed_; }  // before this operation
   Tree tree(size_t which, TreeOrder order) {
-    return Tree(pager_, which, order);
+    return Tree(pages_, which, order);
   }
 
-  std::string_view metadata() const { return pager_.head.metadata; }
-  void set_metadata(std::string bytes);
+  std::string_view metadata() const { return pages_.head.metadata; }
+  void set_metadata(std::string_view bytes);
   // From this time on the master runs the rule kTimerRule on the key, again and again,
   // until that sets a later one. Zero: never.
-  WallTime due() const { return pager_.head.due; }
-  void set_due(WallTime due) { pager_.head.due = due; }
-  // The key loses its expiry with the next change.
-  void Persist() { expires_at_ = {}; }
+  WallTime due() const { return pages_.head.due; }
+  void set_due(WallTime due) { pages_.head.due = due; }
+  // The key loses its expiry.
+  void Persist() { changed_ |= std::exchange(expires_at_, {}) != WallTime{}; }
   // With its expiry. REQUIRES: this one is from Invocation::Replace, and unchanged.
   void CopyFrom(Collection& source);
 
@@ -55,28 +57,35 @@ class Collection {
   // reports would crowd the pages out of the record, one kReplaced stands for them all.
   void Report(const ElementEffect& change);
 
-  // --- For the Invocation. Saving ends the views of all collections, so all are sealed first.
-  const absl::Status& status() const { return pager_.status(); }
-  void Seal();
-  // Returns whether anything has changed.
-  bool SaveTo(MutationBatch& batch);
+  // For the Invocation: writes the head, if anything has changed. That ends its views.
+  void Save();
 
  private:
-  bool is_empty() const {
-    return pager_.head.roots[0].count == 0 && type() != ValueType::kStream;
-  }
-  void SavePages(MutationBatch& batch);
+  enum class Reports { kNone, kEach, kOneForAll };
 
-  RuleStore& store_;
+  bool is_empty() const {
+    return pages_.head.roots[0].count == 0 && type() != ValueType::kStream;
+  }
+  void Tell(const ElementEffect& change) {
+    run_.draft().Report(pages_.key(), type(), expires_at_, change);
+  }
+  void DropReports() {
+    run_.draft().DropReports(origin_.first_report, pages_.key().database,
+                             pages_.key().key);
+  }
+  [[gnu::noinline]] void TellOnly(ElementChange::Kind kind) { Tell({kind}); }
+  void SaveHead();
+
+  RuleRun& run_;
   const Origin origin_;
   const bool existed_;
   WallTime expires_at_;
-  Pager pager_;
+  Pages pages_;
   const WallTime stored_due_;
-  std::optional<std::string> new_metadata_;
-  size_t report_bytes_max_;  // 0: the elements are not told
-  std::string reports_;      // encoded effects
-  std::string sealed_;       // the new head; empty: nothing has changed
+  Reports reports_;
+  bool reported_ = false;
+  bool changed_ = false;  // its metadata or expiry
+  std::optional<SmallBuffer<64>> new_metadata_;
 };
 
 }  // namespace vigil::engine

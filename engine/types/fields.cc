@@ -28,13 +28,13 @@ std::string FieldExpiryKey(std::string_view field) {
 
 }  // namespace
 
-WallTime Fields::ExpiryOf(std::string_view field) const {
+[[gnu::noinline]] WallTime Fields::ExpiryOf(std::string_view field) const {
   if (expiries_.empty()) return {};
   const auto time = expiries_.Find(FieldExpiryKey(field));
   return {time ? TupleReader(*time).Integer() : 0};
 }
 
-uint64_t Fields::CountExpired() const {
+[[gnu::noinline]] uint64_t Fields::CountExpired() const {
   if (!IsPast(hash_.due())) return 0;
   return expiries_.LowerBound(DeadlineKey({op_.expiry_cutoff().ms + 1}));
 }
@@ -52,11 +52,12 @@ KeyState Fields::StateOf(std::string_view field) const {
 bool Fields::Put(std::string_view field, std::string_view value,
                  WallTime expires_at) {
   // The key has ended with its last field, whether the timer has run or not.
-  if (size() == 0) hash_.Persist();
+  if (values_.empty() || (IsPast(hash_.due()) && size() == 0)) hash_.Persist();
   if (HasExpired(field)) Remove(field, ElementChange::Kind::kFieldExpired);
   const bool is_new = values_.Put(field, value);
   hash_.Report({.name = field, .value = value});
-  expires_at == WallTime{} ? Schedule(field, {}) : SetExpiry(field, expires_at);
+  if (expires_at != WallTime{}) SetExpiry(field, expires_at);
+  if (expires_at == WallTime{} && !expiries_.empty()) Schedule(field, {});
   return is_new;
 }
 
@@ -64,7 +65,7 @@ bool Fields::Erase(std::string_view field) {
   return !HasExpired(field) && Remove(field, ElementChange::Kind::kRemove);
 }
 
-void Fields::SetExpiry(std::string_view field, WallTime at) {
+[[gnu::noinline]] void Fields::SetExpiry(std::string_view field, WallTime at) {
   // Or its deletion might not fit into a record.
   if (field.size() > op_.limits().key_bytes_max)
     return op_.Fail(TooLargeError(
@@ -79,7 +80,7 @@ void Fields::DeleteSomeExpired() {
   // A field is in three leaves. Each may be merged with a neighbour, and change its parent.
   constexpr size_t kPagesPerField = 9;
   constexpr size_t kTurnBytesMax = 1 << 20;  // about 60 fields
-  const MutationLimits& limits = op_.limits();
+  const WriteLimits& limits = op_.limits();
   const size_t bytes_max = std::min(kTurnBytesMax, limits.batch_bytes_max());
   for (size_t bytes = 0;;) {
     const std::string_view first = expiries_.At(0).key;
@@ -92,14 +93,15 @@ void Fields::DeleteSomeExpired() {
   }
 }
 
-bool Fields::Remove(std::string_view field, ElementChange::Kind why) {
+[[gnu::noinline]] bool Fields::Remove(std::string_view field,
+                                      ElementChange::Kind why) {
   if (!values_.Erase(field)) return false;
   Schedule(field, {});
   hash_.Report({.kind = why, .name = field});
   return true;
 }
 
-void Fields::Schedule(std::string_view field, WallTime at) {
+[[gnu::noinline]] void Fields::Schedule(std::string_view field, WallTime at) {
   const WallTime before = ExpiryOf(field);
   if (at == before) return;
   if (before != WallTime{}) expiries_.Erase(DeadlineKey(before, field));

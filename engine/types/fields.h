@@ -30,7 +30,7 @@ class Fields {
 
   uint64_t size() const { return values_.size() - CountExpired(); }
   std::optional<std::string_view> Find(std::string_view field) const;
-  // As if it were a key, for Decide().
+  // As if it were a key, for updates.h.
   KeyState StateOf(std::string_view field) const;
   // Whoever reads this tree skips what HasExpired().
   const Tree& stored() const { return values_; }

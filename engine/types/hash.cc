@@ -1,13 +1,12 @@
-// The rules of hashes; fields.h has the layout. Times are milliseconds, and INT64_MAX is
-// never. A field is incremented and expired by Decide(), as a key is.
-#include <algorithm>
-#include <cmath>
+// The rules of hashes; fields.h has the layout.
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
+#include "engine/base/decimal.h"
 #include "engine/types/fields.h"
 #include "engine/types/members.h"
+#include "engine/types/updates.h"
 
 namespace vigil::engine {
 namespace {
@@ -20,17 +19,10 @@ void OnHash(Invocation& op) {
   rule(op, fields);
 }
 
-WallTime FieldTime(Invocation& op, int64_t ms, bool from_now) {
-  if (ms == INT64_MAX ||
-      (from_now && __builtin_add_overflow(ms, op.now().ms, &ms)))
-    return {};
-  return {std::max<int64_t>(ms, 1)};
-}
-
 // --- Reads
 
 // field ─▶ optional value
-void HashGet(Invocation& op, Fields& hash) {
+[[gnu::flatten]] void HashGet(Invocation& op, Fields& hash) {
   op.out.Add(hash.Find(op.in.String()));
 }
 
@@ -87,22 +79,15 @@ void HashSample(Invocation& op, Fields& hash) {
 
 // --- Writes
 
-// list of (field, value), only if absent, keep the ttl, optional ttl ─▶ how many are new
-void HashSet(Invocation& op, Fields& hash) {
-  TupleReader pairs = op.in;
-  while (op.in.More()) {
-    op.in.String();
-    op.in.String();
-  }
-  const bool only_if_absent = op.in.Bool();
-  const bool keep_ttl = op.in.Bool();
-  const int64_t ttl = op.in.More() ? op.in.Integer() : INT64_MAX;
-  if (ttl <= 0 || (keep_ttl && ttl != INT64_MAX))
-    return op.Fail(absl::InvalidArgumentError(
-        "ttl must be positive, and cannot be combined with keep_ttl"));
-  const WallTime expires_at = FieldTime(op, ttl, /*from_now=*/true);
+// optional (only if absent, keep the ttl, expiry), list of (field, value) ─▶ how many are new
+[[gnu::flatten]] void HashSet(Invocation& op, Fields& hash) {
+  const bool has_options = op.in.More();
+  const bool only_if_absent = has_options && op.in.Bool();
+  const bool keep_ttl = has_options && op.in.Bool();
+  const WallTime expires_at =
+      has_options ? ReadExpiryOfValue(op, keep_ttl) : WallTime{};
   uint64_t added = 0;
-  while (pairs.More()) {
+  for (TupleReader pairs = op.in; pairs.More() && op.ok();) {
     const std::string_view field = pairs.String();
     const std::string_view value = pairs.String();
     if (only_if_absent && hash.Find(field)) continue;
@@ -119,40 +104,27 @@ void HashRemove(Invocation& op, Fields& hash) {
   op.out.Add(removed);
 }
 
-MutationResult IncrementField(Invocation& op, Fields& hash,
-                              const Mutation& increment) {
-  Effect effect;
-  MutationResult result;
-  op.Fail(Decide(increment, hash.StateOf(increment.key), {}, op.limits(),
-                 effect, result));
-  if (effect.type) hash.Put(increment.key, effect.value, effect.expires_at);
-  return result;
-}
-
 // field, integer ─▶ sum
 void HashIncrement(Invocation& op, Fields& hash) {
-  const Mutation increment{.kind = Mutation::Kind::kIncrement,
-                           .key = op.in.String(),
-                           .delta = op.in.Integer()};
-  op.out.Add(IncrementField(op, hash, increment).integer);
+  const std::string_view field = op.in.String();
+  const KeyState present = hash.StateOf(field);
+  const std::optional<int64_t> sum = AddInteger(op, present, op.in.Integer());
+  if (!sum) return;
+  hash.Put(field, std::to_string(*sum), present.expires_at);
+  op.out.Add(*sum);
 }
 
-// field, double ─▶ sum
-void HashIncrementFloat(Invocation& op, Fields& hash) {
-  const Mutation increment{.kind = Mutation::Kind::kIncrementFloat,
-                           .key = op.in.String(),
-                           .delta_float = op.in.Real()};
-  op.out.Add(IncrementField(op, hash, increment).real);
-}
-
-// field, number as text ─▶ sum as text
+// field, number ─▶ sum; both as text, or both as doubles
+template <bool as_text>
 void HashIncrementDecimal(Invocation& op, Fields& hash) {
-  const Mutation increment{.kind = Mutation::Kind::kIncrementFloat,
-                           .key = op.in.String(),
-                           .value = op.in.String(),
-                           .delta_float = NAN};
-  IncrementField(op, hash, increment);
-  op.out.Add(hash.Find(increment.key).value_or(""));
+  const std::string_view field = op.in.String();
+  const KeyState present = hash.StateOf(field);
+  const std::optional<std::string> sum = AddDecimal(
+      op, present,
+      as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
+  if (!sum) return;
+  hash.Put(field, *sum, present.expires_at);
+  as_text ? op.out.Add(*sum) : op.out.Add(ToDouble(*sum));
 }
 
 // --- Expiry
@@ -160,36 +132,29 @@ void HashIncrementDecimal(Invocation& op, Fields& hash) {
 // The numbers of vigil::FieldExpiry, which are Redis'.
 enum class FieldExpiry { kNoSuchField = -2, kUnchanged = 0, kSet, kDeleted };
 
-FieldExpiry ExpireField(Invocation& op, Fields& hash, const Mutation& expire) {
-  const KeyState present = hash.StateOf(expire.key);
+FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field,
+                        WallTime at, ExpireIf when) {
+  const KeyState present = hash.StateOf(field);
   if (!present.exists) return FieldExpiry::kNoSuchField;
-  Effect effect;
-  MutationResult result;
-  op.Fail(
-      Decide(expire, present, op.expiry_cutoff(), op.limits(), effect, result));
-  if (!result.applied) return FieldExpiry::kUnchanged;
-  if (effect.type == RecordType::kDelete) {
-    hash.Erase(expire.key);
+  const ExpiryChange change = DecideExpiry(op, present, at, when);
+  if (change == ExpiryChange::kNotApplied) return FieldExpiry::kUnchanged;
+  if (change == ExpiryChange::kDeletion) {
+    hash.Erase(field);
     return FieldExpiry::kDeleted;
   }
-  hash.SetExpiry(expire.key, expire.expires_at);
+  hash.SetExpiry(field, at);
   return FieldExpiry::kSet;
 }
 
-// from now, time, ExpireIf, list of fields ─▶ list of FieldExpiry
+// ExpireIf, expiry, list of fields ─▶ list of FieldExpiry
 void HashExpire(Invocation& op, Fields& hash) {
-  const bool from_now = op.in.Bool();
-  Mutation expire{
-      .kind = Mutation::Kind::kExpire,
-      .expires_at = FieldTime(op, op.in.Integer(), from_now),
-      .expire_if = static_cast<Mutation::ExpireIf>(op.in.Integer())};
-  while (op.in.More()) {
-    expire.key = op.in.String();
-    op.out.Item(ExpireField(op, hash, expire));
-  }
+  const auto when = op.in.Read<ExpireIf>();
+  const WallTime at = ReadExpiry(op);
+  while (op.in.More())
+    op.out.Item(ExpireField(op, hash, op.in.String(), at, when));
 }
 
-// from now, list of fields ─▶ list of optional times
+// from now, list of fields ─▶ list of optional milliseconds; INT64_MAX: never
 void HashExpiries(Invocation& op, Fields& hash) {
   const int64_t base = op.in.Bool() ? op.now().ms : 0;
   while (op.in.More()) {
@@ -213,8 +178,10 @@ constexpr Rule kHashRules[] = {
     {"hash.set", Rule::kWrites, OnHash<HashSet>},
     {"hash.remove", Rule::kWrites, OnHash<HashRemove>},
     {"hash.increment", Rule::kWrites, OnHash<HashIncrement>},
-    {"hash.increment_float", Rule::kWrites, OnHash<HashIncrementFloat>},
-    {"hash.increment_decimal", Rule::kWrites, OnHash<HashIncrementDecimal>},
+    {"hash.increment_float", Rule::kWrites,
+     OnHash<HashIncrementDecimal<false>>},
+    {"hash.increment_decimal", Rule::kWrites,
+     OnHash<HashIncrementDecimal<true>>},
     {"hash.expire", Rule::kWrites, OnHash<HashExpire>},
     {"hash.expiries", Rule::kReads, OnHash<HashExpiries>},
     {kTimerRule, Rule::kWrites, OnHash<HashDeleteExpired>},

@@ -211,7 +211,7 @@ void AddToDense(Invocation& op, const KeyState& key) {
   if (bytes.changed())
     bytes.Set(kHeaderBytes - 1, kCacheIsStale, kCacheIsStale);
   op.out.Add(bytes.changed());
-  op.Edit(op.key(0), bytes);
+  bytes.Save(op);
 }
 
 // list of elements ─▶ whether the key has changed
@@ -228,8 +228,7 @@ void Add(Invocation& op) {
     registers[index] = std::max(registers[index], rank);
   }
   op.out.Add(changed);
-  if (changed)
-    op.Mutate(op.key(0), {.value = Encode(registers), .keep_expiry = true});
+  if (changed) op.Set(op.Locate(), Encode(registers), key->expires_at);
 }
 
 // Any number of keys ─▶ the estimate for their union
@@ -256,9 +255,9 @@ void Merge(Invocation& op) {
     dense |= IsDense(key->value);
   }
   op.out.Add(Estimate(registers));
-  op.Mutate(op.key(0),
-            {.value = dense ? EncodeDense(registers) : Encode(registers),
-             .keep_expiry = true});
+  const KeyRef union_key = op.Locate();
+  op.Set(union_key, dense ? EncodeDense(registers) : Encode(registers),
+         op.Peek(union_key).expires_at);
 }
 
 constexpr Rule kRules[] = {

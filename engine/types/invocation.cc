@@ -1,104 +1,168 @@
 #include "engine/types/invocation.h"
 
 #include "absl/strings/str_cat.h"
-#include "engine/types/string_editor.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
+namespace {
 
-absl::Status Invocation::Run(const RuleCall& call, const Context& context,
-                             MutationResult& result) {
-  Invocation op(call, context, result.tuple);
-  call.rule->run(op);
-  for (auto& [name, collection] : op.collections_)
-    op.Fail(collection->status());
-  if (op.out.full()) {
-    op.Fail(TooLargeError(absl::StrCat(
-        "the result has more than ", context.result_bytes_max,
-        " bytes; nothing was applied. Ask for fewer elements at a time")));
-  }
-  if (!op.status_.ok() || !call.rule->has(Rule::kWrites)) return op.status_;
-  for (auto& [name, collection] : op.collections_) collection->Seal();
-  for (auto& [name, collection] : op.collections_)
-    op.changed_ |= collection->SaveTo(context.batch);
-  result.applied = op.changed_;
-  result.popped = op.changed_ && call.rule->has(Rule::kPops);
-  return absl::OkStatus();
+[[gnu::noinline, gnu::cold]] absl::Status ResultTooLarge(size_t bytes_max) {
+  return TooLargeError(absl::StrCat(
+      "the result has more than ", bytes_max,
+      " bytes; nothing was applied. Ask for fewer elements at a time"));
 }
 
-Collection* Invocation::Open(ValueType type, const KeyName& name,
-                             bool replaces) {
-  const uint8_t database = context_.store.Physical(name.database);
-  auto& [owned, collection] =
-      *collections_.try_emplace({replaces, database, std::string(name.name)})
-           .first;
-  if (!collection) {
-    const KeyState state = replaces ? KeyState{} : Find(name);
-    collection.emplace(
-        context_.store,
-        Collection::Origin{database, std::get<2>(owned),
-                           state.exists ? state.type : type, replaces},
-        state, limits(), Uniform(UINT64_MAX));
+}  // namespace
+
+absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
+                             OperationTimer& timer, internal::Outcome& outcome,
+                             bool nested) {
+  outcome.tuple.clear();
+  outcome.popped = false;
+  const bool writes = call.rule->has(Rule::kWrites);
+  // The result of a write may have to be sent, and stored, as one message.
+  Invocation op(
+      call, workspace, timer, outcome,
+      writes ? workspace.limits().batch_bytes_max() : workspace.HeldBytesMax(),
+      nested);
+  if (writes && workspace.read_only()) return workspace.ReadOnlyError();
+  if (workspace.status().ok()) writes ? op.RunAndSave() : op.RunRule();
+  if (op.ok()) return absl::OkStatus();
+  // That of the workspace is likely to be the cause of the rule's.
+  return workspace.status().ok() ? op.status() : workspace.status();
+}
+
+[[gnu::noinline]] absl::Status Invocation::RunNested(
+    const internal::Command& command, internal::Outcome& outcome) {
+  RuleCall call(command);
+  if (absl::Status s = call.Decode(limits()); !s.ok()) return s;
+  const absl::Status ran =
+      Run(call, workspace(), timer(), outcome, /*nested=*/true);
+  outcome_.popped |= outcome.popped;
+  return ran;
+}
+
+void Invocation::RunRule() {
+  call_.rule->run(*this);
+  if (!out.full()) return;
+  Fail(ResultTooLarge(out.bytes_max()));
+}
+
+void Invocation::RunAndSave() {
+  const Rule& rule = *call_.rule;
+  const uint64_t revision = draft().revision();
+  const int64_t growth = rule.has(Rule::kDrains) ? draft().growth() : 0;
+  const size_t proposed = workspace().proposed_bytes();
+  try {
+    RunRule();
+    if (first_ && ok()) first_->Save();
+    if (others_ && ok()) SaveOthers();
+  } catch (...) {
+    // The body may catch it and go on, with half a change in the draft.
+    workspace().Fail(absl::ResourceExhaustedError(""));  // allocates nothing
+    throw;
   }
-  if (collection->type() == type || !collection->existed()) return &*collection;
+  if (draft().has_savepoint() && !nested_) {
+    ok() ? draft().ReleaseSavepoint() : draft().RollBackToSavepoint();
+    if (!ok() && workspace().proposes()) workspace().CutProposal(proposed);
+  }
+  if (draft().revision() == revision || !ok()) return;
+
+  if (rule.has(Rule::kPops)) {
+    outcome_.popped = true;
+    workspace().set_popped();
+  }
+  if (rule.has(Rule::kDrains) && draft().growth() > growth)
+    workspace().AddDrained(static_cast<size_t>(draft().growth() - growth));
+  if (workspace().proposes() && !rule.has(Rule::kBatch))
+    workspace().Propose(command(), seed());
+}
+
+[[gnu::noinline]] void Invocation::SaveOthers() {
+  for (auto& [name, collection] : *others_) collection->Save();
+}
+
+bool Invocation::Require(bool condition) {
+  if (!condition && nested_)
+    Fail(absl::AbortedError("its condition does not hold"));
+  return condition;
+}
+
+// --- Collections
+
+[[gnu::noinline]] Invocation::Others::value_type& Invocation::OtherNamed(
+    const KeyName& name, bool replaces) {
+  if (!others_) others_ = std::make_unique<Others>();
+  return *others_->try_emplace(NameOf(name, replaces)).first;
+}
+
+[[gnu::noinline, gnu::flatten]] Collection* Invocation::Open(
+    ValueType type, const KeyName& name, bool replaces) {
+  std::optional<Collection>* slot = &first_;
+  KeyName lasting = key(0);
+  if (replaces ||
+      (&name != &key(0) && (name.database != lasting.database ||
+                            !BytesEqual(name.name, lasting.name)))) {
+    auto& [owned, other] = OtherNamed(name, replaces);
+    slot = &other;
+    lasting = {std::get<std::string>(owned), name.database};
+  }
+  if (!*slot) {
+    if (call_.rule->has(Rule::kWrites)) draft().SetSavepoint();
+    const KeyRef at = workspace().Locate(lasting);
+    const KeyState state = replaces ? KeyState{} : workspace().Read(at);
+    if (state.exists) workspace().Touch(at);
+    slot->emplace(*this, at, state,
+                  Collection::Origin{state.exists ? state.type : type, replaces,
+                                     first_report_});
+  }
+  if ((*slot)->type() == type || !(*slot)->existed()) return &**slot;
   Fail(WrongTypeError());
   return nullptr;
 }
 
-Collection* Invocation::Open(ValueType type, const KeyName& name) {
-  return Open(type, name, /*replaces=*/false);
-}
-
-Collection& Invocation::Replace(ValueType type, const KeyName& name) {
-  return *Open(type, name, /*replaces=*/true);
-}
+// --- Keys
 
 KeyState Invocation::Find(const KeyName& name) {
-  return context_.store.Find(context_.store.Physical(name.database), name.name);
+  const KeyRef at = workspace().Locate(name);
+  const KeyState state = workspace().Read(at);
+  if (state.exists) workspace().Touch(at);
+  CountWork(state.value.size());
+  return state;
 }
 
-std::optional<KeyState> Invocation::FindString(const KeyName& name) {
-  const KeyState state = Find(name);
+std::optional<KeyState> Invocation::StringIn(const KeyState& state) {
   if (state.type == ValueType::kString) return state;
   Fail(WrongTypeError());
   return std::nullopt;
 }
 
-bool Invocation::Mutate(const KeyName& name, Mutation mutation) {
-  collections_.clear();
-  mutation.key = name.name;
-  mutation.database = context_.store.Physical(name.database);
-  Fail(Validate(mutation, limits()));
-  if (!status_.ok()) return false;
-  const auto lookup = [&](uint8_t database, std::string_view key) {
-    return context_.store.Find(database, key);
-  };
-  MutationResult result;
-  Fail(context_.batch.Add(mutation, lookup, expiry_cutoff(), limits(), result));
-  changed_ |= result.applied;
-  return status_.ok();
+void Invocation::Set(const KeyRef& key, std::string_view value,
+                     WallTime expires_at) {
+  if (value.size() > limits().value_bytes_max) [[unlikely]]
+    Fail(limits().CheckValue(value.size()));
+  if (!ok()) return;
+  CountWork(value.size());
+  draft().Orphan(key);
+  draft().Put(key, value, expires_at);
 }
 
-void Invocation::Edit(const KeyName& name, const StringEditor& bytes) {
-  if (!bytes.changed()) return;
-  collections_.clear();
-  const Mutation last_byte{.kind = Mutation::Kind::kSetRange,
-                           .database = context_.store.Physical(name.database),
-                           .key = name.name,
-                           .value = "?",
-                           .offset = bytes.last_offset()};
-  Fail(Validate(last_byte, limits()));
-  if (!status_.ok()) return;
-  context_.batch.Edit(last_byte.database, name.name, bytes.original(),
-                      bytes.EncodePatch(), limits());
-  changed_ = true;
+void Invocation::Delete(const KeyRef& key) {
+  if (!ok()) return;
+  draft().Orphan(key);
+  draft().Delete(key);
 }
 
-// SplitMix64 (Steele, Lea and Flood, 2014): unlike Random, it costs nothing to seed.
-uint64_t Invocation::Uniform(uint64_t n) {
-  uint64_t z = random_ += 0x9E3779B97F4A7C15u;
-  z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9u;
-  z = (z ^ (z >> 27)) * 0x94D049BB133111EBu;
-  return (z ^ (z >> 31)) % n;
+void Invocation::Edit(const KeyRef& key, const KeyState& present,
+                      absl::Span<const Patch::Edit> edits) {
+  if (edits.empty()) return;
+  // The offset comes first, because the sum may overflow.
+  Fail(limits().CheckValue(edits.back().offset));
+  Fail(limits().CheckValue(edits.back().offset + edits.back().bytes.size()));
+  if (!present.exists) Set(key, {}, {});
+  if (!ok()) return;
+  CountWork(edits.back().SizeAfter(present.value.size()));
+  for (const Patch::Edit& edit : edits) draft().Edit(key, edit);
 }
 
 }  // namespace vigil::engine

@@ -14,91 +14,137 @@
 #ifndef VIGIL_ENGINE_TYPES_INVOCATION_H_
 #define VIGIL_ENGINE_TYPES_INVOCATION_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
 
 #include "absl/status/status.h"
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
+#include "engine/draft/rule_run.h"
 #include "engine/types/collection.h"
 #include "engine/types/rule.h"
 
 namespace vigil::engine {
 
-class StringEditor;
-
-class Invocation {
+class Invocation : public RuleRun {
  public:
-  struct Context {
-    RuleStore& store;
-    MutationBatch& batch;  // `store` shows its changes
-    const MutationLimits& limits;
-    uint64_t seed;
-    size_t result_bytes_max;
-  };
-  // Runs the rule, and adds its changes to the batch.
-  static absl::Status Run(const RuleCall& call, const Context& context,
-                          MutationResult& result);
+  // Runs the rule, and leaves its changes in the draft, unless it fails. REQUIRES: `call`
+  // was decoded.
+  static absl::Status Run(const RuleCall& call, Workspace& workspace,
+                          OperationTimer& timer, internal::Outcome& outcome,
+                          bool nested = false);
+  // For a batch, which must fail if this does.
+  absl::Status RunNested(const internal::Command& command,
+                         internal::Outcome& outcome);
 
   TupleReader in;
   // A loop that the arguments bound must end when this is full(). The rule then fails.
-  TupleWriter out;
+  TupleWriter<> out;
 
+  const internal::Command& command() const { return call_.command; }
+  std::string_view value() const { return command().value; }
   size_t key_count() const { return call_.keys.size(); }
   // Beyond the last key, that one.
   const KeyName& key(size_t i) const {
     return call_.keys[std::min(i, key_count() - 1)];
   }
+  // Returns `condition`. If it does not hold, a batch fails; a lone command does not.
+  bool Require(bool condition);
 
+  WallTime now() { return workspace().now(); }
+  WallTime expiry_cutoff() { return workspace().expiry_cutoff(); }
+
+  // --- Collections.
   // Null: the key has another type, and the rule has failed. The same key gives the same object.
-  Collection* Open(ValueType type, const KeyName& name);
+  Collection* Open(ValueType type, const KeyName& name) {
+    return Open(type, name, /*replaces=*/false);
+  }
   Collection* Open(ValueType type) { return Open(type, key(0)); }
   // An empty collection, which in the end replaces the key and its expiry, or deletes it.
   // Until then Open() gives what it was.
-  Collection& Replace(ValueType type, const KeyName& name);
+  Collection& Replace(ValueType type, const KeyName& name) {
+    return *Open(type, name, /*replaces=*/true);
+  }
+  // Frees an object of Open() that has not changed. Its views stay valid.
+  void Close(const KeyName& name) {
+    if (others_) others_->erase(NameOf(name, /*replaces=*/false));
+  }
 
-  // A key of any type, without this rule's changes of collections.
+  // --- Keys of any type, without this rule's changes of collections.
   KeyState Find(const KeyName& name);
-  // Likewise; nullopt: it is a collection, and the rule has failed.
-  std::optional<KeyState> FindString(const KeyName& name);
-  // Writes a string, or deletes a key: at once and for good, so check everything before.
-  // It ends all views and collections. False: the rule has failed.
-  bool Mutate(const KeyName& name, Mutation mutation);
-  // Likewise. REQUIRES: `bytes` began with the key as it is now.
-  void Edit(const KeyName& name, const StringEditor& bytes);
+  // Nullopt: it is a collection, and the rule has failed.
+  std::optional<KeyState> FindString(const KeyName& name) {
+    return StringIn(Find(name));
+  }
+  // For a write: unlike Find, these do not count as a use of the key.
+  KeyRef Locate(size_t i = 0) { return workspace().Locate(key(i)); }
+  KeyState Peek(const KeyRef& key) { return workspace().Read(key); }
+  std::optional<KeyState> PeekString(const KeyRef& key) {
+    return StringIn(Peek(key));
+  }
 
-  // The message is Redis', without "ERR". The code is kInvalidArgument, kOutOfRange,
-  // kNotFound or kAlreadyExists: the others speak of the node.
-  void Fail(const absl::Status& why) { status_.Update(why); }
-
-  WallTime now() { return context_.store.now(); }
-  WallTime expiry_cutoff() { return context_.store.expiry_cutoff(); }
-  // Uniform in [0, n). REQUIRES: n > 0.
-  uint64_t Uniform(uint64_t n);
-  const MutationLimits& limits() const { return context_.limits; }
+  // These write at once and for good, so check everything before. They do nothing once the
+  // rule has failed, and fail it if a value is too long.
+  void Set(const KeyRef& key, std::string_view value, WallTime expires_at);
+  void Delete(const KeyRef& key);
+  // Of the string that is `present`, which need not exist. REQUIRES: `edits` ascend.
+  void Edit(const KeyRef& key, const KeyState& present,
+            absl::Span<const Patch::Edit> edits);
 
  private:
-  Invocation(const RuleCall& call, const Context& context, std::string& result)
-      : in(call.arguments),
-        out(result, context.result_bytes_max),
-        call_(call),
-        context_(context),
-        random_(context.seed) {}
+  // Whether it replaces, which is saved last; database; key.
+  using Name = std::tuple<bool, int, std::string>;
+  using Others = std::map<Name, std::optional<Collection>>;
 
+  Invocation(const RuleCall& call, Workspace& workspace, OperationTimer& timer,
+             internal::Outcome& outcome, size_t result_bytes_max, bool nested)
+      : RuleRun(workspace, timer, call.command.seed),
+        in(call.command.arguments),
+        out(outcome.tuple, result_bytes_max),
+        call_(call),
+        outcome_(outcome),
+        nested_(nested),
+        first_report_(workspace.draft().report_bytes()) {}
+
+  void RunRule();
+  void RunAndSave();
+  void SaveOthers();
+  static Name NameOf(const KeyName& name, bool replaces) {
+    return {replaces, name.database, std::string(name.name)};
+  }
+  Others::value_type& OtherNamed(const KeyName& name, bool replaces);
   Collection* Open(ValueType type, const KeyName& name, bool replaces);
+  std::optional<KeyState> StringIn(const KeyState& state);
 
   const RuleCall& call_;
-  const Context& context_;
-  uint64_t random_;
-  // By whether it replaces, which is saved last; physical database; key.
-  std::map<std::tuple<bool, uint8_t, std::string>, std::optional<Collection>>
-      collections_;
-  bool changed_ = false;
-  absl::Status status_;
+  internal::Outcome& outcome_;
+  const bool nested_;
+  const size_t first_report_;
+  std::unique_ptr<Others> others_;
+  std::optional<Collection> first_;  // of key(0)
+};
+
+// The *condition* of a command: whether the key must exist, and its version.
+class Condition {
+ public:
+  explicit Condition(TupleReader& in) { in.Read(when_), in.Read(version_); }
+
+  bool always_holds() const { return when_ == When::kAlways && !version_; }
+  bool HoldsFor(const KeyState& key) const {
+    return version_.value_or(key.version) == key.version &&
+           (when_ == When::kAlways ||
+            key.exists == (when_ == When::kIfPresent));
+  }
+
+ private:
+  When when_;
+  std::optional<uint64_t> version_;
 };
 
 }  // namespace vigil::engine

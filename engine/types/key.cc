@@ -1,15 +1,66 @@
 // The rules for a key of any type.
 #include "absl/strings/str_cat.h"
-#include "engine/types/invocation.h"
+#include "engine/types/updates.h"
 
 namespace vigil::engine {
 namespace {
 
+// condition ─▶ whether it holds
+void KeyCheck(Invocation& op) {
+  op.out.Add(op.Require(Condition(op.in).HoldsFor(op.Peek(op.Locate()))));
+}
+
+// condition ─▶ whether it was deleted
+void KeyDelete(Invocation& op) {
+  const KeyRef key = op.Locate();
+  const KeyState present = op.Peek(key);
+  const bool deletes =
+      op.Require(Condition(op.in).HoldsFor(present)) && present.exists;
+  if (deletes) op.Delete(key);
+  op.out.Add(deletes);
+}
+
+// Any number of keys ─▶ how many were deleted
+void KeyDeleteMany(Invocation& op) {
+  uint64_t deleted = 0;
+  for (size_t i = 0; i < op.key_count(); ++i) {
+    const KeyRef key = op.Locate(i);
+    if (!op.Peek(key).exists) continue;
+    op.Delete(key);
+    ++deleted;
+  }
+  op.out.Add(deleted);
+}
+
+// condition, ExpireIf, expiry ─▶ whether it was applied
+void KeyExpire(Invocation& op) {
+  const KeyRef key = op.Locate();
+  const KeyState present = op.Peek(key);
+  const bool holds = op.Require(Condition(op.in).HoldsFor(present));
+  const auto when = op.in.Read<ExpireIf>();
+  op.out.Add(holds && ExpireKey(op, key, present, ReadExpiry(op), when));
+}
+
+// Keys: the old name and the new. Condition of the latter ─▶ whether it holds
+void KeyRename(Invocation& op) {
+  const KeyRef from = op.Locate(0);
+  const KeyRef to = op.workspace().Locate({op.key(1).name, op.key(0).database});
+  const KeyState source = op.Peek(from), target = op.Peek(to);
+  if (!source.exists)
+    return op.Fail(absl::NotFoundError("there is no such key"));
+  const bool holds = op.Require(Condition(op.in).HoldsFor(target));
+  op.out.Add(holds);
+  if (!holds || from.key == to.key || !op.ok()) return;
+  op.CountWork(source.value.size());
+  op.draft().Rename(from, to);
+  if (source.type != ValueType::kString)
+    op.draft().Report(to, source.type, source.expires_at,
+                      {ElementChange::Kind::kReplaced, from.key});
+}
+
 void CopyString(Invocation& op, const KeyState& source, bool moves) {
-  if (op.Mutate(op.key(1),
-                {.value = source.value, .expires_at = source.expires_at}) &&
-      moves)
-    op.Mutate(op.key(0), {.kind = Mutation::Kind::kDelete});
+  op.Set(op.Locate(1), source.value, source.expires_at);
+  if (moves) op.Delete(op.Locate(0));
 }
 
 // Pages belong to a database, so a move copies them, too.
@@ -41,6 +92,14 @@ void KeyCopy(Invocation& op) {
 }
 
 constexpr Rule kKeyRules[] = {
+    {"key.check", Rule::kWrites, KeyCheck, OperationKind::kExists},
+    {"key.delete", Rule::kWrites, KeyDelete, OperationKind::kDelete},
+    {"key.delete_many", Rule::kWrites | Rule::kKeyless, KeyDeleteMany,
+     OperationKind::kBatch},
+    {"key.expire", Rule::kWrites, KeyExpire, OperationKind::kExpire},
+    {"key.persist", Rule::kWrites, KeyExpire,
+     OperationKind::kPersist},  // without arguments
+    {"key.rename", Rule::kWrites, KeyRename, OperationKind::kRename},
     {"key.copy", Rule::kWrites, KeyCopy},
 };
 

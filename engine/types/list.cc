@@ -52,7 +52,7 @@ class OpenList {
       return element.value != value || found(rank);
     });
   }
-  void CopyTo(TupleWriter& out, ListRanks ranks, bool reverse) const {
+  void CopyTo(TupleWriter<>& out, ListRanks ranks, bool reverse) const {
     tree_.Visit(ranks.begin, ranks.end, reverse, [&](const Element& element) {
       out.Item(element.value);
       return !out.full();
@@ -222,7 +222,7 @@ void ListTrim(Invocation& op) {
   const ListRanks kept = list->Between(first, last);
   if (size > 0 && kept.begin == kept.end) {
     // Unlike Erase, this leaves the pages to the background.
-    op.Mutate(op.key(0), {.kind = Mutation::Kind::kDelete});
+    op.Delete(op.Locate());
   } else {
     list->Erase({kept.end, size});
     list->Erase({0, kept.begin});
@@ -235,8 +235,9 @@ constexpr Rule kListRules[] = {
     {"list.range", Rule::kReads, ListRange},
     {"list.find", Rule::kReads, ListFind},
     {"list.push", Rule::kWrites, ListPush},
-    {"list.pop", Rule::kPops, ListPop, "list"},
-    {"list.move", Rule::kPops | Rule::kAwaitsFirstKey, ListMove, "list"},
+    {"list.pop", Rule::kPops, ListPop, OperationKind::kCollection, "list"},
+    {"list.move", Rule::kPops | Rule::kAwaitsFirstKey, ListMove,
+     OperationKind::kCollection, "list"},
     {"list.insert", Rule::kWrites, ListInsert},
     {"list.set", Rule::kWrites, ListSet},
     {"list.remove", Rule::kWrites, ListRemove},

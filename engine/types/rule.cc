@@ -1,80 +1,105 @@
 #include "engine/types/rule.h"
 
+#include <array>
+#include <cassert>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
-#include "absl/strings/str_cat.h"
-#include "engine/record/databases.h"
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 
 namespace vigil::engine {
 namespace {
 
-struct RuleTable {
-  RuleTable() {
-    Add(KeyRules());
-    Add(StringRules());
-    Add(BitmapRules());
-    Add(HyperLogLogRules());
-    Add(SortRules());
-    Add(HashRules());
-    Add(SetRules());
-    Add(SortedSetRules());
-    Add(SortedSetAlgebraRules());
-    Add(GeoRules());
-    Add(ListRules());
-    Add(StreamRules());
-    Add(ConsumerGroupRules());
-  }
-  void Add(absl::Span<const Rule> rules) {
-    all.insert(all.end(), rules.begin(), rules.end());
-    for (const Rule& rule : rules) by_name[rule.name] = &rule;
-  }
-
+class RuleTable {
+ public:
   // Never destroyed: reads go on while the process exits.
   static const RuleTable& Get() {
     static const RuleTable* const table = new RuleTable;
     return *table;
   }
 
-  std::vector<Rule> all;
-  absl::flat_hash_map<std::string_view, const Rule*> by_name;
+  const std::vector<Rule>& all() const { return all_; }
+  const Rule* Find(internal::RuleId id) const {
+    return slots_[SlotOf(id)].rule;
+  }
+
+ private:
+  struct Slot {
+    internal::RuleId id;
+    const Rule* rule = nullptr;
+  };
+
+  [[gnu::noinline]] RuleTable() {
+    for (const absl::Span<const Rule> rules :
+         {StringRules(), KeyRules(), BatchRules(), BitmapRules(),
+          HyperLogLogRules(), SortRules(), HashRules(), SetRules(),
+          SortedSetRules(), SortedSetAlgebraRules(), GeoRules(), ListRules(),
+          StreamRules(), ConsumerGroupRules()})
+      all_.insert(all_.end(), rules.begin(), rules.end());
+    assert(8 * all_.size() < slots_.size());
+    for (const Rule& rule : all_) {
+      const auto id = internal::RuleId::Of(rule.name);
+      assert(Find(id) == nullptr && "two names have one hash: change one");
+      slots_[SlotOf(id)] = {id, &rule};
+    }
+  }
+  // By linear probing: that of `id`, or an empty one.
+  size_t SlotOf(internal::RuleId id) const {
+    size_t i = id.number % slots_.size();
+    while (slots_[i].id != id && slots_[i].rule != nullptr)
+      i = (i + 1) % slots_.size();
+    return i;
+  }
+
+  std::vector<Rule> all_;
+  std::array<Slot, 2048> slots_;
 };
 
 }  // namespace
 
-absl::Span<const Rule> AllRules() { return RuleTable::Get().all; }
+absl::Span<const Rule> AllRules() { return RuleTable::Get().all(); }
 
-absl::StatusOr<RuleCall> RuleCall::Of(const Mutation& mutation,
-                                      const MutationLimits& limits) {
-  TupleReader in(mutation.value);
-  const auto& rules = RuleTable::Get().by_name;
-  const auto found = rules.find(in.String());
-  if (found == rules.end())
-    return absl::InvalidArgumentError("this node does not know this operation");
-  RuleCall call;
-  call.rule = found->second;
-  call.keys.push_back({mutation.key, mutation.database});
-  while (in.More()) {
-    const std::string_view key = in.String();
-    const int64_t database = in.Integer();
-    if (!IsDatabase(database, limits.databases))
-      return absl::InvalidArgumentError(absl::StrCat(
-          "database is ", database, "; allowed: 0 to ", limits.databases - 1));
-    call.keys.push_back({key, static_cast<int>(database)});
+const Rule* FindRule(internal::RuleId id) { return RuleTable::Get().Find(id); }
+
+[[gnu::cold]] absl::Status RuleCall::ErrorOf(const KeyName& key,
+                                             const WriteLimits& limits) {
+  return IsDatabase(key.database, limits.databases)
+             ? limits.CheckKey(key.name)
+             : NoSuchDatabase(key.database, limits.databases);
+}
+
+[[gnu::cold]] absl::Status RuleCall::UnknownRuleError() {
+  return absl::InvalidArgumentError("this node does not know this operation");
+}
+
+[[gnu::noinline]] absl::Status RuleCall::DecodeMore(const WriteLimits& limits) {
+  absl::Status valid;
+  auto& all = several_.emplace(keys.begin(), keys.end());
+  command.ForEachOfMoreKeys([&](const KeyName& key) {
+    if (!IsValid(key, limits)) valid.Update(ErrorOf(key, limits));
+    all.push_back(key);
+  });
+  keys = all;
+  if (!valid.ok()) return valid;
+  if (!rule->has(Rule::kBatch)) return limits.CheckValue(command.value.size());
+  for (TupleReader commands(command.value); !commands.done();) {
+    const auto each = commands.Read<internal::Command>();
+    if (const Rule* const named = FindRule(each.rule);
+        named != nullptr &&
+        (named->has(Rule::kBatch) || named->has(Rule::kDatabases)))
+      return absl::InvalidArgumentError("a batch cannot have this operation");
+    RuleCall nested(each);
+    if (absl::Status s = nested.Decode(limits); !s.ok()) return s;
+    all.insert(all.end(), nested.keys.begin(), nested.keys.end());
+    keys = all;
+    all_keys |= nested.all_keys;
   }
-  call.arguments = in.rest();
-  if (!call.rule->has(Rule::kWrites)) return call;
-  for (const KeyName& key : call.keys) {
-    if (absl::Status s = Validate({.key = key.name}, limits); !s.ok()) return s;
-  }
-  return call;
+  return absl::OkStatus();
 }
 
 std::string RuleCall::Queue() const {
   std::string queue(rule->queue);
   if (rule->has(Rule::kQueueByArgument))
-    queue += TupleReader(arguments).String();
+    queue += TupleReader(command.arguments).String();
   return queue;
 }
 

@@ -1,30 +1,32 @@
-// Rule: what one operation on a typed value does, written once for every way to call it.
+// Rule: what one operation does, written once for every way to call it.
 //
-//   handle (vigil/types/hash.h) ─▶ Mutation::kRule ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ MutationBatch
+//   a call (vigil/types/hash.h) ─▶ Command ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Draft
 //
-// The mutation names the first key. Its value is a tuple: the name of the rule; a list of
-// the other keys, each with its database; and the arguments. So a new rule needs no code
-// for the wire. Names and arguments are part of the protocol.
+// The command names the rule and its keys, and has its arguments as a tuple. So a new rule
+// needs no code for the wire. Names and arguments are part of the protocol.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_RULE_H_
 #define VIGIL_ENGINE_TYPES_RULE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/container/inlined_vector.h"
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "engine/mutation/mutation.h"
+#include "engine/draft/limits.h"
+#include "engine/stats/operation_timer.h"
+#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 
 class Invocation;
 
 struct Rule {
-  enum Flags : uint8_t {
+  enum Flags : uint16_t {
     kReads = 0,
     kWrites = 1,
     // Its result is what it has taken away, as that of a pop. If it has changed anything,
@@ -34,44 +36,85 @@ struct Rule {
     // What it adds is not refused at max_memory: a full stream could never be drained.
     kDrains = 8,
     kAwaitsFirstKey = 16,  // a caller that waits does not mind the other keys
-    kQueueByArgument =
-        32,  // its first argument, a string, ends the name of its queue
+    // Its first argument, a string, ends the name of its queue.
+    kQueueByArgument = 32,
+    kKeyless = 64,               // Command::key is no key
+    kBatch = 128,                // Command::value is further commands
+    kDatabases = 256 | kAnyKey,  // it changes whole databases
   };
 
-  bool has(Flags wanted) const { return (flags & wanted) == wanted; }
+  constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }
 
   std::string_view name;
   int flags;
   void (*run)(Invocation&);
+  OperationKind counted_as =
+      has(kWrites) ? OperationKind::kCollection : OperationKind::kGet;
   // In which its callers wait for elements, as WakeOnChange names it.
   std::string_view queue = {};
 };
 
 // Without arguments; see Collection::set_due.
-inline constexpr std::string_view kTimerRule = "hash.delete_expired";
+inline constexpr char kTimerRule[] = "hash.delete_expired";
 
-// A Mutation::kRule, decoded. Lifetime: that of the mutation's bytes.
-struct RuleCall {
-  // kInvalidArgument: there is no such rule or database, or a key is too long.
-  static absl::StatusOr<RuleCall> Of(const Mutation& mutation,
-                                     const MutationLimits& limits);
+// Of all types.
+absl::Span<const Rule> AllRules();
+const Rule* FindRule(internal::RuleId id);  // null: there is none
 
+// A command with its rule and its keys. Lifetime: that of the command.
+class RuleCall {
+ public:
+  explicit RuleCall(const internal::Command& called) : command(called) {}
+  RuleCall(const RuleCall&) = delete;
+
+  // Fills in the members. kInvalidArgument: there is no such rule or database, or a key or the
+  // value is too long.
+  absl::Status Decode(const WriteLimits& limits) {
+    rule = FindRule(command.rule);
+    if (rule == nullptr) return UnknownRuleError();
+    all_keys = rule->has(Rule::kAnyKey);
+    if (!IsValid(command.key, limits)) return ErrorOf(command.key, limits);
+    if (!rule->has(Rule::kKeyless)) keys = {&command.key, 1};
+    if (!command.more_keys.empty() || rule->has(Rule::kBatch))
+      return DecodeMore(limits);
+    return limits.CheckValue(command.value.size());
+  }
+
+  OperationTimer StartTimer(Stats& stats, const Clock& clock) const {
+    return {stats,
+            clock,
+            rule->counted_as,
+            static_cast<uint8_t>(command.key.database),
+            rule->has(Rule::kKeyless) ? std::string_view() : command.key.name,
+            command.value.size()};
+  }
   // For WaitQueues::Join.
   absl::Span<const KeyName> AwaitedKeys() const {
     return {keys.data(), rule->has(Rule::kAwaitsFirstKey) ? 1 : keys.size()};
   }
   std::string Queue() const;
 
+  const internal::Command& command;
   const Rule* rule = nullptr;
-  absl::InlinedVector<KeyName, 2> keys = {};  // at least one
-  std::string_view arguments = {};
-};
+  absl::Span<const KeyName> keys;  // at least one, unless it is kKeyless
+  bool all_keys = false;
 
-// Of all types.
-absl::Span<const Rule> AllRules();
+ private:
+  bool IsValid(const KeyName& key, const WriteLimits& limits) const {
+    return IsDatabase(key.database, limits.databases) &&
+           (key.name.size() <= limits.key_bytes_max ||
+            !rule->has(Rule::kWrites));
+  }
+  static absl::Status ErrorOf(const KeyName& key, const WriteLimits& limits);
+  static absl::Status UnknownRuleError();
+  absl::Status DecodeMore(const WriteLimits& limits);
+
+  std::optional<absl::InlinedVector<KeyName, 4>> several_;
+};
 
 // Each is in the file of its type.
 absl::Span<const Rule> KeyRules();
+absl::Span<const Rule> BatchRules();
 absl::Span<const Rule> StringRules();
 absl::Span<const Rule> BitmapRules();
 absl::Span<const Rule> HyperLogLogRules();

@@ -62,8 +62,10 @@ OptionalText Resolve(Invocation& op, std::string_view pattern,
       state.type != (arrow == kNowhere ? ValueType::kString : ValueType::kHash))
     return std::nullopt;
   if (arrow == kNowhere) return state.value;
-  return Fields(op, *op.Open(ValueType::kHash, key))
-      .Find(pattern.substr(arrow + 2));
+  const OptionalText field = Fields(op, *op.Open(ValueType::kHash, key))
+                                 .Find(pattern.substr(arrow + 2));
+  op.Close(key);
+  return field;
 }
 
 // Redis' SORT takes whatever strtod does: also "", " 1", and anything behind a zero byte.

@@ -1,44 +1,113 @@
-// The rules of strings that are more than one Mutation.
+// The rules of strings. Those that a Batch can have return the front of an OperationResult.
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "engine/types/invocation.h"
+#include "engine/base/decimal.h"
+#include "engine/types/updates.h"
 
 namespace vigil::engine {
 namespace {
 
-void GetStringAnd(Invocation& op, const Mutation& then) {
+// condition, whether to return the previous value, whether to keep the expiry, expiry
+// ─▶ whether it was applied, optional Value
+[[gnu::noinline, gnu::flatten]] void SetWithOptions(Invocation& op) {
+  const Condition condition(op.in);
+  const bool returns = op.in.Bool(), keeps = op.in.Bool();
+  const WallTime expires_at = ReadExpiryOfValue(op, keeps);
+  const KeyRef key = op.Locate();
+  // A proposal must not depend on a value that it only overwrites.
+  const bool is_blind = condition.always_holds() && !returns && !keeps;
+  const KeyState present = is_blind ? KeyState{} : op.Peek(key);
+  if (returns && present.type != ValueType::kString)
+    return op.Fail(WrongTypeError());
+  const bool holds = op.Require(condition.HoldsFor(present));
+  op.out.Add(holds);
+  if (returns && present.exists) {
+    op.CountWork(present.value.size());
+    op.out.Add(true, present.value, present.version,
+               ToTime(present.expires_at));
+  }
+  if (holds) op.Set(key, op.value(), keeps ? present.expires_at : expires_at);
+}
+
+[[gnu::flatten]] void StringSet(Invocation& op) {
+  if (!op.in.done()) return SetWithOptions(op);
+  op.out.Add(true);
+  op.Set(op.Locate(), op.value(), {});
+}
+
+// delta, the largest sum, expiry of a new key ─▶ OperationResult
+void StringIncrement(Invocation& op) {
+  const int64_t delta = op.in.Integer(), most = op.in.Integer();
+  WallTime expires_at = ReadExpiryOfValue(op, /*keep=*/false);
+  const KeyRef key = op.Locate();
+  const auto present = op.PeekString(key);
+  const auto sum = present ? AddInteger(op, *present, delta) : std::nullopt;
+  if (!sum) return;
+  const bool holds = op.Require(*sum <= most);
+  if (present->exists || !holds) expires_at = present->expires_at;
+  if (holds) op.Set(key, std::to_string(*sum), expires_at);
+  op.out.Add(holds, /*size*/ 0, holds ? *sum : *sum - delta);
+  if (expires_at != WallTime{}) op.out.Add(expires_at.ms);
+}
+
+// delta as text ─▶ sum as text; or double ─▶ OperationResult
+template <bool as_text>
+void StringIncrementDecimal(Invocation& op) {
+  const KeyRef key = op.Locate();
+  const auto present = op.PeekString(key);
+  if (!present) return;
+  const std::optional<std::string> sum = AddDecimal(
+      op, *present,
+      as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
+  if (!sum) return;
+  op.Set(key, *sum, present->expires_at);
+  as_text
+      ? op.out.Add(*sum)
+      : op.out.Add(OperationResult{.applied = true, .real = ToDouble(*sum)});
+}
+
+// ─▶ true, the new size
+void StringAppend(Invocation& op) {
+  const KeyRef key = op.Locate();
+  const auto present = op.PeekString(key);
+  if (!present) return;
+  op.Edit(key, *present, {{present->value.size(), op.value()}});
+  op.out.Add(true, present->value.size() + op.value().size());
+}
+
+// offset ─▶ true, the new size
+void StringSetRange(Invocation& op) {
+  const Patch::Edit edit{op.in.Unsigned(), op.value()};
+  const KeyRef key = op.Locate();
+  const auto present = op.PeekString(key);
+  if (!present) return;
+  // As in Redis, an empty value creates no key.
+  if (edit.empty()) return op.out.Add(true, present->value.size());
+  op.Edit(key, *present, {edit});
+  op.out.Add(true, edit.SizeAfter(present->value.size()));
+}
+
+// Returns the key's state if it exists. ─▶ optional value
+std::optional<KeyState> ReturnString(Invocation& op) {
   const auto key = op.FindString(op.key(0));
-  if (!key || !key->exists) return op.out.Add(false);
-  op.out.Add(true, key->value);
-  if (!op.out.full()) op.Mutate(op.key(0), then);
+  op.out.Add(key && key->exists);
+  if (!key || !key->exists) return std::nullopt;
+  op.out.Add(key->value);
+  return op.out.full() ? std::nullopt : key;
 }
 
 // ─▶ optional value
 void StringGetAndDelete(Invocation& op) {
-  GetStringAnd(op, {.kind = Mutation::Kind::kDelete});
+  if (ReturnString(op)) op.Delete(op.Locate());
 }
 
-// whether it expires, whether from now on, milliseconds ─▶ optional value
+// expiry ─▶ optional value
 void StringGetAndExpire(Invocation& op) {
-  const bool expires = op.in.Bool();
-  const int64_t base = op.in.Bool() ? op.now().ms : 0;
-  // The time zero would be "never".
-  const WallTime at{base +
-                    std::clamp(op.in.Integer(), 1 - base, INT64_MAX - base)};
-  GetStringAnd(op, {.kind = Mutation::Kind::kExpire,
-                    .expires_at = expires ? at : WallTime{}});
-}
-
-// delta ─▶ sum, both as text
-void StringIncrementDecimal(Invocation& op) {
-  if (op.Mutate(op.key(0), {.kind = Mutation::Kind::kIncrementFloat,
-                            .value = op.in.String(),
-                            .delta_float = NAN}))
-    op.out.Add(op.Find(op.key(0)).value);
+  if (const auto present = ReturnString(op))
+    ExpireKey(op, op.Locate(), *present, ReadExpiry(op), ExpireIf::kAlways);
 }
 
 // The two keys stay locked while so many cells are filled. Redis' limit.
@@ -101,9 +170,18 @@ void StringCommonSubsequence(Invocation& op) {
 }
 
 constexpr Rule kStringRules[] = {
+    {"string.set", Rule::kWrites, StringSet, OperationKind::kSet},
+    {"string.increment", Rule::kWrites, StringIncrement,
+     OperationKind::kIncrement},
+    {"string.increment_float", Rule::kWrites, StringIncrementDecimal<false>,
+     OperationKind::kIncrementFloat},
+    {"string.increment_decimal", Rule::kWrites, StringIncrementDecimal<true>,
+     OperationKind::kIncrementFloat},
+    {"string.append", Rule::kWrites, StringAppend, OperationKind::kAppend},
+    {"string.set_range", Rule::kWrites, StringSetRange,
+     OperationKind::kSetRange},
     {"string.get_and_delete", Rule::kWrites, StringGetAndDelete},
     {"string.get_and_expire", Rule::kWrites, StringGetAndExpire},
-    {"string.increment_decimal", Rule::kWrites, StringIncrementDecimal},
     {"string.common_subsequence", Rule::kReads, StringCommonSubsequence},
 };
 

@@ -1,5 +1,4 @@
 // StringEditor: changes some bytes of a string that may be large, without copying it.
-// Invocation::Edit stores them as one patch.
 //
 // Pure. Lifetime: that of the view of the string.
 #ifndef VIGIL_ENGINE_TYPES_STRING_EDITOR_H_
@@ -9,9 +8,9 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
-#include "engine/mutation/mutation.h"
-#include "engine/record/patch.h"
+#include "engine/types/invocation.h"
 
 namespace vigil::engine {
 
@@ -35,20 +34,21 @@ class StringEditor {
       edits_[offset] = after;
   }
 
-  const KeyState& original() const { return original_; }
   bool changed() const { return !edits_.empty(); }
-  // Of the last byte that has changed. REQUIRES: changed().
-  size_t last_offset() const { return edits_.rbegin()->first; }
-  std::string EncodePatch() const {
-    std::string patch = Patch::Encode(original_.version, {});
-    for (auto edit = edits_.begin(); edit != edits_.end();) {
-      const size_t offset = edit->first;
-      std::string run;
-      for (; edit != edits_.end() && edit->first == offset + run.size(); ++edit)
-        run += static_cast<char>(edit->second);
-      patch += Patch(Patch::Encode(0, {offset, run})).edits();
+  // Stores the changes. REQUIRES: it began with the first key of `op`, as that is now.
+  void Save(Invocation& op) const {
+    std::string bytes;
+    bytes.reserve(edits_.size());  // so that the views stay valid
+    std::vector<Patch::Edit> runs;
+    for (const auto& [offset, byte] : edits_) {
+      bytes += static_cast<char>(byte);
+      if (runs.empty() ||
+          runs.back().offset + runs.back().bytes.size() != offset)
+        runs.push_back({offset, {&bytes.back(), 0}});
+      runs.back().bytes = {runs.back().bytes.data(),
+                           runs.back().bytes.size() + 1};
     }
-    return patch;
+    op.Edit(op.Locate(), original_, runs);
   }
 
  private:

@@ -42,7 +42,7 @@ struct DroppedTail {
 };
 
 // Whether an effect is a write of the application: neither a marker, a message nor the
-// deduplication entry of a write (engine/mutation/dedup_entry.h).
+// deduplication entry of a write (engine/draft/dedup_entry.h).
 bool IsWrite(const engine::RecordView& effect);
 
 // Encodes the head.

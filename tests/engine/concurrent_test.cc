@@ -59,7 +59,7 @@ class Owner {
       case 3: {
         const Mutation both[] = {{.key = key, .value = text},
                                  {.key = other, .value = key}};
-        const auto results = engine.MutateMany(both, kForever);
+        const auto results = MutateMany(engine, both, kForever);
         ASSERT_TRUE(results.ok()) << results.status();
         return Record(results->front().index, {{key, text}, {other, key}});
       }
@@ -122,7 +122,7 @@ class Owner {
     return at == present_.end() ? "" : at->second;
   }
   void Do(Engine& engine, const Mutation& mutation, const Changes& changes) {
-    const auto result = engine.Mutate(mutation, kForever);
+    const auto result = Mutate(engine, mutation, kForever);
     ASSERT_TRUE(result.ok()) << result.status();
     const bool deletes = mutation.kind == Mutation::Kind::kDelete;
     ASSERT_EQ(result->applied,
@@ -176,7 +176,7 @@ void OpenAccounts(Engine& engine) {
   std::vector<Mutation> batch;
   for (const std::string& name : names)
     batch.push_back({.key = name, .value = money});
-  ASSERT_TRUE(engine.MutateMany(batch, kForever).ok());
+  ASSERT_TRUE(MutateMany(engine, batch, kForever).ok());
 }
 
 // Half of the transfers are compare-and-set. If another thread came first, such
@@ -196,7 +196,7 @@ void Transfer(Engine& engine, Random& random, std::atomic<uint64_t>& refused) {
                                  .key = from,
                                  .version = seen->version});
   }
-  const auto results = engine.MutateMany(batch, kForever);
+  const auto results = MutateMany(engine, batch, kForever);
   if (absl::IsAborted(results.status())) {
     ++refused;
     return;
@@ -211,18 +211,18 @@ void Keep(Engine& engine, Random& random, int round) {
   std::vector<Mutation> batch;
   for (const std::string& name : names)
     batch.push_back({.database = 1, .key = name, .value = value});
-  ASSERT_TRUE(engine.MutateMany(batch, kForever).ok());
+  ASSERT_TRUE(MutateMany(engine, batch, kForever).ok());
   switch (random.Uniform(4)) {
     case 0:
-      ASSERT_TRUE(engine.Flush({1, 2}, kForever).ok());
+      ASSERT_TRUE(Flush(engine, {1, 2}, kForever).ok());
       ASSERT_EQ(engine.KeyCount(1) + engine.KeyCount(2), 0u);
       return;
     case 1:
-      ASSERT_TRUE(engine.Flush({2}, kForever).ok());
+      ASSERT_TRUE(Flush(engine, {2}, kForever).ok());
       ASSERT_EQ(engine.Get(names[0], 1)->value, value);
       return;
     default:
-      ASSERT_TRUE(engine.SwapDatabases(1, 2, kForever).ok());
+      ASSERT_TRUE(SwapDatabases(engine, 1, 2, kForever).ok());
       ASSERT_EQ(engine.Get(names[0], 2)->value, value);
   }
 }
@@ -293,11 +293,10 @@ class EngineUnderManyThreads : public EngineTest,
     Write([this](int round) {
       const std::string key = absl::StrCat("mayfly:", round);
       const WallTime end{clock_.Wall().ms + round % 20};
-      ASSERT_TRUE(
-          engine_
-              ->Mutate({.database = kMayflies, .key = key, .expires_at = end},
-                       kForever)
-              .ok());
+      ASSERT_TRUE(Mutate(*engine_,
+                         {.database = kMayflies, .key = key, .expires_at = end},
+                         kForever)
+                      .ok());
       clock_.Advance(absl::Milliseconds(1));
       ASSERT_FALSE(engine_->Exists("mayfly:-1", kMayflies));
     });

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 #include "engine/transaction/transaction.h"
 #include "tests/engine/engine_fixture.h"
 
@@ -21,13 +21,13 @@ class EngineCollections : public EngineTest {
                     size_t value_bytes = 100) {
     std::string call;
     TupleWriter out(call);
-    out.Add("hash.set", false);
+    out.Add("hash.set", false, /*options*/ false);
     for (int i = 0; i < fields; ++i)
       out.Item(std::to_string(++field_), std::string(value_bytes, 'v'));
     return Do({.kind = Kind::kRule, .key = key, .value = call});
   }
   absl::Status Do(const Mutation& mutation) {
-    return engine_->Mutate(mutation, kForever).status();
+    return Mutate(*engine_, mutation, kForever).status();
   }
   void LetExpire(std::string_view key) {
     ASSERT_TRUE(Do({.kind = Kind::kExpire,
@@ -71,11 +71,11 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
          LetExpire("k");
          Fill("k", 1).IgnoreError();
        }},
-      {"flushed", [&] { engine_->Flush({0}, kForever).IgnoreError(); }},
+      {"flushed", [&] { Flush(*engine_, {0}, kForever).IgnoreError(); }},
       {"deleted and flushed",
        [&] {
          Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError();
-         engine_->Flush({0}, kForever).IgnoreError();
+         Flush(*engine_, {0}, kForever).IgnoreError();
        }},
   };
   options_.shards = 16;  // so that a rename parts head and pages

@@ -129,9 +129,9 @@ TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
   uint64_t at = 0;
   const auto advance = [&](Transaction* t) {
     const std::string key = std::to_string(at);
-    absl::Status status = at % 10 == 0 ? t->Flush({0}) : absl::OkStatus();
+    absl::Status status = at % 10 == 0 ? Flush(*t, {0}) : absl::OkStatus();
     status.Update(
-        t->Mutate({.kind = Mutation::Kind::kSet, .key = key, .value = key})
+        Mutate(*t, {.kind = Mutation::Kind::kSet, .key = key, .value = key})
             .status());
     status.Update(t->SetExternalReplica({phase_at(at), key}));
     return status;

@@ -21,7 +21,7 @@ TEST_F(EngineExpiry, AKeyIsThereUntilItsTimeAndNotAMillisecondLonger) {
   EXPECT_FALSE(engine_->Exists("k"));
   EXPECT_EQ(Get("k"), "(none)");
   EXPECT_TRUE(ContentOf(*engine_).empty());
-  EXPECT_EQ(*engine_->Delete("k", kForever), 0u);
+  EXPECT_EQ(*DeleteKey(*engine_, "k", kForever), 0u);
 }
 
 TEST_F(EngineExpiry, TheMasterDeletesByRecord) {

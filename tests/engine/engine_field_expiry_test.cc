@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 #include "engine/types/rule.h"
 #include "tests/engine/engine_fixture.h"
 
@@ -24,16 +24,16 @@ class EngineFieldExpiry : public EngineTest {
   }
   std::string Call(std::string_view rule, const auto&... arguments) {
     const std::string call = Tuple(rule, kEnd, arguments...);
-    return engine_
-        ->Mutate({.kind = Mutation::Kind::kRule, .key = key_, .value = call},
-                 kForever)
+    return Mutate(*engine_,
+                  {.kind = Mutation::Kind::kRule, .key = key_, .value = call},
+                  kForever)
         .value()
         .tuple;
   }
   // True: it is new.
   bool Put(std::string_view field, int64_t ttl_ms) {
-    return Call("hash.set", kItem, field, "1", kEnd, false, false,
-                std::optional(ttl_ms)) == Tuple(1);
+    return Call("hash.set", true, false, false, std::optional(ttl_ms), false,
+                kItem, field, "1") == Tuple(1);
   }
   void Pass(int ms) { clock_.Advance(absl::Milliseconds(ms)); }
   // Returns how many records that took.
@@ -67,7 +67,8 @@ TEST_F(EngineFieldExpiry, NoWriteRevivesAField) {
   for (const char* field : {"a", "b", "c"}) Put(field, 100);
   Pass(100);
   EXPECT_EQ(Call("hash.remove", kItem, "a"), Tuple(0));
-  EXPECT_EQ(Call("hash.expire", true, kNever, 0, kItem, "a"), Tuple(kItem, -2));
+  EXPECT_EQ(Call("hash.expire", ExpireIf::kAlways, kEnd, kEnd, kItem, "a"),
+            Tuple(kItem, -2));
   EXPECT_EQ(Call("hash.increment", "b", 5), Tuple(5));
   EXPECT_TRUE(Put("c", kNever));
   RunTimers();
@@ -78,11 +79,11 @@ TEST_F(EngineFieldExpiry, NoWriteRevivesAField) {
 TEST_F(EngineFieldExpiry, ANewFieldDoesNotInheritTheExpiryOfAHashThatHasEnded) {
   for (const bool ended : {false, true}) {
     Put("old", 100);
-    ASSERT_TRUE(engine_
-                    ->Mutate({.kind = Mutation::Kind::kExpire,
-                              .key = key_,
-                              .expires_at = {clock_.Wall().ms + 200}},
-                             kForever)
+    ASSERT_TRUE(Mutate(*engine_,
+                       {.kind = Mutation::Kind::kExpire,
+                        .key = key_,
+                        .expires_at = {clock_.Wall().ms + 200}},
+                       kForever)
                     .ok());
     Pass(ended ? 100 : 99);
     Put("new", kNever);
@@ -123,10 +124,9 @@ TEST_F(EngineFieldExpiry, ManyFieldsGoInRecordsThatFit) {
 TEST_F(EngineFieldExpiry, TheTimerFollowsARenameAndOutlastsARestart) {
   Put("a", 100);
   ASSERT_TRUE(
-      engine_
-          ->Mutate(
-              {.kind = Mutation::Kind::kRename, .key = key_, .value = "new"},
-              kForever)
+      Mutate(*engine_,
+             {.kind = Mutation::Kind::kRename, .key = key_, .value = "new"},
+             kForever)
           .ok());
   ASSERT_TRUE(engine_->Checkpoint().ok());
   Pass(100);
@@ -151,9 +151,9 @@ TEST_F(EngineFieldExpiry, ACopyInAnotherDatabaseHasItsOwnTimer) {
   Put("a", 100);
   const std::string copy = Tuple("key.copy", kItem, "copy", 1);
   ASSERT_TRUE(
-      engine_
-          ->Mutate({.kind = Mutation::Kind::kRule, .key = key_, .value = copy},
-                   kForever)
+      Mutate(*engine_,
+             {.kind = Mutation::Kind::kRule, .key = key_, .value = copy},
+             kForever)
           .ok());
   EXPECT_EQ(engine_->status().keys, 2u);
   Pass(100);

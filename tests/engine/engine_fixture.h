@@ -17,6 +17,7 @@
 #include "tests/engine/records.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 
@@ -81,7 +82,7 @@ class EngineTest : public ::testing::Test {
 
   uint64_t Set(std::string_view key, std::string_view value,
                WallTime expires = {}) {
-    const auto index = engine_->Set(key, value, expires, kForever);
+    const auto index = SetKey(*engine_, key, value, expires, kForever);
     EXPECT_TRUE(index.ok()) << index.status();
     return index.value_or(0);
   }
@@ -93,7 +94,8 @@ class EngineTest : public ::testing::Test {
 
   // Writes until the log applies back-pressure.
   void FillLog(size_t value_bytes) {
-    while (engine_->Set("k", std::string(value_bytes, 'v'), {}, kAtOnce).ok()) {
+    while (SetKey(*engine_, "k", std::string(value_bytes, 'v'), {}, kAtOnce)
+               .ok()) {
     }
   }
 

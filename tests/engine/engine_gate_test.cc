@@ -37,7 +37,7 @@ TEST_F(EngineGate, OpensAndClosesAgain) {
   OpenMasterInMemory();
   EXPECT_EQ(Set("k", "v"), 1u);
   EXPECT_EQ(engine_->CloseGate(), 1u);
-  EXPECT_FALSE(engine_->Set("k", "v", {}, kForever).ok());
+  EXPECT_FALSE(SetKey(*engine_, "k", "v", {}, kForever).ok());
   EXPECT_EQ(engine_->OpenGate({{RecordType::kEpoch, "e"}}), 2u);
   EXPECT_EQ(Set("k", "v"), 3u);
 }
@@ -52,7 +52,7 @@ TEST_F(EngineGate, ClosingIsFinalWhateverWritersDo) {
       writers.emplace_back([&, w] {
         const std::string key = "k" + std::to_string(w);
         for (;;) {
-          const auto index = engine_->Set(key, "v", {}, kForever);
+          const auto index = SetKey(*engine_, key, "v", {}, kForever);
           if (!index.ok()) return;
           uint64_t before = highest;
           while (before < *index &&
@@ -77,7 +77,7 @@ TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
   absl::StatusOr<uint64_t> index = 0;
   uint64_t written = 0;
   for (;;) {
-    index = engine_->Set("k", std::string(1000, 'v'), {}, kAtOnce);
+    index = SetKey(*engine_, "k", std::string(1000, 'v'), {}, kAtOnce);
     if (!index.ok()) break;
     written = *index;
   }
@@ -100,7 +100,7 @@ TEST_F(EngineGate, AWriterUnderBackPressureLearnsThatTheGateClosed) {
   FillLog(1000);
   absl::Status refused;
   std::thread writer(
-      [&] { refused = engine_->Set("k", "v", {}, kForever).status(); });
+      [&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
   engine_->CloseGate();
   writer.join();
   EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
@@ -115,7 +115,8 @@ TEST_F(EngineGate, ManyWritersAndReadersAgreeOnTheLog) {
     threads.emplace_back([&, w] {
       for (int i = 0; i < 3000; ++i) {
         const std::string key = "k" + std::to_string((i * 7 + w) % 50);
-        const auto index = engine_->Set(key, std::to_string(i), {}, kForever);
+        const auto index =
+            SetKey(*engine_, key, std::to_string(i), {}, kForever);
         ASSERT_TRUE(index.ok());
         const auto entry = engine_->Get(key);
         ASSERT_TRUE(entry.has_value());

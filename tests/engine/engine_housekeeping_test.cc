@@ -153,7 +153,7 @@ TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
   for (int i = 0; i < kKeys; ++i) Set(std::to_string(i), value(i));
   const PinnedEntry pin = *engine_->GetPinned("1");
   for (int i = 0; i < kKeys; i += 2)
-    ASSERT_TRUE(engine_->Delete(std::to_string(i), kForever).ok());
+    ASSERT_TRUE(DeleteKey(*engine_, std::to_string(i), kForever).ok());
   EXPECT_GT(engine_->status().idle_page_bytes, kKeys / 2 * 3000u);
   // A round is one pass, and each move leaves a hole for the next one.
   for (int round = 0; round < 3; ++round) engine_->DeleteExpired();

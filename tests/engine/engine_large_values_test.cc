@@ -17,15 +17,6 @@ class EngineLargeValues : public EngineTest {
     options_.background = false;
     OpenMasterInMemory();
   }
-  // Whether writers have left at least `bytes` behind; frees them.
-  bool HaveLeft(size_t bytes) {
-    const size_t left = engine_->status().memory.unfreed_bytes;
-    EXPECT_EQ(engine_->status().memory.unfreed_values, 0u)
-        << "no value has gone";
-    engine_->DeleteExpired();
-    EXPECT_EQ(engine_->status().memory.unfreed_bytes, 0u);
-    return left >= bytes;
-  }
 };
 
 // The sizes are around those from which cells, and records, are copied in
@@ -43,12 +34,12 @@ TEST_F(EngineLargeValues, AreSetLikeSmallOnes) {
                  .version = version + 1,
                  .keep_expiry = true,
                  .want_previous = true};
-    const auto refused = engine_->Mutate(set, kForever);
+    const auto refused = Mutate(*engine_, set, kForever);
     ASSERT_TRUE(refused.ok() && refused->previous.has_value());
     EXPECT_FALSE(refused->applied);
     EXPECT_TRUE(refused->previous->value == before);
     set.version = version;
-    const auto done = engine_->Mutate(set, kForever);
+    const auto done = Mutate(*engine_, set, kForever);
     ASSERT_TRUE(done.ok() && done->applied && done->previous.has_value());
     EXPECT_TRUE(done->previous->value == before);
     EXPECT_EQ(done->previous->version, version);
@@ -81,27 +72,11 @@ TEST_F(EngineLargeValues, ABatchThatWouldCopyOneAgainAndAgainIsRefused) {
     renames.push_back(
         {.kind = Mutation::Kind::kRename, .key = "l", .value = "k"});
   }
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(engine_->MutateMany(renames, kForever).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      MutateMany(*engine_, renames, kForever).status()));
   EXPECT_EQ(engine_->last_index(), last);
   renames.resize(20);
-  EXPECT_TRUE(engine_->MutateMany(renames, kForever).ok());
-}
-
-TEST_F(EngineLargeValues, NoWriterFreesItsCopies) {
-  OpenWithoutThreads();
-  const std::string value(100'000, 'v');
-  const Mutation append{
-      .kind = Mutation::Kind::kAppend, .key = "a", .value = value};
-  const Mutation range{
-      .kind = Mutation::Kind::kSetRange, .key = "b", .value = value};
-  const Mutation set{.key = "c", .value = value};
-  ASSERT_TRUE(engine_->Mutate(append, kForever).ok());
-  EXPECT_TRUE(HaveLeft(value.size()));
-  ASSERT_TRUE(engine_->Mutate(range, kForever).ok());
-  EXPECT_TRUE(HaveLeft(value.size()));
-  ASSERT_TRUE(engine_->MutateMany({set, {.key = "d"}}, kForever).ok());
-  EXPECT_TRUE(HaveLeft(2 * value.size())) << "of the value, and encoded";
+  EXPECT_TRUE(MutateMany(*engine_, renames, kForever).ok());
 }
 
 TEST_F(EngineLargeValues, NoWriterFreesTheOldLog) {

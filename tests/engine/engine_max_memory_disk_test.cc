@@ -22,7 +22,7 @@ class EngineMaxMemoryOnDisk : public EngineTest {
   }
   // A small value, so that the key takes most of the memory.
   absl::Status Write(int i, MonoTime deadline = kForever) {
-    return engine_->Set(Key(i), "12345678", {}, deadline).status();
+    return SetKey(*engine_, Key(i), "12345678", {}, deadline).status();
   }
   static std::string Key(int i) {
     return "session:" + std::to_string(100'000'000 + i);
@@ -56,10 +56,10 @@ TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
   const int keys = FillAndCheckpoint();
   ASSERT_FALSE(Write(keys).ok());
   for (int i = 0; i < keys / 2; ++i)
-    ASSERT_TRUE(engine_->Delete(Key(i), kForever).ok());
+    ASSERT_TRUE(DeleteKey(*engine_, Key(i), kForever).ok());
   for (int i = 0; i < keys / 10; ++i) ASSERT_TRUE(Write(i).ok()) << i;
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  ASSERT_TRUE(engine_->Flush(std::vector<int>{0}, kForever).ok());
+  ASSERT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());
   for (int i = 0; i < keys / 4; ++i) ASSERT_TRUE(Write(i).ok()) << i;
 }
 

@@ -27,11 +27,11 @@ class EngineMaxMemory : public EngineTest {
   }
   absl::Status Write(const std::string& key, size_t bytes = kValueBytes,
                      WallTime expires_at = {}) {
-    return engine_->Set(key, std::string(bytes, 'v'), expires_at, kForever)
+    return SetKey(*engine_, key, std::string(bytes, 'v'), expires_at, kForever)
         .status();
   }
   absl::Status WriteBatch(const std::vector<Mutation>& batch) {
-    return engine_->MutateMany(batch, kForever).status();
+    return MutateMany(*engine_, batch, kForever).status();
   }
   static std::string Key(int i) { return "k" + std::to_string(i); }
   // Fills the memory. Returns the number of keys.
@@ -86,16 +86,16 @@ TEST_F(EngineMaxMemory, WhatTakesNoMoreThanBeforeIsAlwaysAllowed) {
 TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
   Open(kNoEviction);
   Fill();
-  EXPECT_TRUE(engine_->Delete(Key(0), kForever).ok());
-  EXPECT_TRUE(engine_->Delete(Key(1), kForever).ok());
-  EXPECT_TRUE(engine_
-                  ->Mutate({.kind = Mutation::Kind::kExpire,
-                            .key = Key(2),
-                            .expires_at = {1}},
-                           kForever)
-                  .ok());
+  EXPECT_TRUE(DeleteKey(*engine_, Key(0), kForever).ok());
+  EXPECT_TRUE(DeleteKey(*engine_, Key(1), kForever).ok());
+  EXPECT_TRUE(
+      Mutate(
+          *engine_,
+          {.kind = Mutation::Kind::kExpire, .key = Key(2), .expires_at = {1}},
+          kForever)
+          .ok());
   EXPECT_TRUE(Write("fits now").ok());
-  EXPECT_TRUE(engine_->Flush(std::vector<int>{0}, kForever).ok());
+  EXPECT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());
   engine_->DeleteExpired();
   EXPECT_TRUE(Write("and again").ok()) << "flushed memory came back";
 }
@@ -112,11 +112,11 @@ TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
     const std::string value(kValueBytes, 'v');
     for (int i = 0; used() + kWriteBytes < kMaxMemory; ++i) {
       const std::string key = Key(i);
-      ASSERT_TRUE(
-          engine_->Mutate({.database = 1, .key = key, .value = value}, kForever)
-              .ok());
+      ASSERT_TRUE(Mutate(*engine_, {.database = 1, .key = key, .value = value},
+                         kForever)
+                      .ok());
     }
-    ASSERT_TRUE(engine_->Flush(std::vector<int>{1}, kForever).ok());
+    ASSERT_TRUE(Flush(*engine_, std::vector<int>{1}, kForever).ok());
     const uint64_t last = engine_->last_index();
     for (int i = 0; i < 200; ++i) ASSERT_TRUE(Write("n" + Key(i)).ok()) << i;
     EXPECT_EQ(engine_->status().evicted_keys, 0u);
@@ -143,9 +143,9 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
        .existence = Mutation::Existence::kAbsent},
       {.kind = Mutation::Kind::kIncrement, .key = present, .delta = 1}};
   for (const Mutation& mutation : refused) {
-    const auto alone = engine_->Mutate(mutation, kForever);
+    const auto alone = Mutate(*engine_, mutation, kForever);
     EXPECT_TRUE(!alone.ok() || !alone->applied);
-    EXPECT_FALSE(engine_->MutateMany({&mutation, 1}, kForever).ok());
+    EXPECT_FALSE(MutateMany(*engine_, {&mutation, 1}, kForever).ok());
   }
   EXPECT_EQ(engine_->last_index(), last);
   EXPECT_EQ(engine_->KeyCount(0), keys);
@@ -170,10 +170,11 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
     const std::string more(kValueBytes, 'x');
     std::vector<Mutation> appends;
     for (const std::string& key : keys) {
-      appends.push_back({.kind = Mutation::Kind::kAppend,
+      appends.push_back({.kind = Mutation::Kind::kCheck,
                          .key = key,
-                         .value = more,
                          .existence = Mutation::Existence::kPresent});
+      appends.push_back(
+          {.kind = Mutation::Kind::kAppend, .key = key, .value = more});
     }
     EXPECT_EQ(WriteBatch(appends), absl::OkStatus());
     EXPECT_GT(engine_->status().evicted_keys, 0u);
@@ -460,7 +461,7 @@ TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
     // No key expires. The value needs the room of half of the keys.
     const bool evicts = policy != kNoEviction && policy != kVolatileLru;
     ASSERT_EQ(Write("large", kMaxMemory / 2).ok(), evicts);
-    ASSERT_TRUE(engine_->Delete("large", kForever).ok());
+    ASSERT_TRUE(DeleteKey(*engine_, "large", kForever).ok());
     for (int i = 0; evicts && i < 1000; ++i)
       ASSERT_TRUE(Write(Key(next++)).ok());
     EXPECT_LE(used(), kMaxMemory + kWriteBytes);

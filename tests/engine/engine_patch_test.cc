@@ -29,7 +29,7 @@ class EnginePatch : public EngineTest {
         .kind = Kind::kSetRange, .key = "k", .value = bytes, .offset = offset};
   }
   void Do(const Mutation& mutation) {
-    ASSERT_TRUE(engine_->Mutate(mutation, kForever).ok());
+    ASSERT_TRUE(Mutate(*engine_, mutation, kForever).ok());
   }
   uint64_t logged() const { return engine_->appended_bytes() - before_; }
 
@@ -64,7 +64,7 @@ TEST_F(EnginePatch, TheEditsOfATransactionAreOnePatch) {
   const auto body = [&](Transaction* t) {
     const std::optional<EntryView> view = t->Get("k", 0);
     for (uint64_t i = 0; i < 1000; ++i) {
-      EXPECT_TRUE(t->Mutate(Write(i, "x")).ok());
+      EXPECT_TRUE(Mutate(*t, Write(i, "x")).ok());
       EXPECT_EQ(t->GetRange("k", i, 2, 0), "xv");
     }
     EXPECT_EQ(view->value[0], 'v');
@@ -79,13 +79,13 @@ TEST_F(EnginePatch, TheEditsOfATransactionAreOnePatch) {
 TEST_F(EnginePatch, APatchThatIsLongerThanTheValueIsNotLogged) {
   const std::string most(kLarge - 100, 'x');
   ASSERT_TRUE(
-      engine_->MutateMany({Write(0, most), Write(50, most)}, kForever).ok());
+      MutateMany(*engine_, {Write(0, most), Write(50, most)}, kForever).ok());
   EXPECT_LT(logged(), kLarge + 100);
 }
 
 TEST_F(EnginePatch, WhoWantsSetsGetsEachEdit) {
   ASSERT_TRUE(
-      engine_->MutateMany({Write(5, "a"), Write(9, "b")}, kForever).ok());
+      MutateMany(*engine_, {Write(5, "a"), Write(9, "b")}, kForever).ok());
   Do({.kind = Kind::kExpire,
       .key = "k",
       .expires_at = {clock_.Wall().ms + 1000}});
@@ -108,7 +108,7 @@ TEST_F(EnginePatch, AReplicaThatLacksTheBaseStops) {
     return Encoded({.type = RecordType::kPatch,
                     .index = index,
                     .key = "k",
-                    .value = Patch::Encode(base, {0, std::to_string(index)})});
+                    .value = EncodePatch(base, {0, std::to_string(index)})});
   };
   EXPECT_TRUE(engine_->Apply(patch(2, 1)).ok());
   EXPECT_THAT(engine_->Apply(patch(3, 1)).ToString(),
@@ -120,7 +120,7 @@ TEST_F(EnginePatch, AReplicaThatLacksTheBaseStops) {
 TEST_F(EnginePatch, ARewindUndoesOneThatIsAllOfTheTail) {
   const auto master = *Engine::Open(options_, nullptr, clock_, nullptr);
   master->OpenGate({});
-  ASSERT_TRUE(master->Set("k", Get("k"), {}, kForever).ok());
+  ASSERT_TRUE(SetKey(*master, "k", Get("k"), {}, kForever).ok());
   Do(Write(0, "lost"));
   engine_->CloseGate();
   const std::vector<std::string> keys = engine_->BeginRewind(1, kLarge).value();
@@ -134,12 +134,12 @@ TEST_F(EnginePatch, ARewindUndoesOneThatIsAllOfTheTail) {
 }
 
 TEST(PatchEncoding, WhatIsCutShortOrWouldBeHugeIsNoPatch) {
-  const std::string patch = Patch::Encode(7, {300, "edit"});
+  const std::string patch = EncodePatch(7, {300, "edit"});
   EXPECT_TRUE(Patch::IsValid(patch));
   for (size_t size = 0; size < patch.size(); ++size)
     EXPECT_EQ(Patch::IsValid(patch.substr(0, size)), size == 1) << size;
-  EXPECT_FALSE(Patch::IsValid(Patch::Encode(7, {kRecordBytesMax, "edit"})));
-  EXPECT_FALSE(Patch::IsValid(Patch::Encode(7, {UINT64_MAX, "edit"})));
+  EXPECT_FALSE(Patch::IsValid(EncodePatch(7, {kRecordBytesMax, "edit"})));
+  EXPECT_FALSE(Patch::IsValid(EncodePatch(7, {UINT64_MAX, "edit"})));
 }
 
 }  // namespace

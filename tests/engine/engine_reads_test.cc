@@ -26,7 +26,7 @@ TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {
       std::vector<Mutation> batch;
       for (size_t k = 0; k < 5; ++k)
         batch.push_back({.key = keys[k], .value = value});
-      ASSERT_TRUE(engine_->MutateMany(batch, kForever).ok());
+      ASSERT_TRUE(MutateMany(*engine_, batch, kForever).ok());
     }
   });
   for (int i = 0; i < 3000; ++i) {
@@ -57,7 +57,7 @@ TEST(EngineGetMany, SeesKeysThatExpireTogetherGoTogether) {
   engine->OpenGate({});
   const WallTime expiry{clock.Wall().ms + 20};
   for (const char* const key : {"a", "b"})
-    ASSERT_TRUE(engine->Set(key, "v", expiry, kForever).ok());
+    ASSERT_TRUE(SetKey(*engine, key, "v", expiry, kForever).ok());
   const std::vector<std::string_view> keys = {"a", "b"};
   for (int i = 0; i < 30; ++i) {
     const auto entries = engine->GetMany(keys);
@@ -71,7 +71,7 @@ TEST_F(EngineReads, APageOfAScanDoesNotTakeLongAfterAFlush) {
   OpenMasterInMemory();
   for (int i = 0; i < 100'000; ++i) Set(std::to_string(i), "v");
   const int flushed[] = {0};
-  ASSERT_TRUE(engine_->Flush(flushed, kForever).ok());
+  ASSERT_TRUE(Flush(*engine_, flushed, kForever).ok());
   Set("k", "v");
   int pages = 0;
   std::vector<std::string> found;
@@ -107,7 +107,7 @@ TEST_F(EngineReads, APinnedValueOutlivesItsKeyAndTheEngine) {
   Set("large", large, {clock_.Wall().ms + 1000});
   for (const char* key : {"small", "large"}) {
     pinned.push_back(*engine_->GetPinned(key));
-    ASSERT_TRUE(engine_->Delete(key, kForever).ok());
+    ASSERT_TRUE(DeleteKey(*engine_, key, kForever).ok());
     Set(key, "other");
   }
   engine_->DeleteExpired();
@@ -141,7 +141,7 @@ TEST_F(EngineReads, TheTimeOfALargeGetIncludesItsCopy) {
   const auto engine = *Engine::Open(options_, nullptr, clock, nullptr);
   engine->OpenGate({});
   const std::string value(16 << 20, 'v');
-  ASSERT_TRUE(engine->Set("k", value, {}, kForever).ok());
+  ASSERT_TRUE(SetKey(*engine, "k", value, {}, kForever).ok());
   std::thread([&] { EXPECT_TRUE(engine->Get("k").has_value()); }).join();
   const SlowOperation slow = engine->stats().slow.entries().at(0);
   EXPECT_EQ(slow.operation, "get");
@@ -165,7 +165,7 @@ TEST_F(EngineReads, AGetThatWaitsForALockIsTimed) {
   const CountingClock clock;
   const auto engine = *Engine::Open(options_, nullptr, clock, nullptr);
   engine->OpenGate({});
-  ASSERT_TRUE(engine->Set("k", "v", {}, kForever).ok());
+  ASSERT_TRUE(SetKey(*engine, "k", "v", {}, kForever).ok());
   std::thread reader;
   const std::vector<std::string_view> keys = {"k"};
   engine->VisitMany(keys, 0, [&](size_t, const EntryView&) {

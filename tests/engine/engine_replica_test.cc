@@ -185,12 +185,12 @@ class EngineReplicaOfLittleMemory : public EngineTest {
   void SetUp() override {
     options_.serve_during_full_sync = false;
     OpenMasterOnDisk();
-    ASSERT_TRUE(engine_->SwapDatabases(0, 1, kForever).ok());
+    ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kForever).ok());
     // Some of the keys are in the state on disk, and some only in the log.
     for (int i = 0; i < 100; ++i) Set("k" + std::to_string(i), "v");
     ASSERT_TRUE(engine_->Checkpoint().ok());
     for (int i = 50; i < 150; ++i) Set("k" + std::to_string(i), "w");
-    ASSERT_TRUE(engine_->Delete("k3", kForever).ok());
+    ASSERT_TRUE(DeleteKey(*engine_, "k3", kForever).ok());
     last_ = engine_->CloseGate();
     ASSERT_TRUE(engine_->Sync().ok());
     before_ = ContentOf(*engine_);

@@ -166,13 +166,13 @@ TEST_F(EngineRewind, WhatTheGroupFlushedOrSwappedIsSo) {
   Set("k1", "dropped");
   engine_->CloseGate();
   master_->OpenGate({});
-  ASSERT_TRUE(master_->Set("before", "v", {}, kForever).ok());
+  ASSERT_TRUE(SetKey(*master_, "before", "v", {}, kForever).ok());
   const int first[] = {0};
-  ASSERT_TRUE(master_->Flush(first, kForever).ok());
-  ASSERT_TRUE(master_->Set("after", "v", {}, kForever).ok());
-  ASSERT_TRUE(master_->Set("k2", "theirs", {}, kForever).ok());
-  ASSERT_TRUE(master_->SwapDatabases(0, 1, kForever).ok());
-  ASSERT_TRUE(master_->Set("k3", "other database", {}, kForever).ok());
+  ASSERT_TRUE(Flush(*master_, first, kForever).ok());
+  ASSERT_TRUE(SetKey(*master_, "after", "v", {}, kForever).ok());
+  ASSERT_TRUE(SetKey(*master_, "k2", "theirs", {}, kForever).ok());
+  ASSERT_TRUE(SwapDatabases(*master_, 0, 1, kForever).ok());
+  ASSERT_TRUE(SetKey(*master_, "k3", "other database", {}, kForever).ok());
   Stage();
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   for (int round = 0; round < 2; ++round) {

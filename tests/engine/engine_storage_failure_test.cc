@@ -24,8 +24,10 @@ class EngineStorageFailure : public EngineTest {
     EXPECT_EQ(engine_->health().code(), absl::StatusCode::kInternal);
     EXPECT_THAT(engine_->health().message(), HasSubstr("EIO"));
     EXPECT_EQ(engine_->status().health, engine_->health());
-    EXPECT_EQ(engine_->Set("k", "v", {}, kForever).status(), engine_->health());
-    EXPECT_EQ(engine_->Delete("before", kForever).status(), engine_->health());
+    EXPECT_EQ(SetKey(*engine_, "k", "v", {}, kForever).status(),
+              engine_->health());
+    EXPECT_EQ(DeleteKey(*engine_, "before", kForever).status(),
+              engine_->health());
     EXPECT_EQ(Get("before"), "v");
   }
 };
@@ -69,7 +71,7 @@ TEST_F(EngineStorageFailure, WritersUnderBackPressureAreWoken) {
   FillLog(1000);
   absl::Status refused;
   std::thread writer(
-      [&] { refused = engine_->Set("k", "v", {}, kForever).status(); });
+      [&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
   disk_->FailWrites(absl::InternalError("EIO"));
   disk_->Hang(false);
   writer.join();
@@ -160,7 +162,8 @@ TEST_F(EngineGoesOnInMemory, WritesAreTakenAndTheFailureIsSeen) {
 // If the log waited for the disk, it would fill up.
 TEST_F(EngineGoesOnInMemory, MemoryIsBoundedAndNobodyWaits) {
   for (int i = 0; i < 1000; ++i)
-    ASSERT_TRUE(engine_->Set("k", std::string(1000, 'v'), {}, kAtOnce).ok());
+    ASSERT_TRUE(
+        SetKey(*engine_, "k", std::string(1000, 'v'), {}, kAtOnce).ok());
   EXPECT_LT(engine_->status().memory.log_bytes, size_t{2} << 20);
   Set("short", "v", {clock_.Wall().ms + 10});
   clock_.Advance(absl::Milliseconds(10));

@@ -3,17 +3,17 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <numeric>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "tests/engine/engine_fixture.h"
+#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {
 
-constexpr int kLast = kDatabasesMax - 1;
+constexpr int kLast = kProtectedDatabase - 1;
 
 // Swaps the first and the last database repeatedly until it is destroyed.
 class Swapper {
@@ -21,7 +21,7 @@ class Swapper {
   explicit Swapper(Engine& engine)
       : thread_([this, &engine] {
           while (!stop_) {
-            EXPECT_TRUE(engine.SwapDatabases(0, kLast, kForever).ok());
+            EXPECT_TRUE(SwapDatabases(engine, 0, kLast, kForever).ok());
             ++swaps_;
           }
         }) {}
@@ -40,7 +40,7 @@ class Swapper {
 class EngineSwap : public EngineTest {
  protected:
   void SetUp() override {
-    options_.databases = kDatabasesMax;
+    options_.databases = kLast + 1;
     options_.log_memory_bytes = 256 << 20;  // keeps the whole log
     OpenMasterInMemory();
   }
@@ -51,7 +51,7 @@ class EngineSwap : public EngineTest {
     for (int i = 0; i < 100; ++i)
       batch.push_back({.kind = Mutation::Kind::kCheck, .key = "c"});
     batch.push_back({.database = kLast, .key = key, .value = "v"});
-    ASSERT_TRUE(engine_->MutateMany(batch, kForever).ok());
+    ASSERT_TRUE(MutateMany(*engine_, batch, kForever).ok());
   }
 };
 
@@ -71,7 +71,7 @@ TEST_F(EngineSwap, AWriteIsInTheDatabaseThatItsNumberMeantInTheLog) {
   {
     const Swapper swapper(*engine_);
     for (int i = 0; i < 3000 || swapper.swaps() < 10; ++i)
-      ASSERT_TRUE(engine_->Set("k", std::to_string(i), {}, kForever).ok());
+      ASSERT_TRUE(SetKey(*engine_, "k", std::to_string(i), {}, kForever).ok());
   }
   uint8_t first = 0;  // the physical number of database 0
   uint64_t writes = 0;
@@ -96,12 +96,12 @@ TEST_F(EngineSwap, AWriteIsInTheDatabaseThatItsNumberMeantInTheLog) {
 }
 
 TEST_F(EngineSwap, AFlushOfAllDatabasesLeavesNothing) {
-  std::vector<int> all(kDatabasesMax);
-  std::iota(all.begin(), all.end(), 0);
+  internal::Request flush = internal::FlushRequest(/*all=*/true, {});
+  internal::Outcome outcome;
   const Swapper swapper(*engine_);
   for (int i = 0; i < 3000 || swapper.swaps() < 10; ++i) {
     SetInBoth("k");
-    ASSERT_TRUE(engine_->Flush(all, kForever).ok());
+    ASSERT_TRUE(engine_->Execute(flush.command(), outcome, {}, kForever).ok());
     ASSERT_EQ(engine_->status().keys, 0u) << i;
   }
 }

@@ -144,7 +144,7 @@ TEST_F(EngineTasks, ErasingFlushedKeysIsATask) {
   uint64_t keys = 0;
   for (int flush = 0; flush < kFlushes; ++flush) {
     for (uint64_t i = 0; i < kKeys; ++i) Set("k" + std::to_string(i), "v");
-    ASSERT_TRUE(engine_->Flush(std::vector<int>{0}, kForever).ok());
+    ASSERT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());
     while (engine_->status().bytes.cells > kKeys) std::this_thread::yield();
   }
   while (!engine_->tasks().empty()) std::this_thread::yield();
@@ -201,10 +201,10 @@ TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
 TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
   options_.max_memory = 1 << 20;
   OpenMasterInMemory();
-  EXPECT_FALSE(engine_->Set("k", std::string(1 << 21, 'v'), {}, kForever).ok());
-  while (engine_
-             ->Set(std::to_string(engine_->last_index()),
-                   std::string(1000, 'v'), {}, kForever)
+  EXPECT_FALSE(
+      SetKey(*engine_, "k", std::string(1 << 21, 'v'), {}, kForever).ok());
+  while (SetKey(*engine_, std::to_string(engine_->last_index()),
+                std::string(1000, 'v'), {}, kForever)
              .ok()) {
   }
   EXPECT_EQ(pressure().refused.memory, 2u);

@@ -18,9 +18,9 @@ TEST_F(EngineTest, AFreshOneIsEmptyAndClosed) {
   OpenInMemory();
   EXPECT_TRUE(engine_->memory_only());
   EXPECT_EQ(engine_->last_index(), 0u);
-  EXPECT_EQ(engine_->Set("k", "v", {}, kForever).status().code(),
+  EXPECT_EQ(SetKey(*engine_, "k", "v", {}, kForever).status().code(),
             absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(engine_->Delete("k", kForever).status().code(),
+  EXPECT_EQ(DeleteKey(*engine_, "k", kForever).status().code(),
             absl::StatusCode::kFailedPrecondition);
   EXPECT_FALSE(engine_->Get("k").has_value());
 }
@@ -32,9 +32,9 @@ TEST_F(EngineTest, SetsGetsAndDeletes) {
   EXPECT_EQ(engine_->Get("a")->value, "2");
   EXPECT_EQ(engine_->Get("a")->version, 2u);
   EXPECT_TRUE(engine_->Exists("a"));
-  EXPECT_EQ(*engine_->Delete("a", kForever), 3u);
+  EXPECT_EQ(*DeleteKey(*engine_, "a", kForever), 3u);
   EXPECT_FALSE(engine_->Exists("a"));
-  EXPECT_EQ(*engine_->Delete("a", kForever), 0u) << "nothing to delete";
+  EXPECT_EQ(*DeleteKey(*engine_, "a", kForever), 0u) << "nothing to delete";
   EXPECT_EQ(engine_->last_index(), 3u);
 }
 
@@ -44,16 +44,17 @@ TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
   OpenMasterInMemory();
   const std::string long_key(11, 'k');
   for (const absl::Status& s :
-       {engine_->Set(long_key, "v", {}, kForever).status(),
-        engine_->Set("k", std::string(21, 'v'), {}, kForever).status(),
-        engine_->Delete(long_key, kForever).status()}) {
+       {SetKey(*engine_, long_key, "v", {}, kForever).status(),
+        SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever).status(),
+        DeleteKey(*engine_, long_key, kForever).status()}) {
     EXPECT_EQ(s.code(), absl::StatusCode::kInvalidArgument);
   }
-  EXPECT_THAT(engine_->Set(long_key, "v", {}, kForever).status().message(),
+  EXPECT_THAT(SetKey(*engine_, long_key, "v", {}, kForever).status().message(),
               HasSubstr("11 bytes; key_bytes_max is 10"));
-  EXPECT_THAT(
-      engine_->Set("k", std::string(21, 'v'), {}, kForever).status().message(),
-      HasSubstr("21 bytes; value_bytes_max is 20"));
+  EXPECT_THAT(SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever)
+                  .status()
+                  .message(),
+              HasSubstr("21 bytes; value_bytes_max is 20"));
   EXPECT_EQ(engine_->last_index(), 0u);
   EXPECT_EQ(Set(std::string(10, 'k'), std::string(20, 'v')), 1u);
 }
@@ -139,7 +140,7 @@ TEST_F(EngineTest, ComesBackWithItsDataLogAndMeta) {
   Set("b", "2", {clock_.Wall().ms + 1000});
   ASSERT_TRUE(engine_->Checkpoint().ok());
   Set("c", "3");
-  engine_->Delete("a", kForever).IgnoreError();
+  DeleteKey(*engine_, "a", kForever).IgnoreError();
   ASSERT_TRUE(engine_->WriteMeta("identity", "me").ok());
   ExpectSameAfterReopening();
   EXPECT_EQ(engine_->last_index(), 5u);
@@ -153,7 +154,7 @@ TEST_F(EngineTest, ComesBackWithItsDataLogAndMeta) {
   EXPECT_TRUE(engine_->ReadLog(1, 100).ok()) << "and the rest on disk";
   clock_.Advance(absl::Seconds(1));
   EXPECT_FALSE(engine_->Exists("b")) << "its expiry came back, too";
-  EXPECT_EQ(engine_->Set("x", "x", {}, kForever).status().code(),
+  EXPECT_EQ(SetKey(*engine_, "x", "x", {}, kForever).status().code(),
             absl::StatusCode::kFailedPrecondition)
       << "and its gate is closed";
 }
@@ -172,7 +173,7 @@ TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
   for (int i = 0; i < 1000; ++i) Set("hot", std::to_string(i));
   Set("deleted", "v");
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  engine_->Delete("deleted", kForever).IgnoreError();
+  DeleteKey(*engine_, "deleted", kForever).IgnoreError();
   ASSERT_TRUE(engine_->Checkpoint().ok());
   const MemoryGeneration present = disk_->Read().present;
   ASSERT_EQ(present.state.size(), 1u);
@@ -250,9 +251,9 @@ std::jthread Churn(Engine& engine, int keys, int nth) {
     for (int i = 0; !stop.stop_requested(); ++i) {
       const std::string key = "k" + std::to_string(i % keys);
       if (i % nth == 0) {
-        engine.Delete(key, kForever).IgnoreError();
+        DeleteKey(engine, key, kForever).IgnoreError();
       } else {
-        engine.Set(key, std::to_string(i), {}, kForever).IgnoreError();
+        SetKey(engine, key, std::to_string(i), {}, kForever).IgnoreError();
       }
     }
   });
@@ -298,12 +299,12 @@ TEST_F(EngineTest, ADeletionInTheMiddleOfACheckpointIsNotForgotten) {
     for (int i = 0; i < kKeys; ++i) Set(key(i), "old");
     ASSERT_TRUE(engine_->Checkpoint().ok());
     for (int i = 0; i < kKeys; ++i) {
-      ASSERT_TRUE(engine_->Delete(key(i), kForever).ok());
+      ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
       Set(key(i), "back");
     }
     std::thread checkpoint([&] { ASSERT_TRUE(engine_->Checkpoint().ok()); });
     for (int i = 0; i < kKeys; ++i)
-      ASSERT_TRUE(engine_->Delete(key(i), kForever).ok());
+      ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
     checkpoint.join();
     ASSERT_TRUE(engine_->Checkpoint().ok());
     EXPECT_EQ(disk_->Read().present.state.size(), 0u);

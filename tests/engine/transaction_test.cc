@@ -33,7 +33,10 @@ class EngineTransaction : public EngineTest {
                                const std::function<void(Transaction&)>& body,
                                Mode mode = Mode::kWrite) {
     return engine_->Transact(
-        {.keys = keys, .all_keys = keys.empty(), .mode = mode},
+        {.keys = keys,
+         .all_keys = keys.empty(),
+         .mode = mode,
+         .busy_after = absl::Seconds(5)},
         [&](Transaction* t) {
           body(*t);
           return absl::OkStatus();
@@ -42,10 +45,10 @@ class EngineTransaction : public EngineTest {
   }
   static void Put(Transaction& t, std::string_view key,
                   std::string_view value) {
-    EXPECT_TRUE(t.Mutate({.key = key, .value = value}).ok());
+    EXPECT_TRUE(Mutate(t, {.key = key, .value = value}).ok());
   }
   static void Erase(Transaction& t, std::string_view key) {
-    EXPECT_TRUE(t.Mutate({.kind = Kind::kDelete, .key = key}).ok());
+    EXPECT_TRUE(Mutate(t, {.kind = Kind::kDelete, .key = key}).ok());
   }
 
   // Whether a watch of "k" notices what `between` does.
@@ -77,20 +80,21 @@ class TransactionModel {
     const std::string other = SomeKey();
     const uint64_t kind = random_.Uniform(60);
     if (kind == 0) {
-      ASSERT_TRUE(t.Flush({number}).ok());
+      ASSERT_TRUE(Flush(t, {number}).ok());
       keys.clear();
     } else if (kind == 1) {
-      ASSERT_TRUE(t.SwapDatabases(number, 0).ok());
+      ASSERT_TRUE(SwapDatabases(t, number, 0).ok());
       keys.swap(data[0]);
     } else if (kind < 15) {
-      const auto deleted = t.Mutate(
+      const auto deleted = Mutate(
+          t,
           {.kind = Mutation::Kind::kDelete, .database = database, .key = key});
       ASSERT_EQ(deleted->applied, keys.erase(key) == 1);
     } else if (kind < 22) {
-      const auto renamed = t.Mutate({.kind = Mutation::Kind::kRename,
-                                     .database = database,
-                                     .key = key,
-                                     .value = other});
+      const auto renamed = Mutate(t, {.kind = Mutation::Kind::kRename,
+                                      .database = database,
+                                      .key = key,
+                                      .value = other});
       ASSERT_EQ(renamed.ok(), keys.contains(key));
       if (auto moved = keys.extract(key)) keys[other] = moved.mapped();
     } else {
@@ -98,8 +102,8 @@ class TransactionModel {
                             .database = database,
                             .key = key,
                             .value = other};
-      ASSERT_TRUE(kind % 2 ? t.Mutate(append).ok()
-                           : t.MutateMany({append}).ok());
+      ASSERT_TRUE(kind % 2 ? Mutate(t, append).ok()
+                           : MutateMany(t, {append}).ok());
       keys[key] += other;
     }
     ExpectSame(t, number);
@@ -132,6 +136,23 @@ class TransactionModel {
 
   Random random_{7};
 };
+
+TEST_F(EngineTransaction, GoesOnUnderItsLocksOnlyUntilAnotherThreadWaits) {
+  OpenMasterInMemory();
+  std::jthread reader;
+  std::string read;
+  uint64_t commits = 0;
+  const auto last = Run({{"k"}}, [&](Transaction& t) {
+    Put(t, "k", "first");
+    EXPECT_EQ(t.CommitAndContinue(), 1u);
+    reader = std::jthread([&] { read = Get("k"); });
+    do Put(t, "k", std::to_string(++commits));
+    while (t.CommitAndContinue());
+  });
+  reader.join();
+  EXPECT_EQ(last.value(), 1 + commits);
+  EXPECT_EQ(read, std::to_string(commits));
+}
 
 TEST_F(EngineTransaction, DoesWhatMapsDoInsideAfterwardsOnAReplicaAndOnDisk) {
   OpenMasterOnDisk();
@@ -186,9 +207,9 @@ TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
   const std::function<void(Transaction&)> mistakes[] = {
       [](Transaction& t) { EXPECT_FALSE(t.Get("other", 0)); },
       [](Transaction& t) { EXPECT_FALSE(t.Inspect("k", 1)); },
-      [](Transaction& t) { EXPECT_FALSE(t.Mutate({.key = "other"}).ok()); },
+      [](Transaction& t) { EXPECT_FALSE(Mutate(t, {.key = "other"}).ok()); },
       [](Transaction& t) { EXPECT_EQ(t.KeyCount(0), 0u); },
-      [](Transaction& t) { EXPECT_FALSE(t.Flush({0}).ok()); }};
+      [](Transaction& t) { EXPECT_FALSE(Flush(t, {0}).ok()); }};
   for (const auto& mistake : mistakes) {
     const auto ran = Run({{"k"}}, [&](Transaction& t) {
       Put(t, "k", "v");
@@ -204,7 +225,7 @@ TEST_F(EngineTransaction, OnlyOneThatWritesNeedsTheGate) {
   EXPECT_TRUE(absl::IsFailedPrecondition(
       Run({{"k"}}, [](Transaction&) { FAIL(); }).status()));
   const auto writes = [](Transaction& t) {
-    EXPECT_EQ(ReasonIn(t.Mutate({.key = "k"}).status()), Reason::kReadOnly);
+    EXPECT_EQ(ReasonIn(Mutate(t, {.key = "k"}).status()), Reason::kReadOnly);
   };
   EXPECT_TRUE(Run({{"k"}}, writes, Mode::kRead).ok());
 }
@@ -215,6 +236,7 @@ TEST_F(EngineTransaction, AViewOutlivesWritesOfItsKeyAndTimeStandsStill) {
   const std::string value(100, 'v');
   ASSERT_TRUE(Run({}, [&](Transaction& t) {
                 Put(t, "new", value);
+                t.now();  // from the first look at the clock on
                 clock_.Advance(absl::Seconds(1));
                 const auto stored = t.Get("stored", 0);
                 const auto changed = t.Get("new", 0);
@@ -234,7 +256,7 @@ TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
     const auto ran = Run({}, [&](Transaction& t) {
       for (int i = 0; i < values; ++i)
         taken +=
-            t.Mutate({.key = absl::StrCat(i), .value = std::string(100, 'v')})
+            Mutate(t, {.key = absl::StrCat(i), .value = std::string(100, 'v')})
                 .ok();
     });
     EXPECT_EQ(ReasonIn(ran.status()), Reason::kTooLarge);
@@ -268,11 +290,12 @@ class EngineTransactionMemory : public EngineTransaction {
     EXPECT_EQ(engine_->last_index(), 0u);
   }
   static void WriteReadAndDelete(Transaction& t, const std::string& key) {
-    t.Mutate(
-         {.kind = Kind::kSetRange, .key = key, .value = "x", .offset = 90'000})
+    Mutate(
+        t,
+        {.kind = Kind::kSetRange, .key = key, .value = "x", .offset = 90'000})
         .IgnoreError();
     t.Get(key, 0);
-    t.Mutate({.kind = Kind::kDelete, .key = key}).IgnoreError();
+    Mutate(t, {.kind = Kind::kDelete, .key = key}).IgnoreError();
   }
 };
 
@@ -287,16 +310,17 @@ TEST_F(EngineTransactionMemory, CopiesOfItsOwnWritesCountUntilTheyAreReleased) {
 }
 
 TEST_F(EngineTransactionMemory, ShortKeysCountWithTheirOverhead) {
-  ExpectRefused(sizeof(MutationBatch::Change), Mode::kWrite,
+  ExpectRefused(sizeof(Draft::Change), Mode::kWrite,
                 [](Transaction& t, const std::string& key) {
-                  t.Mutate({.key = key}).IgnoreError();
+                  Mutate(t, {.key = key}).IgnoreError();
                 });
 }
 
 TEST_F(EngineTransactionMemory, MessagesCount) {
   ExpectRefused(1000, Mode::kWrite, [](Transaction& t, const std::string& key) {
-    t.Mutate(
-         {.kind = Kind::kPublish, .key = key, .value = std::string(1000, 'm')})
+    Mutate(
+        t,
+        {.kind = Kind::kPublish, .key = key, .value = std::string(1000, 'm')})
         .IgnoreError();
   });
 }
@@ -378,14 +402,14 @@ TEST_F(EngineTransaction, MessagesFollowItsChangesAndChangeNoKey) {
   ASSERT_TRUE(
       Run({{"k"}}, [](Transaction& t) {
         EXPECT_TRUE(
-            t.Mutate({.kind = Kind::kPublish, .key = "news", .value = "1"})
+            Mutate(t, {.kind = Kind::kPublish, .key = "news", .value = "1"})
                 .ok());
         Put(t, "k", "v");
       }).ok());
-  ASSERT_TRUE(
-      engine_
-          ->Mutate({.kind = Kind::kPublish, .key = "k", .value = "2"}, kAtOnce)
-          .ok());
+  ASSERT_TRUE(Mutate(*engine_,
+                     {.kind = Kind::kPublish, .key = "k", .value = "2"},
+                     kAtOnce)
+                  .ok());
   const auto slice = engine_->ReadLog(1, 1 << 20);
   const auto filtered = [&](uint32_t kinds) {
     DatabaseNumbers numbers;
@@ -404,27 +428,21 @@ TEST_F(EngineTransaction, MessagesFollowItsChangesAndChangeNoKey) {
 TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
   OpenMasterInMemory();
   Set("n", "1");
-  std::vector<std::string> proposed;
+  std::string proposed;
   const auto body = [&](Transaction& t) {
     EXPECT_FALSE(t.Get("absent", 0));
     EXPECT_FALSE(t.Get(std::string(options_.key_bytes_max + 1, 'k'), 0));
     EXPECT_TRUE(
-        t.Mutate({.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
+        Mutate(t, {.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
     Put(t, "blind", "v");
-    t.ForEachProposed(true, [&](const Mutation& each) {
-      std::string& text = proposed.emplace_back(each.key);
-      if (each.kind == Kind::kCheck)
-        absl::StrAppend(&text, "@", each.version.value());
-      if (each.kind == Kind::kReplay && each.expires_at == clock_.Wall())
-        text = "now";
-      if (each.kind == Kind::kIncrement)
-        absl::StrAppend(&text, "+", each.delta);
-      if (each.kind == Kind::kSet) text.append("=").append(each.value);
-    });
+    proposed = t.EncodeProposal();
   };
   EXPECT_EQ(Run({}, body, Mode::kPropose).value(), 0u);
-  EXPECT_THAT(proposed,
-              testing::ElementsAre("absent@0", "n@1", "now", "n+1", "blind=v"));
+  EXPECT_EQ(proposed,
+            CommandsOf({{.kind = Kind::kCheck, .key = "absent", .version = 0},
+                        {.kind = Kind::kCheck, .key = "n", .version = 1},
+                        {.kind = Kind::kIncrement, .key = "n", .delta = 1},
+                        {.key = "blind", .value = "v"}}));
   EXPECT_EQ(Get("n"), "1");
   EXPECT_TRUE(absl::IsFailedPrecondition(
       Run(
@@ -434,8 +452,10 @@ TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
 
 TEST_F(EngineTransaction, AWatchNoticesWhatChangesItsKeyAndNothingElse) {
   OpenMasterInMemory();
-  const auto erase = [&] { ASSERT_TRUE(engine_->Delete("k", kAtOnce).ok()); };
-  const auto flush = [&] { ASSERT_TRUE(engine_->Flush({0}, kAtOnce).ok()); };
+  const auto erase = [&] {
+    ASSERT_TRUE(DeleteKey(*engine_, "k", kAtOnce).ok());
+  };
+  const auto flush = [&] { ASSERT_TRUE(Flush(*engine_, {0}, kAtOnce).ok()); };
   EXPECT_FALSE(Notices([&] { Set("other", "v"); }));
   EXPECT_FALSE(Notices(erase)) << "there was nothing to delete";
   EXPECT_FALSE(Notices(flush));
@@ -454,7 +474,7 @@ TEST_F(EngineTransaction, AWatchNoticesWhatChangesItsKeyAndNothingElse) {
   EXPECT_TRUE(Notices([&] { clock_.Advance(absl::Seconds(1)); }));
   EXPECT_FALSE(Notices([&] { EXPECT_EQ(engine_->DeleteExpired(), 1u); }));
   EXPECT_TRUE(Notices(
-      [&] { ASSERT_TRUE(engine_->SwapDatabases(0, 1, kAtOnce).ok()); }));
+      [&] { ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kAtOnce).ok()); }));
 }
 
 TEST_F(EngineTransaction, AWatchOnAReplicaNoticesRecordsAndAFullSync) {

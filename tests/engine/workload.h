@@ -25,6 +25,7 @@
 #include "tests/engine/records.h"
 #include "tests/support/collections/forest.h"
 #include "tests/support/collections/reference_store.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 
@@ -87,7 +88,7 @@ class Workload {
     constexpr MonoTime kNoDeadline = MonoTime::InfiniteFuture();
     if (!write.is_transaction) {
       const auto result =
-          engine.Mutate(MutationOf(write.steps[0]), kNoDeadline);
+          Mutate(engine, MutationOf(write.steps[0]), kNoDeadline);
       if (result.ok()) {
         EXPECT_EQ(result->index, write.index);
       }
@@ -98,7 +99,7 @@ class Workload {
     for (const absl::Status& verdict :
          {absl::AbortedError("given up"), absl::OkStatus()}) {
       const auto body = [&](Transaction* t) {
-        t->Mutate(write.call.mutation())
+        Mutate(*t, write.call.mutation())
             .IgnoreError();  // its key may have another type
         for (const Step& step : write.steps) EXPECT_TRUE(Do(step, *t).ok());
         return verdict;
@@ -179,9 +180,9 @@ class Workload {
   }
 
   static absl::Status Do(const Step& step, Transaction& t) {
-    if (step.kind == Step::kFlush) return t.Flush({int{step.database}});
-    if (step.kind == Step::kSwap) return t.SwapDatabases(0, 1);
-    return t.Mutate(MutationOf(step)).status();
+    if (step.kind == Step::kFlush) return Flush(t, {int{step.database}});
+    if (step.kind == Step::kSwap) return SwapDatabases(t, 0, 1);
+    return Mutate(t, MutationOf(step)).status();
   }
 
   Random random_;

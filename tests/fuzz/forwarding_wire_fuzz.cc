@@ -41,35 +41,28 @@ std::vector<std::string> Seeds() {
   const WriteOptions quorum{.ack = Ack::kQuorum, .database = 3};
   const SetOptions set{
       .ttl = absl::Seconds(1), .if_version = 4, .return_previous = true};
-  const OperationList deletes = OperationList::Deletes({"a", "b"}, 0);
-  OperationList batch;
-  batch.Add(Operation::Set("a", "1", {}));
-  batch.Add(
-      {.kind = Operation::Kind::kCheck, .key = "b", .when = When::kIfAbsent});
-  const Command commands[] = {
-      Command::Of(Operation::Set("k", "v", set), set),
-      Command::Of(
-          Operation::Increment("n", -1, {.ttl = absl::Hours(1), .max = 7}),
-          quorum),
-      Command::Of(Operation::IncrementFloat("n", 0.5), quorum),
-      Command::Of(Operation::SetRange("k", 7, "v"), {}),
-      Command::Of(Operation::Rename("k", "l", /*only_if_absent=*/true), {}),
-      Command::Expire("k", absl::Minutes(1), {.when = ExpireIf::kLess}),
-      Command::Of(Operation::ExpireAt("k", absl::InfinitePast()), {}),
-      Command::Of(Command::Kind::kDeleteMany, {}, &deletes),
-      Command::Of(Command::Kind::kBatch, quorum, &batch),
-      Command::SwapDatabases(1, 2, {.ack = Ack::Replicas(2)}),
-      Command::Of(Command::Kind::kFlushAll, {}),
-      Command::Wait({.epoch = 1, .index = 2}, Ack::kDisk, absl::Seconds(1))};
+  const std::string batch =
+      EncodeCommand(internal::SetRequest("a", "1", {}).command()) +
+      EncodeCommand(internal::CheckRequest("b", When::kIfAbsent, {}).command());
+  internal::Request requests[] = {
+      internal::SetRequest("k", "v", set),
+      internal::IncrementRequest("n", -1, {.ttl = absl::Hours(1), .max = 7}),
+      internal::RenameRequest("k", "l", {.only_if_absent = true}),
+      internal::DeleteManyRequest({"a", "b"}, {}),
+      internal::Request(
+          internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
+      internal::SwapRequest(1, 2, {.ack = Ack::Replicas(2)}),
+      internal::WaitRequest({.epoch = 1, .index = 2}, Ack::kDisk,
+                            absl::Seconds(1))};
   std::vector<std::string> seeds;
-  for (const Command& command : commands) {
+  for (internal::Request& request : requests) {
     seeds.push_back(Bytes<v1::ForwardRequest>(
         ForwardRequest{.session = {1, 2},
                        .slot = 3,
                        .sequence = 4,
                        .epoch = {5, {6}},
                        .in_doubt = true,
-                       .command = CopyCommand(command),
+                       .command = CopyCommand(request.command()),
                        .time_left = absl::Seconds(1)}));
   }
   seeds.push_back(Bytes<v1::ForwardReply>(

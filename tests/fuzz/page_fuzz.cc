@@ -1,6 +1,6 @@
 // The head and the pages of a collection, as a list of strings: whatever they are, the
 // tree stays within them, and comes to an end.
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 #include "engine/tree/tree.h"
 #include "tests/engine/tree/stored_pages.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -27,12 +27,14 @@ void Grow(engine::Tree& tree, TreeOrder order, size_t elements) {
 void TryOne(std::string_view bytes) {
   engine::TupleReader in(bytes);
   const TreeOrder order = kOrders[in.Unsigned() % 3];
-  StoredPages stored{.head = std::string(in.String())};
+  StoredPages stored;
+  stored.head = in.String();
   for (uint64_t number = engine::Head::kFirstPage; in.More(); ++number)
-    stored.pages[engine::PageKey(StoredPages::kId, number)] = in.String();
+    stored.Set(number, in.String());
   engine::Head::Decode(stored.head).Orphan();
-  const absl::Status status = stored.With([&](engine::Pager& pager) {
-    engine::Tree tree(pager, 0, order);
+  const absl::Status status = stored.With([&](engine::Pages& pages,
+                                              engine::RuleRun& run) {
+    engine::Tree tree(pages, 0, order);
     std::string read;
     const auto copy = [&](const engine::Element& each) {
       read.assign(each.key).append(each.value);
@@ -41,7 +43,7 @@ void TryOne(std::string_view bytes) {
     for (const bool reverse : {false, true}) tree.Visit(0, 20, reverse, copy);
     tree.Scan(0, 20, copy);
     tree.LowerBound("e");
-    engine::Pager({}, nullptr, 64, 1).CopyFrom(pager);
+    engine::Pages(run, run.workspace().Locate({"copy"}), {}).CopyFrom(pages);
     Grow(tree, order, 5);
     tree.Erase("fff");
     tree.EraseRange(1, 20);
@@ -55,14 +57,16 @@ std::vector<std::string> Seeds() {
   for (const TreeOrder order : kOrders) {
     StoredPages stored;
     stored
-        .With([&](engine::Pager& pager) {
-          engine::Tree tree(pager, 0, order);
+        .With([&](engine::Pages& pages, engine::RuleRun&) {
+          engine::Tree tree(pages, 0, order);
           Grow(tree, order, 8);
         })
         .IgnoreError();
     engine::TupleWriter out(seeds.emplace_back());
     out.Add(order, stored.head);
-    for (const auto& [key, page] : stored.pages) out.Item(page);
+    const uint64_t end = engine::Head::Decode(stored.head).next_page;
+    for (uint64_t number = engine::Head::kFirstPage; number < end; ++number)
+      out.Item(stored.Get(number));
   }
   return seeds;
 }

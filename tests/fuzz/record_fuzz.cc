@@ -4,6 +4,7 @@
 #include "engine/record/record.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/sealed.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::fuzz::record_fuzz {
 namespace {
@@ -45,13 +46,11 @@ void TryPatch(const RecordView& effect) {
   const size_t before = value.size();
   const size_t after = patch.SizeAfter(before);
   if (after > 1 << 20) return;  // it would only be slow
-  std::string in_place = value;
+  engine::SmallBuffer<8> buffer(value);
   patch.ApplyTo(value);
   Require(value.size() == after, "SizeAfter is the size afterwards");
-  if (patch.shrinks()) return;
-  in_place.resize(after);
-  patch.WriteTo(in_place.data(), before);
-  Require(in_place == value, "an edit in place has the same result");
+  patch.ApplyTo(buffer);
+  Require(buffer.view() == value, "a ByteBuffer is edited as a string is");
 }
 
 void TryRecords(std::string_view bytes) {
@@ -96,7 +95,7 @@ std::vector<std::string> Seeds() {
                         .index = uint64_t{1} << 60,
                         .key = "key",
                         .cause = engine::Cause::kEvicted};
-  const std::string edit = engine::Patch::Encode(7, {9, "edit"});
+  const std::string edit = engine::EncodePatch(7, {9, "edit"});
   const RecordView patch{RecordType::kPatch, 8, {}, "key", edit};
   std::string effects;
   engine::AppendEffect(patch, effects);

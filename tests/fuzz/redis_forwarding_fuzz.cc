@@ -38,8 +38,9 @@ std::vector<std::string> Seeds() {
       {"ping"},
       {"eval", "return 1", "0"}};
   std::string seed;
-  internal::Pack(seed, std::tuple(0, true, 1000, watched, commands,
-                                  std::string("~k +@all (%R~[a]* +get)")));
+  internal::TupleWriter(seed).Add(
+      std::tuple(0, true, 1000, watched, commands,
+                 std::string("~k +@all (%R~[a]* +get)")));
   return {seed};
 }
 

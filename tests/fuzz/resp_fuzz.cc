@@ -12,8 +12,9 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-// An error is the last command. `bytes` arrive in pieces of `step`.
-std::vector<Words> Commands(std::string_view bytes, size_t step) {
+// An error is the last command. `bytes` arrive in pieces of `step`, and are parsed in runs.
+std::vector<Words> Commands(std::string_view bytes, size_t step,
+                            size_t run_max = 1) {
   using Result = redis::RequestParser::Result;
   redis::RequestParser parser;
   std::vector<Words> commands;
@@ -22,17 +23,20 @@ std::vector<Words> Commands(std::string_view bytes, size_t step) {
     while (true) {
       // A copy of exactly this size, at another address each time.
       const std::vector<char> input(bytes.begin() + begin, bytes.begin() + end);
-      const Result result = parser.Parse({input.data(), input.size()}, {});
+      const Result result =
+          parser.Parse({input.data(), input.size()}, {}, run_max);
       if (result == Result::kIncomplete) break;
       if (result == Result::kError) {
         commands.push_back({parser.error()});
         return commands;
       }
-      Require(parser.consumed() > 0 && parser.consumed() <= input.size(),
-              "progress");
-      commands.emplace_back(parser.arguments().begin(),
-                            parser.arguments().end());
-      begin += parser.consumed();
+      do {
+        Require(parser.consumed() > 0 && parser.consumed() <= end - begin,
+                "progress");
+        commands.emplace_back(parser.arguments().begin(),
+                              parser.arguments().end());
+        begin += parser.consumed();
+      } while (parser.Next());
     }
   }
   return commands;
@@ -44,6 +48,10 @@ void TryOne(std::string_view bytes) {
   const std::vector<Words> commands = Commands(bytes, bytes.size());
   Require(commands == Commands(bytes, 1 + bytes.size() / 256),
           "the same in pieces");
+  for (const size_t step :
+       {bytes.size(), bytes.size() / 2 + 1, bytes.size() / 5 + 1})
+    Require(commands == Commands(bytes, step, /*run_max=*/3),
+            "the same in runs");
   for (const Words& words : commands) {
     std::string array, line;
     redis::Reply(array, 2).Bulks(words);

@@ -7,6 +7,7 @@
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/sealed.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::fuzz::rewind_fuzz {
 namespace {
@@ -98,7 +99,7 @@ std::vector<std::string> Seeds() {
   add(4, {.index = 7, .key = "k", .value = "theirs"});
   add(4, {.type = RecordType::kEpoch, .index = 8, .value = "marker"});
   add(4, {.type = RecordType::kEpoch, .index = 9, .key = "k"});
-  const std::string first = engine::Patch::Encode(7, {2, "ab"});
+  const std::string first = engine::EncodePatch(7, {2, "ab"});
   add(4, {.type = RecordType::kPatch, .index = 10, .key = "k", .value = first});
   add(4, {.type = RecordType::kPatch, .index = 11, .key = "l", .value = first});
   return {bytes};

@@ -1,80 +1,74 @@
 // Any arguments for any rule, on filled keys of every type. A rule that fails, or only
 // reads, changes nothing. After any other, the trees are well formed and as reported.
 //
-// The input is a tuple: the first key, and then the value of a Mutation::kRule.
+// The input is a tuple: the first key, and then the value of a Mutation::kRule. The
+// arguments are the value of the command, too.
 #include <map>
 
-#include "engine/types/invocation.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/support/collections/call_maker.h"
 #include "tests/support/collections/log_mirror.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "tests/support/workbench.h"
 
 namespace vigil::fuzz::rule_fuzz {
 namespace {
 
 using engine::LogMirror;
 
-constexpr engine::MutationLimits kLimits{
-    .key_bytes_max = 100,
-    .value_bytes_max = 16 << 10,
-    .patch_above_bytes = 16,
-    .page_bytes_max = engine::kTinyPageBytes,
-    .databases = 2};
+constexpr engine::WriteLimits kLimits{.key_bytes_max = 100,
+                                      .value_bytes_max = 16 << 10,
+                                      .patch_above_bytes = 16,
+                                      .page_bytes_max = engine::kTinyPageBytes,
+                                      .databases = 2};
 constexpr uint64_t kFillingCalls = 300;
 
-// The write of record `index`. Each record takes 2 ms, so some fields have expired.
-class OneWrite final : private engine::RuleStore {
+// Keys, and their mirror. Each write takes 2 ms, so some fields have expired.
+class Data {
  public:
-  OneWrite(const LogMirror& data, uint64_t index)
-      : cells_(data.cells()), index_(index), id_(index << 32) {}
-
-  // Returns its effects.
-  std::string Run(const engine::Mutation& mutation) {
-    const auto call = engine::RuleCall::Of(mutation, kLimits);
-    if (!call.ok()) return {};
-    engine::MutationResult result;
-    const absl::Status status = engine::Invocation::Run(
-        *call, {*this, batch_, kLimits, index_, kLimits.batch_bytes_max()},
-        result);
-    Require(status.ok() || absl::IsInvalidArgument(status) ||
-                absl::IsOutOfRange(status) || absl::IsNotFound(status) ||
-                absl::IsAlreadyExists(status),
-            "an error speaks of the call, not of the node");
-    Require(batch_.empty() || (status.ok() && result.applied),
-            "only a write that was applied changes anything");
-    return batch_.Encode();
+  // Returns its effects, and applies them if it `commits`.
+  std::string Run(const engine::Mutation& mutation, bool commits) {
+    internal::Request request = engine::RequestOf(mutation);
+    internal::Command& command = request.command();
+    command.value = command.arguments;
+    command.seed = 1;
+    std::string effects;
+    bench_.With([&](engine::Workspace& workspace) {
+      internal::Outcome outcome;
+      const absl::Status status = bench_.Execute(command, workspace, outcome);
+      Require(status.ok() || absl::IsInvalidArgument(status) ||
+                  absl::IsOutOfRange(status) || absl::IsNotFound(status) ||
+                  absl::IsAlreadyExists(status) || absl::IsAborted(status),
+              "an error speaks of the call, not of the node");
+      if (!workspace.status().ok()) return false;  // nothing is committed
+      engine::Draft& draft = workspace.draft();
+      draft.Encode();
+      effects = draft.record();
+      Require(effects.empty() ||
+                  (status.ok() &&
+                   engine::FindRule(command.rule)->has(engine::Rule::kWrites)),
+              "only a write that succeeds changes anything");
+      if (commits) Commit(effects, mirror);
+      return commits;
+    });
+    if (commits) clock_.Advance(absl::Milliseconds(2));
+    return effects;
   }
+  void Commit(std::string_view effects, LogMirror& to) const {
+    to.Apply({.type = engine::RecordType::kBatch,
+              .index = bench_.last_index() + 1,
+              .value = effects});
+  }
+
+  LogMirror mirror;
 
  private:
-  WallTime now() override {
-    return {1'000'000 + 2 * static_cast<int64_t>(index_)};
-  }
-  uint8_t Physical(int database) const override {
-    return static_cast<uint8_t>(database);
-  }
-  engine::KeyState Find(uint8_t database, std::string_view key) override {
-    if (const auto* const change = batch_.Find(database, key))
-      return change->StateAt(now());
-    const auto found = cells_.find(engine::PlainKey(database, key));
-    if (found == cells_.end()) return {};
-    const engine::RawCell& cell = found->second;
-    return {true, cell.value, cell.version, cell.expires_at, cell.type};
-  }
-  uint64_t NewCollectionId(uint8_t, std::string_view) override { return ++id_; }
-
-  const engine::RawCells& cells_;
-  const uint64_t index_;
-  uint64_t id_;
-  engine::MutationBatch batch_;
+  ManualClock clock_;
+  engine::Workbench bench_{kLimits, clock_};
 };
 
-void Commit(std::string_view effects, uint64_t index, LogMirror& data) {
-  data.Apply(
-      {.type = engine::RecordType::kBatch, .index = index, .value = effects});
-}
-
 // Only calls that add, each to a key of its own type.
-LogMirror Filled() {
+Data* Filled() {
   const std::map<std::string_view, char> fills = {
       {"hash.set", 'h'},       {"list.push", 'l'},  {"set.add", 's'},
       {"zset.add", 'z'},       {"geo.add", 'p'},    {"stream.add", 'x'},
@@ -82,7 +76,7 @@ LogMirror Filled() {
       {"hyperloglog.add", 'y'}};
   Random random(1);
   engine::CallMaker maker(random, 0, 0);
-  LogMirror data;
+  Data* const data = new Data;
   std::map<std::string, int> made;
   for (uint64_t index = 1; index <= kFillingCalls; ++index) {
     engine::MadeCall call;
@@ -93,9 +87,7 @@ LogMirror Filled() {
     // One key of each type stays small.
     int& calls = made[call.key + std::string(call.rule())];
     if (calls == (call.key[1] == '0' ? 5 : 1)) continue;
-    const std::string effects = OneWrite(data, index).Run(call.mutation());
-    calls += !effects.empty();
-    Commit(effects, index, data);
+    calls += !data->Run(call.mutation(), /*commits=*/true).empty();
   }
   return data;
 }
@@ -103,14 +95,16 @@ LogMirror Filled() {
 }  // namespace
 
 void TryOne(std::string_view bytes) {
-  static const LogMirror filled = Filled();
+  static Data* const filled = Filled();
   engine::TupleReader in(bytes);
   const std::string effects =
-      OneWrite(filled, kFillingCalls + 1)
-          .Run({.key = in.String(), .value = in.rest()});
+      filled->Run({.kind = engine::Mutation::Kind::kRule,
+                   .key = in.String(),
+                   .value = in.rest()},
+                  /*commits=*/false);
   if (effects.empty()) return;
-  LogMirror data = filled;
-  Commit(effects, kFillingCalls + 1, data);
+  LogMirror data = filled->mirror;
+  filled->Commit(effects, data);
   const std::string defect = data.Read().defect;
   Require(defect.empty(), defect.c_str());
 }

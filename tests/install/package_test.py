@@ -22,7 +22,7 @@ COMPILER = CACHE["CMAKE_CXX_COMPILER"]
 LIBRARIES = CACHE.get("CMAKE_PREFIX_PATH", "/usr")  # where gRPC and the others are
 SHARED = CACHE.get("BUILD_SHARED_LIBS") == "ON"
 HEADERS = [*ROOT.glob("vigil/*.h"), *ROOT.glob("vigil/types/*.h"), *ROOT.glob("vigil/redis/*.h"),
-           ROOT / "vigil/internal/command.h", ROOT / "vigil/internal/tuple.h",
+           *(ROOT / f"vigil/internal/{name}.h" for name in ("bytes", "command", "requests", "tuple")),
            *(path for path in ROOT.glob("vigil/recipes/*.h")
              if "visibility push" in path.read_text())]
 

@@ -7,6 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "replication/identity.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::replication {
 namespace {
@@ -70,7 +71,7 @@ GroupOptions Patient() {
 
 uint64_t EngineGroup::Node::Set(const std::string& key,
                                 const std::string& value) {
-  const auto index = engine->Set(key, value, {}, In(kPatience));
+  const auto index = engine::SetKey(*engine, key, value, {}, In(kPatience));
   return index.ok() ? *index : 0;
 }
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/replication/engine_group.h"
+#include "tests/support/mutation.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::replication {
@@ -216,7 +217,8 @@ TEST(Replicator, AReplicaNeitherExpiresNorEvictsByItself) {
   EXPECT_EQ(group[1].engine->status().evicted_keys, 0u);
 
   const WallTime soon{SystemClock().Wall().ms + 1};
-  ASSERT_TRUE(group[0].engine->Set("brief", "v", soon, {INT64_MAX}).ok());
+  ASSERT_TRUE(
+      engine::SetKey(*group[0].engine, "brief", "v", soon, {INT64_MAX}).ok());
   EXPECT_TRUE(group.Eventually([&] {
     return group[1].engine->last_index() == group[0].engine->last_index() &&
            SystemClock().Wall() > soon;
@@ -661,8 +663,8 @@ TEST_F(OldMaster, AFenceInTheMiddleOfTheRewindFallsBack) {
 TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
   WriteAlone(10);
   const int all[] = {0};
-  const auto flushed =
-      group_[0].engine->Flush(all, SystemClock().Mono() + absl::Seconds(30));
+  const auto flushed = engine::Flush(*group_[0].engine, all,
+                                     SystemClock().Mono() + absl::Seconds(30));
   ASSERT_TRUE(flushed.ok());
   EngineGroup::Node& master = FailOverAndWrite();
   group_.Follow(group_[0], master, kSecond);

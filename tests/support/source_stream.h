@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/engine.h"
 #include "engine/transaction/transaction.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 
@@ -37,8 +38,8 @@ class SourceStream {
         if (Expires(offset % kKeys)) write.expires_at = {1};
       }
       absl::Status status =
-          offset % kPeriod == 1 ? t->Flush({kDatabase}) : absl::OkStatus();
-      status.Update(t->Mutate(write).status());
+          offset % kPeriod == 1 ? Flush(*t, {kDatabase}) : absl::OkStatus();
+      status.Update(Mutate(*t, write).status());
       status.Update(
           t->SetExternalReplica({PhaseAt(offset), absl::StrCat(offset)}));
       return status;

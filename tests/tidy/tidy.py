@@ -23,6 +23,11 @@ USERS = ["tests", "examples"]
 LEAF_HEADERS = [
     "vigil/change.h",
     "vigil/duration.h",
+    "vigil/internal/bytes.h",
+    "vigil/internal/command.h",
+    "vigil/internal/requests.h",
+    "vigil/internal/tuple.h",
+    "vigil/items.h",
     "vigil/operation.h",
     "vigil/policies.h",
     "vigil/reason.h",
@@ -39,8 +44,8 @@ API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
-    "engine": ["base", "memory", "record", "tree", "mutation", "types", "types/sorted_set",
-               "types/stream", "stats", "storage", "keyspace", "log", "options.h",
+    "engine": ["base", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
+               "tree", "types", "types/sorted_set", "types/stream", "options.h",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping",
                "transaction", "replica", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
@@ -274,6 +279,12 @@ def edge_include(_tree, source):
             yield number, f"{include} belongs into a grpc_* or wire.* file"
 
 
+# Rules, with their trees and drafts, see the locked shards and the time only through these.
+RULE_FOLDERS = ("engine/draft/", "engine/tree/", "engine/types/")
+SHELLS_OF_RULES = {"engine/draft/lock_plan", "engine/draft/rule_run", "engine/draft/workspace",
+                   "engine/types/rule"}
+
+
 def pure_core(_tree, source):
     if not source.is_core():
         return
@@ -285,6 +296,8 @@ def pure_core(_tree, source):
             yield number, f"a core does not include {include}"
         stem, _, _ = include[1:-1].partition(".")
         edge = re.search(EDGE, stem) and stem not in PURE_EDGES
+        if stem in SHELLS_OF_RULES and source.path.startswith(RULE_FOLDERS):
+            continue
         if include[0] == '"' and (stem in SHELLS or edge):
             yield number, f"a core does not include the shell or edge {include}"
 

@@ -30,9 +30,11 @@ class NodeWriters final : public WriteCommands {
       : node_(node),
         network_(forwarding == nullptr ? nowhere_ : *forwarding),
         transport_(network_.From(node.address)),
+        presence(*node.engine, *node.replicator, {}),
         commands(
             {*node.engine, *node.replicator, *transport_, executor_, clock_,
-             [] { return absl::FailedPreconditionError("not the master"); }},
+             [] { return absl::FailedPreconditionError("not the master"); },
+             presence},
             {.writer = options,
              .forwarder = {.enabled = forwarding != nullptr,
                            .session = {1, static_cast<uint64_t>(node.name[0])}},
@@ -40,7 +42,7 @@ class NodeWriters final : public WriteCommands {
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_,
-                      options.databases, absl::OkStatus}),
+                      options.databases, presence}),
         loads(std::make_shared<ReadThrough>(
             Options{},
             ReadThrough::Ports{*node.engine, commands.recent_reads(), executor_,
@@ -72,8 +74,9 @@ class NodeWriters final : public WriteCommands {
   }
 
  private:
-  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
-    return commands.Execute(command);
+  absl::Status ExecuteCommand(const Command& command,
+                              Outcome& outcome) override {
+    return commands.Execute(command, outcome);
   }
   void TakeRole() {
     const replication::ReplicatorStatus status = node_.status();
@@ -91,6 +94,7 @@ class NodeWriters final : public WriteCommands {
   Executor executor_;
 
  public:
+  const DataPresence presence;
   CommandExecutor commands;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;

@@ -1,159 +1,158 @@
-// Command: any write, or a read of a handle, as one value. Not part of the API: the calls of
-// WriteCommands and Async build one, and pass it to a single entry point.
+// Not part of the API. Command: any write, or a read of a handle. It is one value from the
+// call to the rule that decides it (engine/types/rule.h), on this node or on the master.
 //
-//   Set, Increment, ... ─▶ Command ─▶ ExecuteCommand ─▶ Outcome ─▶ SetResult, ...
+//   Set, Hash().Get, ... ─▶ Command ─▶ [forwarded as it is] ─▶ rule ─▶ Outcome ─▶ SetResult, ...
 //
-// Time: a relative time is added to the master's clock.
-// Lifetime: a command refers to the arguments of its call, and is valid only
-// during that call.
+// Only the call and its rule know what the arguments and the result mean.
 #ifndef VIGIL_INTERNAL_COMMAND_H_
 #define VIGIL_INTERNAL_COMMAND_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
+#include <tuple>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "vigil/items.h"
+#include "vigil/internal/bytes.h"
+#include "vigil/internal/tuple.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
 namespace vigil::internal {
 
-// Operations that own their keys and values.
-class OperationList {
- public:
-  void Add(const Operation& operation) {
-    Add(operation, std::string(operation.key), std::string(operation.value));
+// A rule, by the FNV-1a hash of its name. So no list of numbers has to be kept.
+struct RuleId {
+  constexpr RuleId() = default;
+  consteval RuleId(const char* name) : number(Of(name).number) {}  // NOLINT
+  static constexpr RuleId Of(std::string_view name) {
+    RuleId id;
+    id.number = 2166136261;
+    for (const char c : name)
+      id.number = (id.number ^ static_cast<uint8_t>(c)) * 16777619;
+    return id;
   }
-  // Takes `key` and `value` instead of those of `operation`.
-  void Add(const Operation& operation, std::string key, std::string value) {
-    entries_.push_back({operation, std::move(key), std::move(value)});
-  }
+  friend bool operator==(RuleId, RuleId) = default;
 
-  size_t size() const { return entries_.size(); }
-  // Valid until the list is changed or destroyed.
-  Operation operator[](size_t i) const {
-    Operation operation = entries_[i].operation;
-    operation.key = entries_[i].key;
-    operation.value = entries_[i].value;
-    return operation;
-  }
-
-  static OperationList Deletes(Items<std::string_view> keys, int database) {
-    OperationList list;
-    for (const std::string_view key : keys)
-      list.Add(
-          {.kind = Operation::Kind::kDelete, .database = database, .key = key});
-    return list;
-  }
-
- private:
-  struct Entry {
-    Operation operation;  // its views are stale
-    std::string key;
-    std::string value;
-  };
-  std::vector<Entry> entries_;
+  uint32_t number = 0;
 };
 
+// The `value` of a batch is its commands, one after the other. A check only has a condition.
+inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
+
+// Lifetime: it does not own its bytes.
 struct Command {
-  // The numbers are sent over the wire.
+  // The numbers are sent over the wire. Only the first two name a rule; the arguments of
+  // the others are described in vigil/internal/write/writer.h.
   enum class Kind : uint8_t {
-    kOperation = 1,   // `operation`
-    kExpireIn = 2,    // `operation`, a kExpire, after `ttl`
-    kDeleteMany = 3,  // `batch`
-    kBatch = 4,       // `batch`
-    kFlushDatabase = 5,
-    kFlushAll = 6,
-    kSwapDatabases = 7,  // `database` and `other_database`
-    kWait = 8,           // for the write of `receipt`
-    kLease = 9,          // for the key of `operation` (write/load_leases.h)
-    kFill = 10,          // `operation`, if `lease` still holds
-    kRead = 11,   // `operation`, a kRule that only reads; it is not forwarded
-    kCall = 12,   // see ProcedureCall
-    kTouch = 13,  // marks the keys of `batch` as used, for eviction
-    kRevokePrefix =
-        14,  // ends the leases of keys that begin with that of `operation`
-    // 15 was used by 0.2.
+    kWrite,
+    kRead,  // on any node; it is not forwarded
+    kCall,
+    kWait,
+    kTouch,
+    kLease,
+    kFill,
+    kRevokePrefix,
   };
   static constexpr Kind kLastKind = Kind::kRevokePrefix;
 
-  Kind kind = Kind::kOperation;
+  Kind kind = Kind::kWrite;
+  RuleId rule = {};
+  KeyName key = std::string_view();
+  std::string_view more_keys = {};  // a tuple of names, each with its database
+  std::string_view arguments = {};  // a tuple
+  std::string_view value = {};      // one more argument, which is not copied
+  uint64_t seed = 0;                // unless 0: of the rule's random numbers
   Ack ack = {};
-  absl::Duration timeout = {};
-  int database = 0;
-  Operation operation = {};
-  const OperationList* batch = nullptr;
-  absl::Duration ttl = {};
-  int other_database = 0;
-  // Of a kBatch or kCall: the end of the log from which its versions were read. It is
-  // applied only if the master's log has that record.
+  // Of a kWait: the write. Of others, unless it is empty: the end of the log from which
+  // their versions were read. They are applied only if the master's log has that record.
   Receipt receipt = {};
-  uint64_t lease = 0;
-  // Of a kRule: how long its sender tries again while the result is empty.
-  absl::Duration wait = {};
-  // Of a kCall, as in CallOptions. `ttl` is its busy_after.
-  bool all_keys = false;
 
-  // Whether a Node or Client must put its `default_ack` in, with WithAck.
-  bool lacks(Ack default_ack) const {
-    return ack.is_default && default_ack != ack;
+  // These two are not sent.
+  absl::Duration timeout = {};
+  absl::Duration wait = {};  // how long to try again while the result is empty
+
+  static auto Members(auto& self) {
+    return std::tie(self.kind, self.rule.number, self.key.name,
+                    self.key.database, self.more_keys, self.arguments,
+                    self.value, self.seed, self.ack.level, self.ack.replicas,
+                    self.receipt.epoch, self.receipt.index);
   }
-  Command WithAck(Ack other) const {
-    Command command = *this;
-    command.ack = other;
-    return command;
+  bool names_rule() const { return kind <= Kind::kRead; }
+  template <typename Visit>
+  void ForEachOfMoreKeys(Visit visit) const {
+    for (TupleReader in(more_keys); !in.done();)
+      visit(KeyName{in.String(), in.Read<int>()});
   }
-  bool concerns_lease() const {
-    return kind == Kind::kLease || kind == Kind::kFill ||
-           kind == Kind::kRevokePrefix;
+};
+
+// A Command with the bytes of its tuples. It still does not own `key` and `value`.
+class Request {
+ public:
+  template <typename... Arguments>
+  explicit Request(const Command& command, const Arguments&... arguments)
+      // Member by member, so that g++ builds it here and not in a temporary.
+      : command_{command.kind,      command.rule,      command.key,
+                 command.more_keys, command.arguments, command.value,
+                 command.seed,      command.ack,       command.receipt,
+                 command.timeout,   command.wait} {
+    AddArguments(arguments...);
   }
-  bool has_one_operation() const {
-    return kind == Kind::kOperation || kind == Kind::kExpireIn ||
-           kind == Kind::kRead || concerns_lease();
+  // REQUIRES: no key was added yet.
+  template <typename... Arguments>
+  void AddArguments(const Arguments&... arguments) {
+    TupleWriter<>(bytes_).Add(arguments...);
+    arguments_bytes_ = bytes_.size();
+  }
+  void AddKey(const KeyName& key) {
+    TupleWriter<>(bytes_).Add(key.name, key.database);
+  }
+  // Valid until this request is changed or moved.
+  Command& command() {
+    command_.arguments = command_.more_keys = bytes_.view();
+    command_.arguments.remove_suffix(bytes_.size() - arguments_bytes_);
+    command_.more_keys.remove_prefix(arguments_bytes_);
+    return command_;
   }
 
-  template <typename Options = WriteOptions>
-  static Command Of(const Operation& operation, const Options& options) {
-    Command command{.ack = options.ack,
-                    .timeout = options.timeout,
-                    .database = options.database,
-                    .operation = operation};
-    command.operation.database = options.database;
-    return command;
+ private:
+  Command command_;
+  SmallBuffer<192> bytes_;
+  size_t arguments_bytes_;
+};
+
+// The result of a Command.
+struct Outcome {
+  SmallBuffer<128> tuple;
+  Receipt receipt;
+  // It has taken something away that must reach the caller.
+  bool popped = false;
+
+  // Converts it to the result of a call.
+  template <typename Result>
+  Result As() const {
+    Result result{};
+    ReadInto(result);
+    return result;
   }
-  static Command Of(Kind kind, const WriteOptions& options,
-                    const OperationList* batch = nullptr) {
-    return {.kind = kind,
-            .ack = options.ack,
-            .timeout = options.timeout,
-            .database = options.database,
-            .batch = batch};
+  // Likewise, without moving it.
+  template <typename Result>
+  absl::StatusOr<Result> AsStatusOr() const {
+    absl::StatusOr<Result> result(absl::in_place);
+    ReadInto(*result);
+    return result;
   }
-  static Command Expire(std::string_view key, absl::Duration ttl,
-                        const ExpireOptions& options) {
-    Command command = Of(Operation::ExpireAt(key, absl::InfiniteFuture(),
-                                             options.when, options.if_version),
-                         options);
-    command.kind = Kind::kExpireIn;
-    command.ttl = ttl;
-    return command;
-  }
-  static Command SwapDatabases(int a, int b, const WriteOptions& options) {
-    Command command = Of(Kind::kSwapDatabases, options);
-    command.database = a;
-    command.other_database = b;
-    return command;
-  }
-  static Command Wait(const Receipt& receipt, Ack ack, absl::Duration timeout) {
-    return {.kind = Kind::kWait,
-            .ack = ack,
-            .timeout = timeout,
-            .receipt = receipt};
+
+ private:
+  // requests.h has the exceptions.
+  template <typename Result>
+  void ReadInto(Result& result) const {
+    if constexpr (requires { result.receipt; }) {
+      TupleReader(tuple.view()).Read(result.value);
+      result.receipt = receipt;
+    } else {
+      TupleReader(tuple.view()).Read(result);
+    }
   }
 };
 

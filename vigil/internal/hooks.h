@@ -19,12 +19,6 @@ namespace vigil {
 // Every node that Node::Open returns is one.
 class HookedNode : public Node {
  public:
-  // Loads a few dozen keys into the processor's cache, all at once, so that reads
-  // and writes of them that follow on this thread do not each wait for memory. It
-  // has no other effect, and counts as no read.
-  virtual void Prefetch(absl::Span<const std::string_view> keys,
-                        const ReadOptions& options) const = 0;
-
   // As Transact. `manual_flush`: the caller will soon call PersistLog, perhaps once for many
   // transactions, so the node need not wake a thread to do that (RocksDB's manual_wal_flush).
   // If nobody does, a write with Ack::kMemory reaches the operating system after some 200 ms.
@@ -56,6 +50,16 @@ class HookedNode : public Node {
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+
+// ThisThreadSlot() of engine/base/thread_slot.h, whose state only libvigil has.
+int OwnThreadSlot();
+
+// For a body of Transact that does many things: commits what it has done so far, and goes on
+// as another transaction under the same locks. That ends all views. If nothing has `changed`,
+// the receipt is empty. Nullopt: not now, for example because another thread waits for a lock.
+// The body must then return at once, and what it has done since the last commit ends as usual:
+// so it may run again, and must then go on from there.
+std::optional<TransactResult> CommitAndContinue(Transaction& transaction);
 
 // Whether this node is a master that holds more than Options::max_memory and may not
 // evict, as after the limit was lowered. A transaction that adds data is then likely

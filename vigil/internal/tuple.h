@@ -1,85 +1,172 @@
-// Not part of the API: how handles turn arguments into bytes, and bytes into results. The
-// format is that of engine/record/tuple.h.
+// Not part of the API. Tuples: the arguments and results of commands, as bytes. Writer and
+// reader agree on the order and the types; the bytes do not tell them.
 //
-// Times and durations are milliseconds, rounded up; the infinite ones are the ends of
-// int64_t. A struct takes part by naming its members:
+//   integer, bool, enum   a zigzag varint
+//   time, duration        likewise: milliseconds, rounded up; infinite is an end of int64_t
+//   double                8 bytes, little-endian
+//   string                its size, its bytes
+//   optional              false; or true, and the value
+//   list                  true before each item, false at the end
+//   pair, struct          its members
+//
+// A struct takes part by naming its members:
 //
 //   static auto Members(auto& self) { return std::tie(self.member, self.score); }
+//
+// Reading never fails: beyond the end everything is zero or empty, and the members of a
+// struct keep their values. So any bytes from the network are some arguments.
 #ifndef VIGIL_INTERNAL_TUPLE_H_
 #define VIGIL_INTERNAL_TUPLE_H_
 
+#include <bit>
+#include <cstddef>
 #include <cstdint>
-#include <string>
+#include <optional>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
+#include <utility>
 
 #include "absl/time/time.h"
+#include "vigil/internal/bytes.h"
 
 #pragma GCC visibility push(default)
 namespace vigil::internal {
 
-void Pack(std::string& out, int64_t value);
-void Pack(std::string& out, double value);
-void Pack(std::string& out, std::string_view value);
-void Pack(std::string& out, absl::Duration value);
-void Pack(std::string& out, absl::Time value);
+static_assert(std::endian::native == std::endian::little);
 
-template <typename T>
-void Pack(std::string& out, const T& value) {
-  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
-    Pack(out, static_cast<int64_t>(value));
-  } else if constexpr (std::is_convertible_v<const T&, std::string_view>) {
-    Pack(out, std::string_view(value));
-  } else if constexpr (std::is_base_of_v<absl::Duration, T>) {
-    Pack(out, absl::Duration(value));
-  } else if constexpr (requires { T::Members(value); }) {
-    Pack(out, T::Members(value));
-  } else if constexpr (requires { value.has_value(); }) {
-    Pack(out, value.has_value());
-    if (value) Pack(out, *value);
-  } else if constexpr (requires { value.begin(); }) {
-    for (const auto& item : value) {
-      Pack(out, true);
-      Pack(out, item);
-    }
-    Pack(out, false);
-  } else {
-    std::apply([&](const auto&... each) { (Pack(out, each), ...); }, value);
+// `Out` is ByteBuffer or std::string.
+template <typename Out = ByteBuffer>
+class TupleWriter {
+ public:
+  // Appends to `out`, until that is longer than `bytes_max`.
+  explicit TupleWriter(Out& out, size_t bytes_max = SIZE_MAX)
+      : out_(out), bytes_max_(bytes_max) {}
+
+  template <typename... Values>
+  void Add(const Values&... values) {
+    if (bytes_max_ == SIZE_MAX || !full()) (Append(values), ...);
   }
-}
-
-// Each removes its value from the front of `in`.
-void Unpack(std::string_view& in, int64_t& value);
-void Unpack(std::string_view& in, double& value);
-void Unpack(std::string_view& in, std::string& value);
-void Unpack(std::string_view& in, absl::Duration& value);
-void Unpack(std::string_view& in, absl::Time& value);
-
-template <typename T>
-void Unpack(std::string_view& in, T& value) {
-  [[maybe_unused]] const auto integer = [&] {
-    int64_t next = 0;
-    Unpack(in, next);
-    return next;
-  };
-  if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
-    value = static_cast<T>(integer());
-  } else if constexpr (requires { T::Members(value); }) {
-    auto members = T::Members(value);
-    Unpack(in, members);
-  } else if constexpr (requires { value.has_value(); }) {
-    if (integer() != 0) Unpack(in, value.emplace());
-  } else if constexpr (requires { value.begin(); }) {
-    while (integer() != 0) {
-      typename T::value_type item{};
-      Unpack(in, item);
-      value.push_back(std::move(item));
-    }
-  } else {
-    std::apply([&](auto&... each) { (Unpack(in, each), ...); }, value);
+  // One item of a list, and the end of the list.
+  template <typename... Values>
+  void Item(const Values&... values) {
+    Add(true, values...);
   }
-}
+  void End() { Add(false); }
+
+  size_t size() const { return out_.size(); }
+  size_t bytes_max() const { return bytes_max_; }
+  // Nothing more is written, and the tuple must be discarded.
+  bool full() const { return out_.size() > bytes_max_; }
+
+ private:
+  template <typename T>
+  void Append(const T& value) {
+    if constexpr (std::is_same_v<T, double>) {
+      out_.append({reinterpret_cast<const char*>(&value), sizeof value});
+    } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+      AppendVarint(ZigZag(static_cast<int64_t>(value)), out_);
+    } else if constexpr (std::is_convertible_v<const T&, std::string_view>) {
+      const std::string_view bytes = value;
+      AppendPrefixed(bytes.size(), bytes, out_);
+    } else if constexpr (std::is_base_of_v<absl::Duration, T>) {
+      const int64_t ms = absl::ToInt64Milliseconds(value);
+      Append(ms + (ms != INT64_MAX && absl::Milliseconds(ms) < value));
+    } else if constexpr (std::is_same_v<T, absl::Time>) {
+      Append(value - absl::UnixEpoch());
+    } else if constexpr (requires { T::Members(value); }) {
+      Append(T::Members(value));
+    } else if constexpr (requires { value.has_value(); }) {
+      Append(value.has_value());
+      if (value) Append(*value);
+    } else if constexpr (requires { value.begin(); }) {
+      for (const auto& item : value) Append(true), Append(item);
+      Append(false);
+    } else {
+      std::apply([this](const auto&... each) { (this->Append(each), ...); },
+                 value);
+    }
+  }
+
+  Out& out_;
+  const size_t bytes_max_;
+};
+
+// A copy reads the same again. Lifetime: the bytes outlive it and its views.
+class TupleReader {
+ public:
+  explicit TupleReader(std::string_view bytes) : rest_(bytes) {}
+
+  int64_t Integer() { return UnZigZag(Varint()); }
+  uint64_t Unsigned() { return static_cast<uint64_t>(Integer()); }
+  bool Bool() { return Varint() != 0; }
+  // Whether a list has another item, or an optional its value.
+  bool More() { return Bool(); }
+  double Real() {
+    double value = 0;
+    if (const std::string_view bits = Bytes(8); bits.size() == 8)
+      bits.copy(reinterpret_cast<char*>(&value), 8);
+    return value;
+  }
+  std::string_view String() { return Bytes(Varint()); }
+
+  template <typename T>
+  T Read() {
+    T value{};
+    Read(value);
+    return value;
+  }
+  template <typename T>
+  void Read(T& value) {
+    if constexpr (std::is_same_v<T, double>) {
+      value = Real();
+    } else if constexpr (std::is_integral_v<T> || std::is_enum_v<T>) {
+      value = static_cast<T>(Integer());
+    } else if constexpr (std::is_convertible_v<T, std::string_view>) {
+      value = T(String());
+    } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+      if (More()) value.emplace(String());
+    } else if constexpr (std::is_same_v<T, absl::Duration>) {
+      const int64_t ms = Integer();
+      value = ms == INT64_MAX   ? absl::InfiniteDuration()
+              : ms == INT64_MIN ? -absl::InfiniteDuration()
+                                : absl::Milliseconds(ms);
+    } else if constexpr (std::is_same_v<T, absl::Time>) {
+      value = absl::UnixEpoch() + Read<absl::Duration>();
+    } else if constexpr (requires { T::Members(value); }) {
+      auto members = T::Members(value);
+      Read(members);
+    } else if constexpr (requires { value.has_value(); }) {
+      if (More()) Read(value.emplace());
+    } else if constexpr (requires { value.begin(); }) {
+      while (More()) value.push_back(Read<typename T::value_type>());
+    } else {
+      std::apply(
+          [this](auto&... each) {
+            ((done() ? void() : this->Read(each)), ...);
+          },
+          value);
+    }
+  }
+
+  bool done() const { return rest_.empty(); }
+  std::string_view rest() const { return rest_; }
+
+ private:
+  [[gnu::always_inline]] uint64_t Varint() {
+    uint64_t value = 0;
+    if (done() || TakeVarint(rest_, value)) return value;
+    rest_.remove_prefix(rest_.size());
+    return 0;
+  }
+  std::string_view Bytes(uint64_t size) {
+    const std::string_view bytes(rest_.data(), std::min(size, rest_.size()));
+    rest_.remove_prefix(bytes.size());
+    return bytes;
+  }
+
+  std::string_view rest_;
+};
 
 }  // namespace vigil::internal
 #pragma GCC visibility pop

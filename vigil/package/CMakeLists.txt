@@ -51,7 +51,7 @@ foreach(folder IN ITEMS vigil vigil/types vigil/redis)
   install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${folder})
 endforeach()
 # The inline functions of the API need these.
-install(FILES ../internal/command.h ../internal/tuple.h
+install(FILES ../internal/bytes.h ../internal/command.h ../internal/requests.h ../internal/tuple.h
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/internal)
 foreach(recipe IN ITEMS leader lock queue rate_limiter table)
   install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)

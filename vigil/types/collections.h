@@ -21,7 +21,7 @@ template <typename Target> class KeyHandle;          // key.h
 // clang-format on
 
 namespace internal {
-struct Request;
+struct Sender;
 }
 
 template <typename Target>

@@ -19,7 +19,6 @@
 #ifndef VIGIL_TYPES_HANDLE_H_
 #define VIGIL_TYPES_HANDLE_H_
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,7 +29,7 @@
 #include "absl/types/span.h"
 #include "vigil/async.h"
 #include "vigil/duration.h"
-#include "vigil/internal/tuple.h"
+#include "vigil/internal/command.h"
 #include "vigil/write_commands.h"
 
 #pragma GCC visibility push(default)
@@ -65,40 +64,23 @@ struct WriteResult {
 
 namespace internal {
 
-// A call of a rule (engine/types/rule.h).
-struct Request {
-  Command::Kind kind;
-  PopOptions options;
-  std::string tuple = {};
-
-  template <typename Target, typename... Done>
-  auto SendTo(Target& target, const KeyName& key, Done... done) const {
-    return target.ExecuteCommand({.kind = kind,
-                                  .ack = options.ack,
-                                  .timeout = options.timeout,
-                                  .database = key.database,
-                                  .operation = {.kind = Operation::Kind::kRule,
-                                                .database = key.database,
-                                                .key = key.name,
-                                                .value = tuple},
-                                  .wait = options.wait},
-                                 std::move(done)...);
+// The entry points of WriteCommands and Async, for the rest of the library.
+struct Sender {
+  template <typename Result>
+  static absl::StatusOr<Result> Execute(WriteCommands& target,
+                                        Request&& request) {
+    return target.ExecuteAs<Result>(std::move(request));
+  }
+  template <typename Result>
+  static AsyncOperation Begin(Async& target, Request&& request,
+                              Async::Done<Result> done) {
+    return target.ExecuteAs(std::move(request), std::move(done));
+  }
+  static absl::Status Execute(WriteCommands& target, const Command& command,
+                              Outcome& outcome) {
+    return target.ExecuteCommand(command, outcome);
   }
 };
-
-template <typename T>
-absl::StatusOr<T> ResultOf(const absl::StatusOr<Outcome>& outcome) {
-  if (!outcome.ok()) return outcome.status();
-  std::string_view in = outcome->tuple;
-  T result{};
-  if constexpr (requires { result.receipt; }) {
-    result.receipt = outcome->receipt;
-    Unpack(in, result.value);
-  } else {
-    Unpack(in, result);
-  }
-  return result;
-}
 
 }  // namespace internal
 
@@ -107,25 +89,20 @@ absl::StatusOr<T> ResultOf(const absl::StatusOr<Outcome>& outcome) {
 template <typename T>
 class [[nodiscard]] Deferred {
  public:
-  Deferred(Async& async, const KeyName& key, internal::Request request)
+  Deferred(Async& async, internal::Request&& request)
       : async_(async),
-        key_(key.name),
-        database_(key.database),
+        key_(request.command().key.name),
         request_(std::move(request)) {}
 
   AsyncOperation Then(Async::Done<T> done) const {
-    return request_.SendTo(
-        async_, {key_, database_},
-        [then = std::move(done)](
-            absl::StatusOr<internal::Outcome> outcome) mutable {
-          if (then) then(internal::ResultOf<T>(outcome));
-        });
+    internal::Request request = request_;
+    request.command().key.name = key_;
+    return internal::Sender::Begin(async_, std::move(request), std::move(done));
   }
 
  private:
   Async& async_;
   std::string key_;
-  int database_;
   internal::Request request_;
 };
 
@@ -143,72 +120,76 @@ class Handle {
   Handle(Target& target, const KeyName& name)
       : target_(&target), key_(name.name), database_(name.database) {}
 
-  KeyName key() const { return {key_, database_}; }
+  KeyName key() const { return {key_.view(), database_}; }
 
  protected:
   // A rule, and the keys that it gets after that of the handle.
   struct Rule {
-    Rule(const char* called, absl::Span<const std::string_view> with = {},
+    consteval Rule(const char* name) : id(name) {}  // NOLINT
+    Rule(internal::RuleId named, absl::Span<const std::string_view> with,
          std::optional<int> in = {})
-        : name(called), keys(with), database(in) {}  // NOLINT
-    std::string_view name;
-    absl::Span<const std::string_view> keys;
-    std::optional<int> database;  // of `keys`; nullopt: that of the handle
+        : id(named), keys(with), database(in) {}
+    internal::RuleId id;
+    absl::Span<const std::string_view> keys = {};
+    std::optional<int> database = {};  // of `keys`; nullopt: that of the handle
   };
 
   // Becomes the result that the calling method declares.
-  struct Call {
-    template <typename T>
-    operator Deferred<T>() && {  // NOLINT
-      return {*handle.target_, handle.key(), std::move(request)};
-    }
-    template <typename T>
-    operator absl::StatusOr<T>() && {  // NOLINT
-      return internal::ResultOf<T>(
-          request.SendTo(*handle.target_, handle.key()));
+  class Call {
+   public:
+    template <typename... Arguments>
+    Call(const Handle& handle, internal::Command::Kind kind, const Rule& rule,
+         const PopOptions& options, const Arguments&... arguments)
+        : target_(*handle.target_),
+          request_({.kind = kind,
+                    .rule = rule.id,
+                    .key = handle.key(),
+                    .ack = options.ack,
+                    .timeout = options.timeout,
+                    .wait = options.wait},
+                   arguments...) {
+      for (const std::string_view other : rule.keys)
+        request_.AddKey({other, rule.database.value_or(handle.database_)});
     }
 
-    const Handle& handle;
-    internal::Request request;
+    template <typename T>
+    operator Deferred<T>() && {  // NOLINT
+      return {target_, std::move(request_)};
+    }
+    template <typename T>
+    [[gnu::flatten]] operator absl::StatusOr<T>() && {  // NOLINT
+      return internal::Sender::Execute<T>(target_, std::move(request_));
+    }
+
+   private:
+    Target& target_;
+    internal::Request request_;
   };
 
   template <typename... Arguments>
-  Call Read(const Rule& rule, const Arguments&... arguments) const {
-    return Make({internal::Command::Kind::kRead, {}}, rule, arguments...);
+  [[gnu::flatten]] Call Read(const Rule& rule,
+                             const Arguments&... arguments) const {
+    return ReadOrWait(rule, absl::ZeroDuration(), arguments...);
   }
   template <typename... Arguments>
-  Call ReadOrWait(const Rule& rule, Duration wait,
-                  const Arguments&... arguments) const {
-    return Make({internal::Command::Kind::kRead, {.wait = wait}}, rule,
+  [[gnu::flatten]] Call ReadOrWait(const Rule& rule, Duration wait,
+                                   const Arguments&... arguments) const {
+    return Call(*this, internal::Command::Kind::kRead, rule, {.wait = wait},
                 arguments...);
   }
   // Of `options` it takes `ack`, `timeout` and, if there is one, `wait`.
   template <typename Options, typename... Arguments>
-  Call Write(const Rule& rule, const Options& options,
-             const Arguments&... arguments) const {
+  [[gnu::flatten]] Call Write(const Rule& rule, const Options& options,
+                              const Arguments&... arguments) const {
     PopOptions all{.ack = options.ack, .timeout = options.timeout};
     if constexpr (requires { options.wait; }) all.wait = options.wait;
-    return Make({internal::Command::Kind::kOperation, all}, rule, arguments...);
+    return Call(*this, internal::Command::Kind::kWrite, rule, all,
+                arguments...);
   }
 
  private:
-  template <typename... Arguments>
-  Call Make(internal::Request request, const Rule& rule,
-            const Arguments&... arguments) const {
-    constexpr size_t kUsualBytes = 100;
-    request.tuple.reserve(kUsualBytes);
-    internal::Pack(request.tuple, rule.name);
-    for (const std::string_view other : rule.keys)
-      internal::Pack(
-          request.tuple,
-          std::tuple(true, other, rule.database.value_or(database_)));
-    internal::Pack(request.tuple, false);
-    (internal::Pack(request.tuple, arguments), ...);
-    return {*this, std::move(request)};
-  }
-
   Target* target_;
-  std::string key_;
+  internal::SmallBuffer<64> key_;
   int database_;
 };
 

@@ -35,8 +35,13 @@ struct SetFieldOptions {
   Duration timeout = absl::Seconds(5);
 
   static auto Members(auto& self) {
-    return std::tuple(self.only_if_absent, self.keep_ttl,
-                      std::optional(self.ttl));
+    const auto all = [&] {
+      return std::tuple(self.only_if_absent, self.keep_ttl,
+                        internal::Expiry(self.ttl));
+    };
+    const bool any = self.only_if_absent || self.keep_ttl ||
+                     self.ttl != absl::InfiniteDuration();
+    return any ? std::optional(all()) : std::nullopt;
   }
 };
 
@@ -64,13 +69,13 @@ class HashHandle : public Handle<Target> {
   // Returns whether the field is new, or how many are (HSET).
   WriteOf<Target, bool> Set(std::string_view field, std::string_view value,
                             const SetFieldOptions& options = {}) const {
-    return this->Write("hash.set", options, std::array{std::pair(field, value)},
-                       options);
+    return this->Write("hash.set", options, options,
+                       std::array{std::pair(field, value)});
   }
   WriteOf<Target, uint64_t> SetMany(
       Items<std::pair<std::string_view, std::string_view>> fields,
       const SetFieldOptions& options = {}) const {
-    return this->Write("hash.set", options, fields, options);
+    return this->Write("hash.set", options, options, fields);
   }
   // Returns whether the field was there, or how many were (HDEL).
   WriteOf<Target, bool> Remove(std::string_view field,
@@ -154,14 +159,14 @@ class HashHandle : public Handle<Target> {
   WriteOf<Target, std::vector<FieldExpiry>> Expire(
       Names fields, Duration ttl,
       const ExpireFieldOptions& options = {}) const {
-    return this->Write("hash.expire", options, /*from now*/ true, ttl,
-                       options.when, fields);
+    return this->Write("hash.expire", options, options.when,
+                       internal::Expiry(ttl), fields);
   }
   WriteOf<Target, std::vector<FieldExpiry>> ExpireAt(
       Names fields, absl::Time at,
       const ExpireFieldOptions& options = {}) const {
-    return this->Write("hash.expire", options, /*from now*/ false, at,
-                       options.when, fields);
+    return this->Write("hash.expire", options, options.when,
+                       internal::Expiry(absl::InfiniteDuration(), at), fields);
   }
   WriteOf<Target, std::vector<FieldExpiry>> Persist(
       Names fields, const AckOptions& options = {}) const {

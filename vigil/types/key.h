@@ -90,16 +90,17 @@ class KeyHandle : public Handle<Target> {
   // kInvalidArgument: what it shall compare as a number is none.
   ReadOf<Target, std::vector<std::optional<std::string>>> Sort(
       const SortOptions& how = {}) const {
-    return this->Read(Joins(how) ? "sort.read_joined" : "sort.read", how);
+    if (Joins(how)) return this->Read("sort.read_joined", how);
+    return this->Read("sort.read", how);
   }
   // Replaces the key `list` by these values, with "" for nullopt, and returns their number
   // (SORT with STORE). If there are none, it deletes that key.
   WriteOf<Target, uint64_t> SortInto(std::string_view list,
                                      const SortOptions& how = {},
                                      const AckOptions& options = {}) const {
-    return this->Write(
-        {Joins(how) ? "sort.store_joined" : "sort.store", {&list, 1}}, options,
-        how);
+    if (Joins(how))
+      return this->Write({"sort.store_joined", {&list, 1}}, options, how);
+    return this->Write({"sort.store", {&list, 1}}, options, how);
   }
 
   // --- For a string. nullopt: there is no such key.
@@ -112,13 +113,12 @@ class KeyHandle : public Handle<Target> {
   // With the effect of WriteCommands::Expire and ExpireAt (GETEX).
   WriteOf<Target, std::optional<std::string>> GetAndExpire(
       Duration ttl, const AckOptions& options = {}) const {
-    return this->Write("string.get_and_expire", options,
-                       ttl != absl::InfiniteDuration(), true, ttl);
+    return this->Write("string.get_and_expire", options, internal::Expiry(ttl));
   }
   WriteOf<Target, std::optional<std::string>> GetAndExpireAt(
       absl::Time at, const AckOptions& options = {}) const {
     return this->Write("string.get_and_expire", options,
-                       at != absl::InfiniteFuture(), false, at);
+                       internal::Expiry(absl::InfiniteDuration(), at));
   }
   // As WriteCommands::IncrementFloat, with more digits than a double has (INCRBYFLOAT).
   WriteOf<Target, std::string> IncrementDecimal(

@@ -67,7 +67,7 @@ inline std::optional<uint64_t> TakeU64(rocksdb::Slice& bytes) {
 }
 
 inline std::string LogKey(uint64_t generation, uint64_t first) {
-  return EncodeU64(generation) + EncodeU64(first);
+  return EncodeU64(generation).append(EncodeU64(first));
 }
 
 // Where the rows of `slice` begin; with kStateSlices, where those of the last

@@ -216,7 +216,7 @@ constexpr Rule kSortedSetRules[] = {
     {"zset.increment", Rule::kWrites, OnSortedSet<SortedSetIncrement>},
     {"zset.remove", Rule::kWrites, OnSortedSet<SortedSetRemove>},
     {"zset.remove_range", Rule::kWrites, OnSortedSet<SortedSetRemoveRange>},
-    {"zset.pop", Rule::kPops, SortedSetPop, "zset"},
+    {"zset.pop", Rule::kPops, SortedSetPop, OperationKind::kCollection, "zset"},
     {"zset.store_range", Rule::kWrites, SortedSetStoreRange},
 };
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 
 namespace vigil::engine {
 
@@ -27,7 +27,7 @@ struct EntryId {
   // Any bytes are some id.
   static EntryId OfKey(std::string_view key);
 
-  void WriteTo(TupleWriter& out) const { out.Add(ms, sequence); }
+  void WriteTo(TupleWriter<>& out) const { out.Add(ms, sequence); }
   std::string Key() const { return NumericKey({ms, sequence}); }
   // Above Key(), and below that of the next id.
   std::string KeyAfter() const { return Key() + '\0'; }

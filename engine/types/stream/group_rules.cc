@@ -331,7 +331,7 @@ constexpr Rule kConsumerGroupRules[] = {
     {"group.restore_consumer", Rule::kWrites, OnGroup<GroupRestoreConsumer>},
     {"group.remove_consumer", Rule::kWrites, OnGroup<GroupRemoveConsumer>},
     {"group.read", Rule::kPops | Rule::kDrains | Rule::kQueueByArgument,
-     OnGroup<GroupRead>, "group "},
+     OnGroup<GroupRead>, OperationKind::kCollection, "group "},
     {"group.read_pending", Rule::kPops | Rule::kDrains,
      OnGroup<GroupReadPending>},
     {"group.acknowledge", Rule::kWrites,

@@ -46,13 +46,14 @@ Stream::Stream(Collection& collection, std::string_view key)
 }
 
 bool Stream::Save() {
-  std::string metadata;
-  TupleWriter(metadata).Add(last_id.ms, last_id.sequence, entries_added,
-                            max_deleted_id.ms, max_deleted_id.sequence,
-                            last_number_);
+  SmallBuffer<64 + kSharedNamesBytesMax> metadata;
+  TupleWriter<>(metadata).Add(last_id.ms, last_id.sequence, entries_added,
+                              max_deleted_id.ms, max_deleted_id.sequence,
+                              last_number_);
   const size_t names_at = metadata.size();
-  const bool changed = metadata.append(shared_names_) != collection_.metadata();
-  collection_.set_metadata(std::move(metadata));
+  metadata.append(shared_names_);
+  const bool changed = metadata.view() != collection_.metadata();
+  collection_.set_metadata(metadata.view());
   shared_names_ = collection_.metadata().substr(names_at);
   return changed;
 }
@@ -70,7 +71,7 @@ void Stream::VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const {
                   /*reverse=*/false, visit);
 }
 
-bool Stream::WriteEntry(const Element& entry, TupleWriter& out) const {
+bool Stream::WriteEntry(const Element& entry, TupleWriter<>& out) const {
   EntryId::OfKey(entry.key).WriteTo(out);
   TupleReader names(shared_names_);
   std::string_view rest = entry.value;
@@ -93,17 +94,15 @@ void Stream::Append(EntryId id, TupleReader fields) {
   Save();
   collection_.Report({.name = id.Text(), .value = fields.rest()});
 
-  std::string stored;
-  stored.reserve(fields.rest().size());
+  SmallBuffer<512> stored;
   for (TupleReader names(shared_names_); fields.More();) {
     const std::string_view name = fields.String();
     const std::string_view value = fields.String();
     const bool has_name = name != names.String();
-    AppendVarint(2 * value.size() + has_name, stored);
-    stored.append(value);
-    if (has_name) TupleWriter(stored).Add(name);
+    AppendPrefixed(2 * value.size() + has_name, value, stored);
+    if (has_name) TupleWriter<>(stored).Add(name);
   }
-  entries().Append(id.Key(), stored);
+  entries().Append(id.Key(), stored.view());
 }
 
 bool Stream::Erase(EntryId id) {

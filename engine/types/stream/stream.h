@@ -39,7 +39,7 @@ class Stream {
   // At most `count` entries.
   void VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const;
   // Writes the id and a list of (name, value). Returns whether there is room for more.
-  bool WriteEntry(const Element& entry, TupleWriter& out) const;
+  bool WriteEntry(const Element& entry, TupleWriter<>& out) const;
 
   // `fields` is a list of (name, value). REQUIRES: id > last_id.
   void Append(EntryId id, TupleReader fields);

@@ -74,7 +74,10 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   EXPECT_TRUE(absl::IsPermissionDenied(reader->Delete("k").status()));
   EXPECT_EQ(reader->Get("k").value().data, "v");
   EXPECT_EQ(reader->List("list").Size().value(), 0u);
-  const admin::QueryRequest pop{.key = "list", .call = "\x08list.pop"};
+  const admin::QueryRequest pop{std::make_shared<internal::Command>(
+      internal::Command{.kind = internal::Command::Kind::kRead,
+                        .rule = "list.pop",
+                        .key = "list"})};
   EXPECT_EQ(Ask(admin::PathOf(pop), admin::EncodeRequest(pop), kReaders)
                 .status.error_code(),
             grpc::StatusCode::FAILED_PRECONDITION);

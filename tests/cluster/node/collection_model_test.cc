@@ -10,6 +10,18 @@
 #include "tests/support/collections/reference_store.h"
 #include "tests/support/group.h"
 
+namespace vigil {
+
+struct WholeTuple {
+  std::string bytes;
+};
+template <>
+inline void internal::Outcome::ReadInto(WholeTuple& result) const {
+  result.bytes = tuple.view();
+}
+
+}  // namespace vigil
+
 namespace vigil::test {
 namespace {
 
@@ -24,22 +36,27 @@ class NodeCollectionModel : public testing::Test {
     return wanted == nullptr ? 1 : std::strtoull(wanted, nullptr, 10);
   }
   static bool Writes(std::string_view rule) {
-    return engine::MadeCall{.value = std::string(rule)}.Decode().rule->has(
+    return engine::MadeCall{.value = std::string(rule)}.has(
         engine::Rule::kWrites);
   }
-  static internal::Request RequestOf(std::string_view rule,
-                                     const PopOptions& options = {
-                                         .timeout = kLong}) {
-    using Command = internal::Command;
-    return {Writes(rule) ? Command::Kind::kOperation : Command::Kind::kRead,
-            options, std::string(rule)};
+  static internal::Request RequestOf(const KeyName& key, std::string_view rule,
+                                     absl::Duration timeout = kLong) {
+    internal::Request request =
+        engine::RequestOf({.kind = engine::Mutation::Kind::kRule,
+                           .database = static_cast<uint8_t>(key.database),
+                           .key = key.name,
+                           .value = rule});
+    if (!Writes(rule)) request.command().kind = internal::Command::Kind::kRead;
+    request.command().timeout = timeout;
+    return request;
   }
-  static Answer TupleOf(const absl::StatusOr<internal::Outcome>& outcome) {
-    return outcome.ok() ? Answer(outcome->tuple) : outcome.status();
+  static Answer TupleOf(const absl::StatusOr<WholeTuple>& tuple) {
+    return tuple.ok() ? Answer(tuple->bytes) : tuple.status();
   }
   static Answer Send(Transaction& to, absl::Span<const KeyName> keys,
                      std::string_view rule) {
-    return TupleOf(RequestOf(rule, {}).SendTo<WriteCommands>(to, keys[0]));
+    return TupleOf(internal::Sender::Execute<WholeTuple>(
+        to, RequestOf(keys[0], rule, WriteOptions().timeout)));
   }
   // The zeros at the end of a tuple may be left out.
   static std::string TextOf(const Answer& answer) {
@@ -63,11 +80,13 @@ class NodeCollectionModel : public testing::Test {
     }
     if (!Writes(rule)) CatchUp(node);
     if (way == 2)
-      return TupleOf(RequestOf(rule).SendTo<WriteCommands>(node, key));
+      return TupleOf(
+          internal::Sender::Execute<WholeTuple>(node, RequestOf(key, rule)));
     const auto answer = std::make_shared<std::promise<Answer>>();
-    const AsyncOperation begun = RequestOf(rule).SendTo(
-        node.async(), key, [answer](absl::StatusOr<internal::Outcome> outcome) {
-          answer->set_value(TupleOf(outcome));
+    const AsyncOperation begun = internal::Sender::Begin<WholeTuple>(
+        node.async(), RequestOf(key, rule),
+        [answer](absl::StatusOr<WholeTuple> tuple) {
+          answer->set_value(TupleOf(tuple));
         });
     return begun.accepted() ? answer->get_future().get() : begun.status();
   }

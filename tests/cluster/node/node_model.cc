@@ -147,36 +147,17 @@ engine::Mutation NodeModel::Sayable(Mutation mutation, bool in_batch) const {
     const int64_t ahead = mutation.expires_at.ms - now_ms_;
     mutation.expires_at.ms = now_ms_ + (ahead > 0 ? kHourMs : -kHourMs) + ahead;
   }
-  if (mutation.keep_expiry) mutation.expires_at = {};
   if (in_batch) mutation.want_previous = false;
-  switch (mutation.kind) {
-    case Kind::kSet:
-      break;
-    case Kind::kRename:
-      mutation.version.reset();
-      if (mutation.existence == Existence::kPresent) mutation.existence = {};
-      break;
-    case Kind::kCheck:
-      if (mutation.version) {
-        mutation.existence = {};
-      } else if (mutation.existence == Existence::kAny) {
-        mutation.existence = Existence::kPresent;
-      }
-      break;
-    case Kind::kExpire:
-      if (in_batch) mutation.expire_if = {};
-      [[fallthrough]];
-    case Kind::kDelete:
+  if (mutation.kind == Kind::kCheck) {
+    if (mutation.version) {
       mutation.existence = {};
-      break;
-    case Kind::kIncrement:
-      mutation.expires_at = {};  // a ttl depends on the node's clock
-      [[fallthrough]];
-    default:
-      mutation.existence = {};
-      mutation.version.reset();
+    } else if (mutation.existence == Existence::kAny) {
+      mutation.existence = Existence::kPresent;
+    }
   }
-  if (mutation.kind != Kind::kSet) mutation.want_previous = false;
+  if (mutation.kind == Kind::kExpire && in_batch) mutation.expire_if = {};
+  // A ttl depends on the node's clock.
+  if (mutation.kind == Kind::kIncrement) mutation.expires_at = {};
   return mutation;
 }
 
@@ -300,7 +281,6 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
     }
     case Kind::kCheck:  // only in a batch
     case Kind::kRule:
-    case Kind::kReplay:
       break;
   }
   return absl::InternalError("no such operation");
@@ -378,8 +358,7 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
     case Kind::kPublish:
       batch.Publish(mutation.key, mutation.value);
       return;
-    case Kind::kRule:  // MutationMaker makes neither
-    case Kind::kReplay:
+    case Kind::kRule:  // MutationMaker makes none
       return;
     case Kind::kCheck:
       if (mutation.version) {

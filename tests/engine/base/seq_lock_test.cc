@@ -16,11 +16,11 @@ TEST(SeqLock, AReaderNeverSeesPartsOfTwoValues) {
     for (uint64_t n = 1; n <= kStores; ++n) cell.Store({n, n, n, n});
   });
   for (uint64_t last = 0; last < kStores;) {
-    const auto value = cell.TryLoad();
-    if (!value) continue;
-    ASSERT_GE(value->front(), last);
-    last = value->front();
-    ASSERT_EQ(*value, (std::array{last, last, last, last}));
+    std::array<uint64_t, 4> value;
+    if (!cell.TryLoad(value)) continue;
+    ASSERT_GE(value.front(), last);
+    last = value.front();
+    ASSERT_EQ(value, (std::array{last, last, last, last}));
   }
 }
 

@@ -59,26 +59,6 @@ TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
   EXPECT_EQ(reclaimer.counts().delays.ended, 1u);
 }
 
-TEST(Reclaimer, WhatOwnsMuchMemoryIsDestroyedByDrain) {
-  Signal wakeup;
-  Reclaimer reclaimer(wakeup);
-  const auto counted = std::make_shared<int>(0);
-  std::vector<std::shared_ptr<int>> owner{counted};
-  reclaimer.FreeLater(owner, kBytes - 1);
-  EXPECT_EQ(owner.size(), 1u) << "not worth it";
-  reclaimer.FreeLater(owner, kBytes);
-  EXPECT_EQ(counted.use_count(), 2);
-  EXPECT_EQ(reclaimer.counts().waiting_bytes, kBytes);
-  EXPECT_EQ(reclaimer.counts().waiting, 0u) << "it is no value";
-  reclaimer.Drain();
-  EXPECT_EQ(counted.use_count(), 1);
-  EXPECT_EQ(reclaimer.counts().waiting_bytes, 0u);
-  reclaimer.Close();
-  owner = {counted};
-  reclaimer.FreeLater(owner, kBytes);
-  EXPECT_EQ(counted.use_count(), 1) << "there is no Drain() any more";
-}
-
 TEST(Reclaimer, AfterItIsClosedWhoeverGivesFrees) {
   auto wakeup = std::make_unique<Signal>();
   Reclaimer reclaimer(*wakeup);
@@ -117,20 +97,20 @@ TEST_F(CellReclaim, OnlyWhatTakesLongToFreeIsHandedOver) {
   EXPECT_GT(reclaimer_->counts().waiting_bytes, 100'000u);
 }
 
-TEST_F(CellReclaim, ADraftBecomesTheCellIfItHasTheSameExpiry) {
+TEST_F(CellReclaim, ADraftBecomesTheCellUnlessOnlyOneOfThemExpires) {
   const std::string value(100'000, 'v');
   const Cell::Content drafted{.key = "k", .value = value, .expires_at = {5000}};
   uint64_t given = 0;
   for (const WallTime expires_at :
        {WallTime{5000}, WallTime{6000}, WallTime{}}) {
-    const bool same = expires_at == drafted.expires_at;
+    const bool used = expires_at != WallTime{};
     CellDraft draft(drafted, reclaimer_);
     Cell::Content content = drafted;
     content.database = 3;
     content.version = 42;
     content.expires_at = expires_at;
     Cell* const cell = heap_.Make(content, &draft);
-    EXPECT_EQ(waiting(), given += same ? 0u : 1u) << "what was not used";
+    EXPECT_EQ(waiting(), given += used ? 0u : 1u) << "what was not used";
     EXPECT_EQ(cell->database(), 3u);
     EXPECT_EQ(cell->version(), 42u);
     EXPECT_EQ(cell->expires_at(), expires_at);
@@ -198,7 +178,7 @@ TEST_F(EngineReclaim, NoValueIsFreedByTheOneWhoDeletesOrReadsIt) {
   }
   for (const std::string& key : keys)
     deletes.push_back({.kind = Mutation::Kind::kDelete, .key = key});
-  ASSERT_TRUE(engine_->MutateMany(deletes, kForever).ok());
+  ASSERT_TRUE(MutateMany(*engine_, deletes, kForever).ok());
   engine_->DeleteExpired();  // what the housekeeper has not deleted yet
   AwaitFreed(kMany - kPinned);
   EXPECT_EQ(engine_->status().memory.freed_values, kMany - kPinned);

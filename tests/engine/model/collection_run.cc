@@ -1,7 +1,7 @@
 #include "tests/engine/model/collection_run.h"
 
 #include <algorithm>
-#include <deque>
+#include <optional>
 #include <utility>
 
 #include "tests/engine/engine_fixture.h"
@@ -93,7 +93,7 @@ void CollectionRun::Check(const std::string& what, const std::string& wrong) {
 
 void CollectionRun::CallOne() {
   Act act{Act::kCall, maker_.Next(clock_.Wall())};
-  act.result = engine_->Mutate(act.call.mutation(), kAtOnce);
+  act.result = Mutate(*engine_, act.call.mutation(), kAtOnce);
   if (absl::IsResourceExhausted(act.result.status()))
     return Judge({}, {}, act.result.status());
   Judge({act}, clock_.Wall(), act.result.ok() ? act.result->index : 0);
@@ -121,17 +121,16 @@ absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
                                                 TransactionBody then) {
   std::vector<KeyName> keys;
   for (const Act& act : acts) {
-    const RuleCall call = act.call.Decode();
-    keys.insert(keys.end(), call.keys.begin(), call.keys.end());
-    scope.all_keys |= call.rule != nullptr && call.rule->has(Rule::kAnyKey);
+    for (const KeyName& key : act.call.keys()) keys.push_back(key);
+    scope.all_keys |= act.call.has(Rule::kAnyKey);
   }
   scope.keys = keys;
   const auto body = [&](Transaction* t) {
     for (Act& act : acts) {
-      if (act.kind == Act::kCall) act.result = t->Mutate(act.call.mutation());
+      if (act.kind == Act::kCall) act.result = Mutate(*t, act.call.mutation());
       if (act.kind == Act::kFlush)
-        t->Flush({int{act.call.database}}).IgnoreError();
-      if (act.kind == Act::kSwap) t->SwapDatabases(0, 1).IgnoreError();
+        Flush(*t, {int{act.call.database}}).IgnoreError();
+      if (act.kind == Act::kSwap) SwapDatabases(*t, 0, 1).IgnoreError();
     }
     return then(t);
   };
@@ -154,14 +153,9 @@ void CollectionRun::Propose() {
   Engine* const replica = replica_.follower();
   if (replica == nullptr || replica->last_index() == 0) return;
   Acts acts = MakeActs(/*whole_databases=*/false);
-  std::deque<std::string> bytes;
-  std::vector<Mutation> proposal;
+  std::string proposal;
   const auto collect = [&](Transaction* t) {
-    t->ForEachProposed(/*with_effects=*/true, [&](Mutation each) {
-      each.key = bytes.emplace_back(each.key);
-      each.value = bytes.emplace_back(each.value);
-      proposal.push_back(each);
-    });
+    proposal = t->EncodeProposal();
     return absl::OkStatus();
   };
   const auto ran = Perform(acts, *replica,
@@ -170,11 +164,14 @@ void CollectionRun::Propose() {
   const WallTime ran_at = clock_.Wall();
   clock_.Advance(
       random_.Between(absl::Milliseconds(-50), absl::Milliseconds(50)));
-  const auto results =
-      engine_->MutateMany(proposal, kAtOnce, nullptr, replica->last_index());
-  if (!results.ok()) return Judge({}, {}, results.status());
+  internal::Request replay({.rule = internal::kBatchRule, .value = proposal},
+                           std::optional(ran_at.ms));
+  internal::Outcome outcome;
+  const auto index = engine_->Execute(replay.command(), outcome,
+                                      {.read_at = replica->last_index()});
+  if (!index.ok()) return Judge({}, {}, index.status());
   ++tally_["proposals"];
-  Judge(acts, ran_at, results->empty() ? 0 : results->back().index);
+  Judge(acts, ran_at, index);
 }
 
 void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
@@ -286,7 +283,7 @@ std::string CollectionRun::Compare(const Engine& replica) const {
 // Under its seed, pages are rarely in the shard of their head.
 void CollectionRun::WriteAnything(Engine& replica) {
   const absl::Status s =
-      replica.Mutate(maker_.Next(clock_.Wall()).mutation(), kAtOnce).status();
+      Mutate(replica, maker_.Next(clock_.Wall()).mutation(), kAtOnce).status();
   if (absl::IsDataLoss(s)) Check("replica", s.ToString());
   if (random_.Uniform(20) == 0) replica.DeleteExpired();
 }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/engine/model/model_replica.h"
+#include "tests/support/mutation.h"
 #include "tests/support/source_stream.h"
 
 namespace vigil::engine {
@@ -70,8 +71,8 @@ class ExternalReplicaRun final : private ModelReplica::Model {
     engine_->SetOptions(full);
     engine_->DeleteExpired();
     engine_->SetOptions(options_);
-    return engine_->Mutate({.key = "own"}, MonoTime{}).ok() ||
-                   engine_->Flush({0}, MonoTime{}).ok()
+    return Mutate(*engine_, {.key = "own"}, MonoTime{}).ok() ||
+                   Flush(*engine_, {0}, MonoTime{}).ok()
                ? "a client has written"
                : "";
   }

@@ -4,6 +4,23 @@
 
 namespace vigil::engine {
 
+namespace {
+
+Mutation WithoutWhatItsRuleLacks(Mutation m) {
+  using enum Mutation::Kind;
+  const auto is = [&](auto... kinds) { return ((m.kind == kinds) || ...); };
+  if (!is(kSet, kAppend, kSetRange, kRename)) m.value = {};
+  if (!is(kSet, kCheck, kDelete, kExpire)) m.version = {};
+  if (!is(kSet, kCheck) &&
+      !(is(kRename) && m.existence == Mutation::Existence::kAbsent))
+    m.existence = {};
+  if (!is(kSet)) m.want_previous = false;
+  if (is(kSet) && m.keep_expiry) m.expires_at = {};
+  return m;
+}
+
+}  // namespace
+
 std::string_view MutationMaker::Key() {
   const uint64_t number = random_.Uniform(24);
   switch (random_.Uniform(40)) {
@@ -85,8 +102,7 @@ Mutation MutationMaker::Next(int64_t now_ms) {
   mutation.key = Key();
   mutation.value = mutation.kind == Kind::kRename ? Key() : Keep(Value());
   if (mutation.kind == Kind::kPublish) return mutation;
-  // It would take the place of delta_float.
-  if (mutation.kind == Kind::kIncrementFloat) mutation.value = {};
+
   if (OneIn(4)) mutation.existence = Mutation::Existence::kPresent;
   if (OneIn(8)) mutation.existence = Mutation::Existence::kAbsent;
   if (OneIn(5)) {
@@ -107,7 +123,7 @@ Mutation MutationMaker::Next(int64_t now_ms) {
   mutation.offset =
       OneIn(12) ? random_.Next() >> random_.Uniform(64) : random_.Uniform(80);
   mutation.want_previous = OneIn(2);
-  return mutation;
+  return WithoutWhatItsRuleLacks(mutation);
 }
 
 }  // namespace vigil::engine

@@ -14,9 +14,9 @@
 #include <string_view>
 
 #include "engine/base/random.h"
-#include "engine/mutation/mutation.h"
 #include "engine/record/databases.h"
 #include "tests/engine/model/model_store.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 

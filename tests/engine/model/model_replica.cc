@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/engine/model/model_mutations.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 namespace {
@@ -138,9 +139,9 @@ void ModelReplica::Diverge() {
   for (uint64_t left = random_.Uniform(30); left > 0; --left)
     model_.WriteAnything(*engine_);
   if (random_.Uniform(8) == 0)
-    engine_
-        ->Flush({static_cast<int>(random_.Uniform(MutationMaker::kDatabases))},
-                MonoTime::InfiniteFuture())
+    Flush(*engine_,
+          {static_cast<int>(random_.Uniform(MutationMaker::kDatabases))},
+          MonoTime::InfiniteFuture())
         .IgnoreError();
   engine_->CloseGate();
   if (engine_->last_index() > before) DivergedAbove(before);

@@ -45,14 +45,18 @@ class EngineSubject final : public ModelTransaction::Subject {
 
   uint64_t VersionOf(uint64_t version) const override { return version; }
   absl::StatusOr<MutationResult> Mutate(const Mutation& mutation) override {
-    return t_.Mutate(mutation);
+    return engine::Mutate(t_, mutation);
   }
   absl::StatusOr<std::vector<MutationResult>> MutateMany(
       const std::vector<Mutation>& mutations) override {
-    return t_.MutateMany(mutations);
+    return engine::MutateMany(t_, mutations);
   }
-  absl::Status Flush(int database) override { return t_.Flush({database}); }
-  absl::Status Swap(int a, int b) override { return t_.SwapDatabases(a, b); }
+  absl::Status Flush(int database) override {
+    return engine::Flush(t_, {database});
+  }
+  absl::Status Swap(int a, int b) override {
+    return engine::SwapDatabases(t_, a, b);
+  }
   std::optional<Entry> Get(std::string_view key, int database) override {
     const auto view = t_.Get(key, database);
     if (!view) return std::nullopt;
@@ -176,42 +180,23 @@ std::string ModelRun::Compare(const Engine& replica) const {
 }
 
 void ModelRun::WriteAnything(Engine& replica) {
-  replica.Mutate(maker_.Next(now_ms()), kForever).IgnoreError();
+  engine::Mutate(replica, maker_.Next(now_ms()), kForever).IgnoreError();
 }
 
 // --- Writes
 
 void ModelRun::Mutate() {
-  Mutation mutation = maker_.Next(now_ms());
-  const uint64_t how = random_.Uniform(20);
-  if (how < 2) {  // engine.h has a shorter call for this
-    mutation = {
-        .kind = how == 0 ? Mutation::Kind::kSet : Mutation::Kind::kDelete,
-        .key = mutation.key,
-        .value = how == 0 ? mutation.value : std::string_view(),
-        .expires_at = mutation.expires_at};
-  }
-  const auto actual = how < 2 ? DoneShort(mutation) : Done(mutation);
+  const Mutation mutation = maker_.Next(now_ms());
+  const auto actual = Done(mutation);
   const ModelStore::Answer expected = model_.Mutate(mutation, now_ms());
   Check(Describe(mutation), CompareAnswer(actual, expected));
   ++(actual.ok() ? tally_.changes : tally_.refused);
 }
 
 ModelRun::Answer ModelRun::Done(const Mutation& mutation) {
-  auto result = engine_->Mutate(mutation, kForever);
+  auto result = engine::Mutate(*engine_, mutation, kForever);
   if (!result.ok()) return result.status();
   return std::vector<MutationResult>{*std::move(result)};
-}
-
-ModelRun::Answer ModelRun::DoneShort(const Mutation& mutation) {
-  const auto index = mutation.kind == Mutation::Kind::kSet
-                         ? engine_->Set(mutation.key, mutation.value,
-                                        mutation.expires_at, kForever)
-                         : engine_->Delete(mutation.key, kForever);
-  if (!index.ok()) return index.status();
-  MutationResult result{.applied = *index != 0};
-  result.index = *index;
-  return std::vector<MutationResult>{result};
 }
 
 void ModelRun::MutateMany() {
@@ -223,7 +208,7 @@ void ModelRun::MutateMany() {
     if (random_.Uniform(2) == 0) mutation.existence = {};
     if (random_.Uniform(2) == 0) mutation.version = {};
   }
-  const auto actual = engine_->MutateMany(mutations, kForever);
+  const auto actual = engine::MutateMany(*engine_, mutations, kForever);
   ModelStore::Answer expected = model_.MutateMany(mutations, now_ms());
   ++(actual.ok() ? tally_.changes : tally_.refused);
   if (expected.may_be_too_large && absl::IsInvalidArgument(actual.status())) {
@@ -322,7 +307,7 @@ void ModelRun::FlushDatabases() {
     if (random_.Uniform(2) == 0) databases.push_back(i);
   }
   if (databases.empty()) return;
-  const auto index = engine_->Flush(databases, kForever);
+  const auto index = engine::Flush(*engine_, databases, kForever);
   if (!index.ok()) return Check("flush", index.status().ToString());
   if (*index != model_.Flush(databases)) Check("flush", "wrong index");
 }
@@ -330,7 +315,7 @@ void ModelRun::FlushDatabases() {
 void ModelRun::SwapDatabases() {
   const int a = maker_.UnprotectedDatabase();
   const int b = maker_.UnprotectedDatabase();
-  const auto index = engine_->SwapDatabases(a, b, kForever);
+  const auto index = engine::SwapDatabases(*engine_, a, b, kForever);
   if (!index.ok()) return Check("swap", index.status().ToString());
   if (*index != model_.SwapDatabases(a, b)) Check("swap", "wrong index");
   scanning_.reset();  // its cursor now belongs to the other database
@@ -341,7 +326,7 @@ void ModelRun::SwapDatabases() {
 void ModelRun::MoveGate() {
   if (engine_->CloseGate() != model_.last_index()) Check("gate", "wrong end");
   const auto refused = Done(maker_.Next(now_ms()));
-  const auto flushed = engine_->Flush({0}, kForever);
+  const auto flushed = engine::Flush(*engine_, {0}, kForever);
   if (refused.ok() || !absl::IsFailedPrecondition(flushed.status()))
     Check("gate", "a write");
   std::vector<Engine::Marker> markers(random_.Uniform(3));

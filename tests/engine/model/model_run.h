@@ -84,7 +84,6 @@ class ModelRun final : public ModelReplica::Model {
 
   void Mutate();
   Answer Done(const Mutation& mutation);
-  Answer DoneShort(const Mutation& mutation);  // through Set or Delete
   void MutateMany();
   void Transact();
   void Watch();

@@ -129,13 +129,10 @@ StatusCode ModelStore::Validate(const Mutation& mutation) const {
   const auto bad_key = [&](std::string_view key) {
     return key.size() > limits_.key_bytes;
   };
-  const bool bad =
-      bad_key(mutation.key) ||
-      (mutation.kind == Mutation::Kind::kRename
-           ? bad_key(mutation.value)
-           : mutation.value.size() > limits_.value_bytes) ||
-      (mutation.kind == Mutation::Kind::kSetRange && !mutation.value.empty() &&
-       mutation.offset > limits_.value_bytes);
+  const bool bad = bad_key(mutation.key) ||
+                   (mutation.kind == Mutation::Kind::kRename
+                        ? bad_key(mutation.value)
+                        : mutation.value.size() > limits_.value_bytes);
   return bad ? StatusCode::kInvalidArgument : StatusCode::kOk;
 }
 
@@ -324,11 +321,7 @@ ModelStore::Answer ModelStore::MutateMany(
   }
   answer.may_be_too_large = BytesOf(effect, kEffectBytes) > bytes_max();
   const uint64_t index = Append(std::move(effect));
-  for (MutationResult& result : answer.results) {
-    result.index = index;
-    if (result.previous && result.previous->version == kVersionNotKnownYet)
-      result.previous->version = index;
-  }
+  for (MutationResult& result : answer.results) result.index = index;
   return answer;
 }
 

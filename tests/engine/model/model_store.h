@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/mutation/mutation.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 

@@ -12,6 +12,7 @@
 #include "tests/engine/model/collection_run.h"
 #include "tests/engine/model/external_replica_run.h"
 #include "tests/engine/model/model_run.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 namespace {
@@ -81,6 +82,13 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
   for (const Rule& rule : AllRules()) {
     if (rule.has(Rule::kWrites)) idle.emplace(rule.name);
   }
+  // MutationMaker and EngineModel call these.
+  for (const char* name :
+       {"batch", "publish", "database.flush", "database.swap", "key.check",
+        "key.delete", "key.expire", "key.rename", "string.set",
+        "string.increment", "string.increment_float", "string.append",
+        "string.set_range"})
+    idle.erase(name);
   ManualClock clock;
   const auto engine =
       *Engine::Open({.background = false}, nullptr, clock, nullptr);
@@ -90,7 +98,7 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
   for (int i = 0; i < 200'000 && !idle.empty(); ++i) {
     clock.Advance(absl::Milliseconds(10));
     const MadeCall call = maker.Next(clock.Wall());
-    const auto result = engine->Mutate(call.mutation(), MonoTime{});
+    const auto result = Mutate(*engine, call.mutation(), MonoTime{});
     if (result.ok() && result->applied) idle.erase(std::string(call.rule()));
   }
   EXPECT_EQ(idle, decltype(idle)());

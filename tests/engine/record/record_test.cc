@@ -150,7 +150,7 @@ std::string BatchOf(const std::vector<RecordView>& effects) {
   return value;
 }
 
-TEST(MutationBatch, EffectsComeBackInOrderWithTheBatchsIndex) {
+TEST(BatchRecord, EffectsComeBackInOrderWithTheBatchsIndex) {
   const std::string value =
       BatchOf({{RecordType::kSet, 0, {99}, "a", "one", 2},
                {RecordType::kDelete, 0, {}, "b", "", 0, Cause::kEvicted},
@@ -176,7 +176,7 @@ TEST(MutationBatch, EffectsComeBackInOrderWithTheBatchsIndex) {
   EXPECT_EQ(effects[2].key, "");
 }
 
-TEST(MutationBatch, ARecordThatIsNoneIsItsOwnOnlyEffect) {
+TEST(BatchRecord, ARecordThatIsNoneIsItsOwnOnlyEffect) {
   int visited = 0;
   ForEachEffect({.type = RecordType::kSet, .index = 4, .key = "k"},
                 [&](const RecordView& effect) {
@@ -186,7 +186,7 @@ TEST(MutationBatch, ARecordThatIsNoneIsItsOwnOnlyEffect) {
   EXPECT_EQ(visited, 1);
 }
 
-TEST(MutationBatch, ATornOrUnknownEffectIsDamage) {
+TEST(BatchRecord, ATornOrUnknownEffectIsDamage) {
   const std::string whole = BatchOf({{RecordType::kSet, 0, {99}, "a", "one"}});
   std::vector<std::string> broken = {
       BatchOf({{RecordType::kBatch, 0, {}, "a", "nested"}}),

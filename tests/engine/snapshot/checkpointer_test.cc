@@ -59,7 +59,7 @@ class CheckpointBesideWriters : public EngineTest {
   }
 
   void Delete(std::string_view key) {
-    EXPECT_TRUE(engine_->Delete(key, kForever).ok());
+    EXPECT_TRUE(DeleteKey(*engine_, key, kForever).ok());
   }
 
   // Calls write() in the middle of a checkpoint, at the end of which the
@@ -84,7 +84,8 @@ TEST_F(CheckpointBesideWriters,
 
 TEST_F(CheckpointBesideWriters, NorOneThatIsFlushedMeanwhile) {
   Set("k", "second");
-  CheckpointAndDie([this] { EXPECT_TRUE(engine_->Flush({0}, kForever).ok()); });
+  CheckpointAndDie(
+      [this] { EXPECT_TRUE(Flush(*engine_, {0}, kForever).ok()); });
   EXPECT_EQ(Get("k"), "(none)");
 }
 

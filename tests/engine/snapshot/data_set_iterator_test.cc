@@ -30,7 +30,7 @@ class SnapshotIteratorTest : public EngineTest {
   void Change(int keys) {
     for (int i = 0; i < keys; i += 3) Set("k" + std::to_string(i), "changed");
     for (int i = 1; i < keys; i += 7)
-      ASSERT_TRUE(engine_->Delete("k" + std::to_string(i), kForever).ok());
+      ASSERT_TRUE(DeleteKey(*engine_, "k" + std::to_string(i), kForever).ok());
     Set("new" + std::to_string(engine_->last_index()), "v");
   }
 
@@ -169,7 +169,7 @@ TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
   for (int i = 0; i < 4; ++i)
     Set("k" + std::to_string(i), std::string(10'000, 'b'));
   Set("k4", "short");
-  ASSERT_TRUE(engine_->Delete("k5", kForever).ok());
+  ASSERT_TRUE(DeleteKey(*engine_, "k5", kForever).ok());
   const uint64_t last = engine_->last_index();
   Content rest;
   TakeAll(*iterator, rest);

@@ -96,7 +96,9 @@ class EngineDiskBudget : public EngineTest {
     engine_ = *Engine::Open(options_, std::move(storage), clock_, nullptr);
     engine_->OpenGate({});
   }
-  absl::Status TrySet() { return engine_->Set("k", "v", {}, kAtOnce).status(); }
+  absl::Status TrySet() {
+    return SetKey(*engine_, "k", "v", {}, kAtOnce).status();
+  }
   void FillDisk() {
     storage_->full = true;
     Set("first", "v");
@@ -212,8 +214,8 @@ TEST_F(EngineDiskBudget, ALowVolumeAdmitsOnlyDeletionsUntilItHasRoom) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   EXPECT_TRUE(IsBackPressure(TrySet()));
   EXPECT_TRUE(absl::IsResourceExhausted(engine_->status().health));
-  EXPECT_TRUE(engine_->Delete("old", kAtOnce).ok());
-  EXPECT_TRUE(engine_->Flush({0}, kAtOnce).ok());
+  EXPECT_TRUE(DeleteKey(*engine_, "old", kAtOnce).ok());
+  EXPECT_TRUE(Flush(*engine_, {0}, kAtOnce).ok());
   storage_->low = false;
   Set("k", "goes on");
   EXPECT_TRUE(engine_->status().health.ok());
@@ -223,7 +225,7 @@ TEST_F(EngineDiskBudget, AFullDiskAdmitsNothingUntilItHasRoom) {
   OpenTight();
   FillDisk();
   EXPECT_THAT(TrySet().message(), ::testing::HasSubstr("no space"));
-  EXPECT_TRUE(IsBackPressure(engine_->Delete("first", kAtOnce).status()));
+  EXPECT_TRUE(IsBackPressure(DeleteKey(*engine_, "first", kAtOnce).status()));
   EXPECT_TRUE(engine_->health().ok());
   storage_->full = false;
   Set("k", "goes on");

@@ -16,6 +16,7 @@ class OperationTimerTest : public ::testing::Test {
   void Run(OperationKind kind, std::string_view key, absl::Duration takes) {
     OperationTimer timer(stats_, clock_, kind, 0, key);
     timer.set_value_bytes(3);
+    if (takes >= absl::Milliseconds(1)) timer.MayBeSlow();
     clock_.Advance(takes);
   }
 
@@ -23,15 +24,23 @@ class OperationTimerTest : public ::testing::Test {
   Stats stats_{absl::Milliseconds(10), 128};
 };
 
-TEST_F(OperationTimerTest, EveryWriteIsTimed) {
-  for (int i = 0; i < 1000; ++i) {
+TEST_F(OperationTimerTest, ShortWritesAreSampledAndLongOnesAllTimed) {
+  constexpr uint64_t kWrites = 10'000;
+  for (uint64_t i = 0; i < kWrites; ++i) {
     Run(OperationKind::kSet, "key", absl::Microseconds(5));
+    Run(OperationKind::kBatch, "", absl::Microseconds(5));
   }
-  EXPECT_EQ(stats_.operations.calls(OperationKind::kSet), 1000u);
-  const auto times = stats_.operations.times(OperationKind::kSet);
-  EXPECT_EQ(times.count, 1000u);
-  EXPECT_EQ(times.Mean(), absl::Microseconds(5));
-  EXPECT_EQ(stats_.operations.calls(OperationKind::kGet), 0u);
+  EXPECT_EQ(stats_.operations.calls(OperationKind::kSet), kWrites);
+  EXPECT_GT(stats_.operations.times(OperationKind::kSet).count, 0u);
+  EXPECT_LT(stats_.operations.times(OperationKind::kSet).count, kWrites / 10);
+  EXPECT_EQ(stats_.operations.times(OperationKind::kBatch).count, kWrites);
+}
+
+TEST_F(OperationTimerTest, BelowAMillisecondTheSlowLogSeesEveryWrite) {
+  stats_.SetSlowLog(absl::Microseconds(5), 128);
+  for (int i = 0; i < 100; ++i)
+    Run(OperationKind::kSet, "key", absl::Microseconds(5));
+  EXPECT_EQ(stats_.slow.entries().size(), 100u);
 }
 
 TEST_F(OperationTimerTest, EveryShortReadIsCountedAndASampleOfThemTimed) {
@@ -47,26 +56,26 @@ TEST_F(OperationTimerTest, EveryShortReadIsCountedAndASampleOfThemTimed) {
 }
 
 TEST_F(OperationTimerTest, TheStatusSaysWhatWasCalledAndHowLongItTook) {
-  Run(OperationKind::kSet, "key", absl::Milliseconds(20));
+  Run(OperationKind::kBatch, "", absl::Milliseconds(20));
   for (int i = 1; i < 4000; ++i)
-    Run(OperationKind::kSet, "key", absl::Microseconds(2));
+    Run(OperationKind::kBatch, "", absl::Microseconds(2));
   Run(OperationKind::kGetMany, "", absl::ZeroDuration());
 
   const std::vector<OperationStatus> called = stats_.operations.status();
   ASSERT_EQ(called.size(), 2u);
   EXPECT_EQ(called[0].name, "mget");
-  const OperationStatus& set = called[1];
-  EXPECT_EQ(set.name, "set");
-  EXPECT_EQ(set.calls, 4000u);
-  EXPECT_EQ(set.timed, 4000u);
-  EXPECT_NEAR(absl::ToDoubleMicroseconds(set.p99), 2, 0.1);
-  EXPECT_EQ(set.max, absl::Milliseconds(20));
-  ASSERT_EQ(set.buckets.size(), 2u);
-  EXPECT_EQ(set.buckets[0].count, 3999u);
-  EXPECT_GT(set.buckets[0].below, absl::Microseconds(2));
-  EXPECT_LE(set.buckets[0].below, absl::Microseconds(2.2));
-  EXPECT_EQ(set.buckets[1].count, 1u);
-  EXPECT_GT(set.buckets[1].below, absl::Milliseconds(20));
+  const OperationStatus& exec = called[1];
+  EXPECT_EQ(exec.name, "exec");
+  EXPECT_EQ(exec.calls, 4000u);
+  EXPECT_EQ(exec.timed, 4000u);
+  EXPECT_NEAR(absl::ToDoubleMicroseconds(exec.p99), 2, 0.1);
+  EXPECT_EQ(exec.max, absl::Milliseconds(20));
+  ASSERT_EQ(exec.buckets.size(), 2u);
+  EXPECT_EQ(exec.buckets[0].count, 3999u);
+  EXPECT_GT(exec.buckets[0].below, absl::Microseconds(2));
+  EXPECT_LE(exec.buckets[0].below, absl::Microseconds(2.2));
+  EXPECT_EQ(exec.buckets[1].count, 1u);
+  EXPECT_GT(exec.buckets[1].below, absl::Milliseconds(20));
 }
 
 TEST_F(OperationTimerTest, SlowOnesAreLoggedWithTheStartOfTheirKey) {

@@ -1,42 +1,78 @@
-// StoredPages: the cells of one collection in a map, for tests of the tree alone.
+// StoredPages: the cells of one collection, for tests of the tree alone.
 #ifndef VIGIL_TESTS_ENGINE_TREE_STORED_PAGES_H_
 #define VIGIL_TESTS_ENGINE_TREE_STORED_PAGES_H_
 
-#include <map>
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "engine/tree/pager.h"
+#include "engine/tree/pages.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "tests/support/workbench.h"
 
 namespace vigil::engine {
 
-struct StoredPages {
+class StoredPages {
+ public:
+  explicit StoredPages(size_t page_bytes_max = 64,
+                       size_t value_bytes_max = 1 << 20)
+      : bench_({.key_bytes_max = 0,
+                .value_bytes_max = value_bytes_max,
+                .page_bytes_max = page_bytes_max},
+               clock_) {}
+
   // One operation. What it has changed is stored, unless it fails.
-  absl::Status With(absl::FunctionRef<void(Pager&)> use) {
-    const auto lookup = [this](std::string_view key) -> Pager::StoredPage {
-      const auto found = pages.find(std::string(key));
-      return {found == pages.end() ? std::string_view() : found->second};
-    };
-    Pager pager(Head::Decode(head), lookup, page_bytes_max, /*new_salt=*/7);
-    pager.head.id = kId;
-    use(pager);
-    if (!pager.status().ok()) return pager.status();
-    pager.Finish();
-    head = pager.head.Encode();
-    for (auto& [number, page] : pager.dirty()) {
-      page.Materialize();
-      pages.erase(PageKey(kId, number));
-      if (number >= Head::kFirstPage && !page.bytes.empty())
-        pages[PageKey(kId, number)] = page.bytes;
-    }
-    return absl::OkStatus();
+  absl::Status With(absl::FunctionRef<void(Pages&, RuleRun&)> use) {
+    absl::Status status;
+    bench_.With([&](Workspace& workspace) {
+      OperationTimer timer = bench_.StartTimer();
+      RuleRun run(workspace, timer, /*seed=*/7);
+      Pages pages(run, workspace.Locate({"key"}), head);
+      pages.head.id = kId;
+      use(pages, run);
+      status = run.status();
+      if (!status.ok()) return false;
+      SmallBuffer<256> encoded;
+      pages.head.EncodeTo(encoded);
+      head = encoded.view();
+      return true;
+    });
+    return status;
   }
 
+  // Empty: there is no such page.
+  std::string Get(uint64_t number) {
+    std::string page;
+    WithPage(number, [&](Draft& draft, const KeyRef& key) {
+      page = draft.Read(key).value;
+    });
+    return page;
+  }
+  void Set(uint64_t number, std::string_view page) {
+    WithPage(number, [&](Draft& draft, const KeyRef& key) {
+      page.empty() ? draft.Delete(key) : draft.Put(key, page);
+    });
+  }
+  size_t size() const { return bench_.cells(); }
+
+  std::string head;
+
+ private:
   static constexpr uint64_t kId = 1;
-  size_t page_bytes_max = 64;
-  std::string head = {};
-  std::map<std::string, std::string> pages = {};
+
+  void WithPage(uint64_t number,
+                absl::FunctionRef<void(Draft&, const KeyRef&)> use) {
+    bench_.With([&](Workspace& workspace) {
+      use(workspace.draft(),
+          workspace.Locate(PageDatabaseOf(0), PageKey(kId, number)));
+      return true;
+    });
+  }
+
+  ManualClock clock_;
+  Workbench bench_;
 };
 
 }  // namespace vigil::engine

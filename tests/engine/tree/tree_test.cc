@@ -13,6 +13,7 @@
 #include "engine/base/reason.h"
 #include "engine/record/patch.h"
 #include "tests/engine/tree/stored_pages.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 namespace {
@@ -24,8 +25,8 @@ class TreeTest : public testing::TestWithParam<size_t> {
   static constexpr int kSteps = 3000;
 
   void With(TreeOrder order, absl::FunctionRef<void(Tree&)> use) {
-    const absl::Status status = stored_.With([&](Pager& pager) {
-      Tree tree(pager, 0, order);
+    const absl::Status status = stored_.With([&](Pages& pages, RuleRun&) {
+      Tree tree(pages, 0, order);
       use(tree);
     });
     ASSERT_TRUE(status.ok()) << status;
@@ -53,7 +54,7 @@ class TreeTest : public testing::TestWithParam<size_t> {
   }
   void ExpectNoPageStays(TreeOrder order) {
     With(order, [](Tree& tree) { tree.EraseRange(0, tree.size()); });
-    EXPECT_EQ(stored_.pages.size(), 0u);
+    EXPECT_EQ(stored_.size(), 0u);
     EXPECT_EQ(Head::Decode(stored_.head).page_bytes, 0u);
   }
 
@@ -63,16 +64,16 @@ class TreeTest : public testing::TestWithParam<size_t> {
 INSTANTIATE_TEST_SUITE_P(PageBytes, TreeTest, testing::Values(64, 256));
 
 // Or a STORE command would build all of a result that no record can hold.
-TEST(Pager, ATreeStopsGrowingFarBeyondTheSizeOfARecord) {
+TEST(Pages, ATreeStopsGrowingFarBeyondTheSizeOfARecord) {
   constexpr size_t kPageBytes = 64, kRecordBytes = 1024;
   for (const TreeOrder order : {TreeOrder::kKey, TreeOrder::kHash}) {
-    Pager pager(
-        {}, [](std::string_view) { return Pager::StoredPage{}; }, kPageBytes, 1,
-        kRecordBytes);
-    Tree tree(pager, 0, order);
-    for (int i = 0; i < 10'000; ++i) tree.Put(std::to_string(i), "value");
-    EXPECT_EQ(ReasonIn(pager.status()), Reason::kTooLarge);
-    EXPECT_LT(pager.dirty().size() * kPageBytes, 9 * kRecordBytes);
+    StoredPages stored(kPageBytes, kRecordBytes);
+    const absl::Status status = stored.With([&](Pages& pages, RuleRun& run) {
+      Tree tree(pages, 0, order);
+      for (int i = 0; i < 10'000; ++i) tree.Put(std::to_string(i), "value");
+      EXPECT_LT(run.draft().changes().size() * kPageBytes, 9 * kRecordBytes);
+    });
+    EXPECT_EQ(ReasonIn(status), Reason::kTooLarge);
   }
 }
 
@@ -153,9 +154,11 @@ TEST_P(TreeTest, AMissingPageFailsTheOperation) {
   With(TreeOrder::kRank, [&](Tree& tree) {
     for (int i = 0; i < 100; ++i) tree.Insert(0, Text());
   });
-  stored_.pages.erase(stored_.pages.begin());
+  uint64_t first = Head::kFirstPage;
+  while (stored_.Get(first).empty()) ++first;
+  stored_.Set(first, "");
   EXPECT_TRUE(absl::IsDataLoss(stored_.With(
-      [](Pager& pager) { Read(Tree(pager, 0, TreeOrder::kRank)); })));
+      [](Pages& pages, RuleRun&) { Read(Tree(pages, 0, TreeOrder::kRank)); })));
 }
 
 TEST_P(TreeTest, TheDifferenceOfTwoPagesTurnsOneIntoTheOther) {
@@ -165,16 +168,16 @@ TEST_P(TreeTest, TheDifferenceOfTwoPagesTurnsOneIntoTheOther) {
     for (uint64_t edits = random_.Uniform(3); edits > 0; --edits)
       next.replace(random_.Uniform(next.size() + 1), random_.Uniform(12),
                    Text());
-    std::string patch = Patch::Encode(1, {});
-    Patch::AppendDifference(page, next, patch);
+    std::string patch = EncodePatch(1, {});
+    std::string in_place = page;
+    Patch::ForEachDifference(in_place, next, [&](const Patch::Edit& edit) {
+      patch += Patch(EncodePatch(1, edit)).edits();
+      edit.ApplyTo(in_place);
+    });
+    ASSERT_EQ(in_place, next);
     ASSERT_TRUE(Patch::IsValid(patch));
     ASSERT_EQ(Patch(patch).SizeAfter(page.size()), next.size());
-    if (!Patch(patch).shrinks()) {
-      std::string in_place = page;
-      in_place.resize(next.size());
-      Patch(patch).WriteTo(in_place.data(), page.size());
-      ASSERT_EQ(in_place, next);
-    }
+
     Patch(patch).ApplyTo(page);
     ASSERT_EQ(page, next);
   }

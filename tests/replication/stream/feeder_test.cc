@@ -14,6 +14,7 @@
 #include "replication/stream/link_table.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "tests/support/mutation.h"
 #include "vigil/testing/in_process_transport.h"
 
 namespace vigil::replication {
@@ -127,8 +128,8 @@ class FeederTest : public ::testing::Test {
   ~FeederTest() override { EXPECT_TRUE(replica_->in_order()); }
 
   uint64_t Set(size_t bytes = 1) {
-    return *engine_->Set("key", std::string(bytes, 'v'), {},
-                         MonoTime::InfiniteFuture());
+    return *engine::SetKey(*engine_, "key", std::string(bytes, 'v'), {},
+                           MonoTime::InfiniteFuture());
   }
   bool PaceAfter(absl::Duration pause) {
     clock_.Advance(pause);
@@ -303,8 +304,8 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
                             std::move(storage), clock, nullptr);
   engine->OpenGate({});
   const auto set = [&](size_t bytes) {
-    return *engine->Set("key", std::string(bytes, 'v'), {},
-                        MonoTime::InfiniteFuture());
+    return *engine::SetKey(*engine, "key", std::string(bytes, 'v'), {},
+                           MonoTime::InfiniteFuture());
   };
   // There is room for one of these two in memory.
   uint64_t old = 0;

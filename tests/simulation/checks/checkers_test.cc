@@ -10,6 +10,7 @@
 #include "tests/simulation/checks/quorum_survival.h"
 #include "tests/simulation/checks/whole_batches.h"
 #include "tests/support/fakes/manual_clock.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::simulation {
 namespace {
@@ -79,10 +80,9 @@ TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {
       *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
   engine->OpenGate({});
   const auto set = [&](size_t account, int64_t more) {
-    EXPECT_TRUE(engine
-                    ->Set(WholeBatches::Accounts()[account],
-                          std::to_string(WholeBatches::kEach + more), {},
-                          MonoTime::InfiniteFuture())
+    EXPECT_TRUE(engine::SetKey(*engine, WholeBatches::Accounts()[account],
+                               std::to_string(WholeBatches::kEach + more), {},
+                               MonoTime::InfiniteFuture())
                     .ok());
     return WholeBatches::Check(*engine);
   };

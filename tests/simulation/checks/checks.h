@@ -239,7 +239,7 @@ class Checks {
     Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
     const bool epochs_lost = quorum_.LostAnEpoch(branch);
     Fail(transactions.Check(tree, branch, epochs_lost));
-    Fail(jobs.Check(applied, tree, branch,
+    Fail(jobs.Check(applied, tree, branch, epochs_lost,
                     [this](const Position& at) { return Excused(at); }));
     Fail(writes.Check(applied, branch, epochs_lost));
     Fail(writes.CheckRecords(applied, tree, branch));

@@ -6,12 +6,11 @@
 // that pop must have got the job, unless
 //
 //   - it has died, or no answer of the master has reached it, so that the outcome is unknown; or
-//   - the masters of two epochs have popped for it, and it got the other job: without a quorum,
-//     or from a record whose loss a takeover has reported.
+//   - the masters of two epochs have popped for it, and it got the other's answer: without a
+//     quorum, or from an epoch whose loss a takeover has reported.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_JOBS_H_
 
-#include <algorithm>
 #include <deque>
 #include <map>
 #include <set>
@@ -49,7 +48,7 @@ class DeliveredJobs {
   uint64_t delivered() const { return delivered_; }
 
   std::string Check(const std::vector<const Operation*>& applied,
-                    const LogTree& tree, const Branch& branch,
+                    const LogTree& tree, const Branch& branch, bool epochs_lost,
                     absl::FunctionRef<bool(const Position&)> excused) const {
     if (answers_.empty()) return {};
     const std::map<Position, std::string> taken = TakenIn(tree, branch);
@@ -58,14 +57,11 @@ class DeliveredJobs {
         continue;
       const Answer& got = answers_.at(op->value);
       const bool with_quorum = IsQuorum(got.receipt.reached);
+      const bool answered = !got.job.empty() || got.receipt.epoch != 0;
       const bool of_other_epoch =
-          !got.job.empty() && got.receipt.epoch != op->at.epoch.number;
-      const auto answer_is_excused = [&](const Operation* other) {
-        return Names(got.receipt, other->at) && excused(other->at);
-      };
+          answered && got.receipt.epoch != op->at.epoch.number;
       if (taken.contains(op->at) && taken.at(op->at) != got.job &&
-          (!of_other_epoch ||
-           (with_quorum && std::ranges::none_of(applied, answer_is_excused))))
+          (!of_other_epoch || (with_quorum && !epochs_lost)))
         return absl::StrCat("jobs: the job that was popped at ",
                             ToString(op->at), " has vanished");
       if (with_quorum && Names(got.receipt, op->at) && !branch.Holds(op->at) &&

@@ -15,26 +15,30 @@ Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
   if (command.kind == Command::Kind::kCall) {
-    const bool books = (*command.batch)[0].key == kBookProcedure;
+    const bool books =
+        engine::TupleReader(command.arguments).String() == kBookProcedure;
     op.kind = books ? Kind::kCollection : Kind::kAppend;
-    op.value = (*command.batch)[0].value;
-    op.key = (*command.batch)[1].key;
+    op.key = engine::TupleReader(command.more_keys).String();
+    op.value = command.value;
     return op;
   }
-  if (command.operation.kind == internal::Operation::Kind::kRule) {
+  const auto is = [&](Kind kind, const Command& by) {
+    op.kind = kind;
+    op.key = by.key.name;
+    op.value = by.value;
+  };
+  constexpr internal::RuleId kPublish = "publish", kAppend = "string.append";
+  if (command.rule == internal::kBatchRule) {
+    for (engine::TupleReader in(command.value); !in.done();) {
+      if (const auto each = in.Read<Command>(); each.rule == kPublish)
+        is(Kind::kTransaction, each);
+    }
+  } else if (command.rule == kPublish || command.rule == kAppend) {
+    is(command.rule == kPublish ? Kind::kPublish : Kind::kAppend, command);
+  } else {
     op.kind = Kind::kCollection;
-    op.value = command.operation.value;
-    return op;
+    op.value = NameOf(command);
   }
-  ForEachOperation(command, [&](const internal::Operation& each) {
-    const bool message = each.kind == internal::Operation::Kind::kPublish;
-    if (command.batch != nullptr && !message) return;
-    op.kind = command.batch != nullptr ? Kind::kTransaction
-              : message                ? Kind::kPublish
-                                       : Kind::kAppend;
-    op.key = each.key;
-    op.value = each.value;
-  });
   return op;
 }
 
@@ -54,6 +58,8 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
   Operation op = Described(*request.command);
   if (!op.value.empty() && written && written->ack.applied &&
       !attempt.reply.duplicate) {
+    if (op.kind == Operation::Kind::kAppend)
+      op.size = AppendedSize(request.command->kind, attempt.reply.outcome);
     OnApplied(std::move(op), *written);
   } else if ((op.kind == Operation::Kind::kTransaction ||
               op.kind == Operation::Kind::kCollection) &&
@@ -82,8 +88,7 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
 void ServePath::OnApplied(Operation op, const Written& written) {
   op.machine = with_.host.machine();
   op.at = {written.ack.epoch, written.ack.receipt.index};
-  if (op.kind == Operation::Kind::kAppend)
-    op.size = AppendedSize(written.outcome);
+
   with_.world.checks.OnServed(std::move(op), with_.member.branch());
   if (with_.world.profile.crash_one_in > 0 && with_.world.Bad(kCrash)) {
     with_.host.Post(with_.world.random.Between({}, absl::Milliseconds(5)),

@@ -13,15 +13,12 @@ TransactionPath::Run TransactionPath::RunBody(
   Run run;
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
-    const std::function<void(const Command&)> on_command;
-    TransactionImpl handle(*transaction, /*databases=*/16, on_command);
+    TransactionImpl handle(*transaction, /*leases=*/nullptr);
     run.verdict = call.Body(handle);
     given_up = !run.verdict.ok() && transaction->status().ok();
     if (mode == engine::TransactionScope::Mode::kPropose) {
-      transaction->ForEachProposed(/*with_effects=*/run.verdict.ok(),
-                                   [&](const engine::Mutation& each) {
-                                     run.proposal.Add(ProposedOperation(each));
-                                   });
+      run.commands = transaction->EncodeProposal();
+      run.now = handle.now();
     }
     return run.verdict;
   };
@@ -35,9 +32,9 @@ void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   Run run;
   absl::StatusOr<Written> written = with_.writes.writer().Apply(
       {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
-      [&](MonoTime deadline, uint64_t gate) {
-        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, deadline,
-                      gate);
+      [&](const Admitted& admitted) {
+        run = RunBody(*call, engine::TransactionScope::Mode::kWrite,
+                      admitted.deadline.at(), admitted.gate);
         return run.index;
       });
   if (absl::IsFailedPrecondition(written.status()))
@@ -70,29 +67,33 @@ void TransactionPath::Propose(const std::shared_ptr<Call>& call,
 
 void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
                               const Position& read_at) {
-  Command batch = Command::Of(
-      Command::Kind::kBatch,
-      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()},
-      &run.proposal);
-  batch.receipt = {.epoch = read_at.epoch.number, .index = read_at.index};
+  absl::StatusOr<Proposal> proposal =
+      Proposal{.commands = run.commands,
+               .now = run.now,
+               .point = {.epoch = read_at.epoch.number, .index = read_at.index},
+               .verdict = run.verdict,
+               .ack = call->ack};
+  internal::Request batch =
+      call->loop.BatchOf(proposal, call->deadline - with_.clock.Mono()).value();
   call->OnProposed(read_at);
-  with_.forwards.Write(batch, [this, call, verdict = run.verdict](
-                                  const absl::StatusOr<ForwardReply>& reply) {
-    if (absl::IsAborted(reply.status())) {
-      const absl::Duration left = call->deadline - with_.clock.Mono();
-      if (const auto late = call->loop.After({}, reply.status(), left))
-        return call->OnDone(*late);
-      return with_.host.Post(
-          call->loop.Pause(with_.world.random.Next()), [this, call] {
-            Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
-          });
-    }
-    if (!reply.ok()) return call->OnDone(reply.status());
-    // What has popped is handed over with a missed Ack, too.
-    if (!reply->status.ok()) return call->OnDone(reply->status);
-    if (!verdict.ok()) return call->OnDone(verdict);
-    call->OnDone(reply->receipt);
-  });
+  with_.forwards.Write(
+      batch.command(), [this, call, verdict = run.verdict](
+                           const absl::StatusOr<ForwardReply>& reply) {
+        if (absl::IsAborted(reply.status())) {
+          const absl::Duration left = call->deadline - with_.clock.Mono();
+          if (const auto late = call->loop.After({}, reply.status(), left))
+            return call->OnDone(*late);
+          return with_.host.Post(
+              call->loop.Pause(with_.world.random.Next()), [this, call] {
+                Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
+              });
+        }
+        if (!reply.ok()) return call->OnDone(reply.status());
+        // What has popped is handed over with a missed Ack, too.
+        if (!reply->status.ok()) return call->OnDone(reply->status);
+        if (!verdict.ok()) return call->OnDone(verdict);
+        call->OnDone(reply->receipt);
+      });
 }
 
 }  // namespace vigil::simulation

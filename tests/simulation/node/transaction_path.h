@@ -60,7 +60,8 @@ class TransactionPath {
   struct Run {
     absl::StatusOr<uint64_t> index = 0;  // of its record; 0: there is none
     absl::Status verdict;                // of the body
-    OperationList proposal;
+    std::string commands;                // of a proposal
+    absl::Time now;
   };
   Run RunBody(Call& call, engine::TransactionScope::Mode mode,
               MonoTime deadline, uint64_t gate = 0);

@@ -19,7 +19,10 @@ void WaitPath::Await(const engine::MadeCall& pop, const WaitStep& step,
   if (step.is_pause) return host_.Post(left, std::move(again));
   const uint64_t number = ++numbers_;
   Wait& wait = waits_[number] = {pop, std::move(again)};
-  const engine::RuleCall call = pop.Decode();
+  internal::Request request = engine::RequestOf(pop.mutation());
+  const internal::Command command = request.command();
+  engine::RuleCall call(command);
+  call.Decode({}).IgnoreError();
   wait.ticket = engine_.waiters()->Join(
       call.AwaitedKeys(), call.Queue(), step.since, [this, number, &wait] {
         if (!std::exchange(wait.woken, true))
@@ -29,8 +32,11 @@ void WaitPath::Await(const engine::MadeCall& pop, const WaitStep& step,
 }
 
 bool WaitPath::WouldAnswer(const Wait& wait) const {
-  const auto result = engine_.DryRun(wait.pop.mutation());
-  return result.ok() && !result->tuple.empty();
+  internal::Outcome outcome;
+  const auto ran =
+      engine_.Execute(engine::RequestOf(wait.pop.mutation()).command(), outcome,
+                      {.mode = engine::TransactionScope::Mode::kPropose});
+  return ran.ok() && !outcome.tuple.empty();
 }
 
 void WaitPath::Look(uint64_t number) {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "vigil/internal/write/expiry.h"
 #include "vigil/types/list.h"
 
 namespace vigil::simulation {
@@ -34,21 +33,14 @@ absl::StatusOr<std::string> BookInProcedure(Transaction& transaction,
 
 }  // namespace
 
-uint64_t AppendedSize(const Outcome& outcome) {
-  if (outcome.tuple.empty()) return outcome.first.size;
-  return std::stoull(ProcedureAnswer::Decode(outcome.tuple).result.value());
+uint64_t AppendedSize(Command::Kind kind, std::string_view tuple) {
+  if (kind != Command::Kind::kCall || tuple.empty())
+    return engine::TupleReader(tuple).Read<OperationResult>().size;
+  return std::stoull(ProcedureAnswer::Decode(tuple).result.value());
 }
 
-internal::Operation OperationOf(const engine::Mutation& from) {
-  return {.kind = static_cast<internal::Operation::Kind>(from.kind),
-          .key = from.key,
-          .value = from.value,
-          .expires_at = ToTime(from.expires_at),
-          .when = static_cast<When>(from.existence),
-          .if_version = from.version,
-          .delta = from.delta,
-          .max = from.max,
-          .offset = from.offset};
+std::string NameOf(const Command& command) {
+  return std::to_string(command.rule.number).append(command.arguments);
 }
 
 WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
@@ -71,20 +63,23 @@ absl::Status WritePath::Write(
     absl::Span<const engine::Mutation> mutations, Ack ack,
     absl::Duration timeout, const std::function<void(const Applied&)>& applied,
     AckQueue::Done done) {
-  OperationList batch;
-  for (const engine::Mutation& each : mutations) batch.Add(OperationOf(each));
-  const WriteOptions options{.ack = ack, .timeout = timeout};
-  const absl::StatusOr<Written> written = writer_.Apply(
-      batch.size() == 1 ? Command::Of(batch[0], options)
-                        : Command::Of(Command::Kind::kBatch, options, &batch),
-      {});
+  const bool is_batch = mutations.size() > 1;
+  const std::string commands = is_batch ? engine::CommandsOf(mutations) : "";
+  internal::Request request =
+      is_batch
+          ? internal::Request({.rule = internal::kBatchRule, .value = commands})
+          : engine::RequestOf(mutations[0]);
+  Command& command = request.command();
+  command.ack = ack;
+  command.timeout = timeout;
+  Outcome outcome;
+  const absl::StatusOr<Written> written = writer_.Apply(command, {}, outcome);
   if (!written.ok()) return written.status();
-  const OperationResult& first = written->outcome.first;
-  applied({.epoch = written->ack.epoch,
-           .result = {
-               .index = written->ack.applied ? written->ack.receipt.index : 0,
-               .integer = first.integer,
-               .size = first.size}});
+  engine::TupleReader in(outcome.tuple.view());
+  engine::MutationResult first =
+      engine::ResultOf(mutations[0], is_batch ? in.String() : in.rest());
+  first.index = written->ack.applied ? written->ack.receipt.index : 0;
+  applied({.epoch = written->ack.epoch, .result = first});
   Await(*written, std::move(done));
   return absl::OkStatus();
 }
@@ -92,8 +87,8 @@ absl::Status WritePath::Write(
 void WritePath::Await(const Written& written, AckQueue::Done done) {
   disk_.OnAppended();
   if (written.ack.reached()) return done(AnswerOf(written.ack));
-  queue_.Add(written.ack, written.deadline, std::move(done));
-  host_.Post(written.deadline - clock_.Mono(), [this] { Advance(); });
+  queue_.Add(written.ack, written.deadline.at(), std::move(done));
+  host_.Post(written.deadline.at() - clock_.Mono(), [this] { Advance(); });
   Advance();
 }
 

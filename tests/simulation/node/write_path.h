@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
@@ -16,14 +18,15 @@
 #include "tests/simulation/node/member.h"
 #include "tests/simulation/world/fault_profile.h"
 #include "tests/simulation/world/node_clock.h"
+#include "tests/support/mutation.h"
 #include "vigil/internal/write/ack_queue.h"
 #include "vigil/internal/write/replication_port.h"
 #include "vigil/internal/write/writer.h"
 
 namespace vigil::simulation {
 
-// Converts only what the clients use.
-internal::Operation OperationOf(const engine::Mutation& from);
+// By which the checks know a call on a collection.
+std::string NameOf(const Command& command);
 
 // Every node has this procedure. It appends its argument to its key.
 inline constexpr char kAppendProcedure[] = "append";
@@ -31,7 +34,7 @@ inline constexpr char kAppendProcedure[] = "append";
 // it stores its argument in its second key.
 inline constexpr char kBookProcedure[] = "book";
 // The new size of the value, after kAppendProcedure or a plain Append.
-uint64_t AppendedSize(const Outcome& outcome);
+uint64_t AppendedSize(Command::Kind kind, std::string_view tuple);
 
 class WritePath final : private ReplicationPort {
  public:

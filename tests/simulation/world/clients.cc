@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/world/ledger_update.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
 
 namespace vigil::simulation {
@@ -254,22 +253,21 @@ void Clients::WriteAnywhere() {
   const std::string value = absl::StrCat("v", ++written_, ";");
   world_.checks.once.OnSent(value, world_.scheduler.now());
   const Ack ack = AnyAck();
-  const internal::ProcedureCall call(kAppendProcedure, {key}, value,
-                                     {.ack = ack, .timeout = kLongTimeout});
+  const WriteOptions options{.ack = ack, .timeout = kLongTimeout};
+  internal::Request request =
+      kind >= 6   ? internal::CallRequest(kAppendProcedure, {key}, value,
+                                          {.ack = ack, .timeout = kLongTimeout})
+      : publishes ? internal::PublishRequest(key, value, options)
+                  : internal::AppendRequest(key, value, options);
   process.forwards().Write(
-      kind >= 6
-          ? call.command
-          : Command::Of(publishes ? internal::Operation::Publish(key, value)
-                                  : internal::Operation::Append(key, value),
-                        {.ack = ack, .timeout = kLongTimeout}),
-      [this, value](const absl::StatusOr<ForwardReply>& reply) {
+      request.command(), [this, value, sent = request.command().kind](
+                             const absl::StatusOr<ForwardReply>& reply) {
         Checks& checks = world_.checks;
         if (!reply.ok()) {
           return checks.Fail(checks.once.OnError(value, reply.status(),
                                                  ReceiptOf(reply.status())));
         }
-        const auto outcome = DecodeOutcome(reply->outcome);
-        const uint64_t size = outcome.ok() ? AppendedSize(*outcome) : 0;
+        const uint64_t size = AppendedSize(sent, reply->outcome);
         checks.Fail(checks.once.OnDone(value, reply->receipt, size,
                                        world_.scheduler.now()));
       });

@@ -18,10 +18,10 @@
 #include <string>
 #include <vector>
 
-#include "engine/mutation/mutation.h"
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/operation.h"
 #include "tests/simulation/world/world.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::simulation {
 

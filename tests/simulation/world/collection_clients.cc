@@ -4,7 +4,6 @@
 
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
 
 namespace vigil::simulation {
@@ -19,13 +18,23 @@ engine::MadeCall CallOnJobs(std::string_view rule,
   return call;
 }
 
+absl::StatusOr<Outcome> Concluded(const Command& command,
+                                  const absl::StatusOr<Receipt>& receipt,
+                                  Outcome outcome) {
+  if (absl::Status s = Conclude(command, receipt, outcome); !s.ok()) return s;
+  return outcome;
+}
+
 // As in vigil/internal/forward/forwarder.cc.
-absl::StatusOr<internal::Outcome> ForwardedOutcome(
-    Command::Kind kind, const absl::StatusOr<ForwardReply>& reply) {
+absl::StatusOr<Outcome> ForwardedOutcome(
+    const Command& command, const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();
   absl::StatusOr<Receipt> receipt = reply->receipt;
   if (!reply->status.ok()) receipt = reply->status;
-  return Conclude(kind, DecodeOutcome(reply->outcome).value(), receipt);
+  Outcome outcome;
+  outcome.tuple.assign(reply->outcome);
+  outcome.popped = reply->popped;
+  return Concluded(command, receipt, std::move(outcome));
 }
 
 constexpr auto kIgnoreAnswer = [](const auto&) {};
@@ -63,12 +72,14 @@ void CollectionClients::Act(Process& process) {
   if (kind > 30 && !call.rule().empty())
     return Execute(process, Numbered(call), kIgnoreAnswer);
   // These have no room for a number, so they are not forwarded.
-  const Command command = kind > 30 ? CommandOf(call)
-                                    : Command::Of(Command::Kind::kFlushDatabase,
-                                                  {.database = call.database});
+  const auto command = kind > 30
+                           ? CommandOf(call)
+                           : CopyCommand(internal::FlushRequest(
+                                             false, {.database = call.database})
+                                             .command());
   for (const auto& each : processes_) {
     if (each->alive() && !each->paused())
-      ExecuteHere(*each, command, std::to_string(++numbers_), kIgnoreAnswer);
+      ExecuteHere(*each, *command, std::to_string(++numbers_), kIgnoreAnswer);
   }
 }
 
@@ -91,10 +102,11 @@ void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
     if (!process.alive()) return;
     DeliveredJobs::Answer got;
     if (answer.ok()) {
-      engine::TupleReader jobs(answer->tuple);
-      if (jobs.More()) got = {std::string(jobs.String()), answer->receipt};
+      engine::TupleReader jobs(answer->tuple.view());
+      got = {std::string(jobs.More() ? jobs.String() : ""), answer->receipt};
     }
-    world_.checks.jobs.OnAnswered(pop.value, got);
+    world_.checks.jobs.OnAnswered(
+        NameOf(engine::RequestOf(pop.mutation()).command()), got);
     if (const auto step = loop.After(answer, process.clock().Mono()))
       process.waits().Await(pop, *step,
                             [this, &process, loop] { Consume(process, loop); });
@@ -105,15 +117,16 @@ void CollectionClients::Book(Process& process) {
   const auto [jobs, database] = DeliveredJobs::kQueue;
   const std::string booking = "booking " + std::to_string(++numbers_);
   const WriteOptions options = AnyOptions();
-  const internal::ProcedureCall call(
+  internal::Request call = internal::CallRequest(
       kBookProcedure, {{jobs, database}, {DeliveredJobs::kBooking, database}},
       booking, {.ack = options.ack, .timeout = options.timeout});
-  Execute(process, call.command, booking,
+  Execute(process, call.command(), booking,
           [this, &process, booking](const Answer& answer) {
             if (!process.alive()) return;
             DeliveredJobs::Answer got{
                 UnconfirmedResultOf(answer.status()).value_or("")};
-            if (answer.ok()) got = {answer->tuple, answer->receipt};
+            if (answer.ok())
+              got = {answer->As<CallResult>().value, answer->receipt};
             world_.checks.jobs.OnAnswered(booking, got);
           });
 }
@@ -130,29 +143,34 @@ WriteOptions CollectionClients::AnyOptions() {
               world_.random.Between(absl::Milliseconds(20), absl::Seconds(1))};
 }
 
-Command CollectionClients::CommandOf(const engine::MadeCall& call) {
-  WriteOptions options = AnyOptions();
-  options.database = call.database;
-  return Command::Of(OperationOf(call.mutation()), options);
+std::shared_ptr<const Command> CollectionClients::CommandOf(
+    const engine::MadeCall& call) {
+  const WriteOptions options = AnyOptions();
+  internal::Request request = engine::RequestOf(call.mutation());
+  Command command = request.command();
+  command.ack = options.ack;
+  command.timeout = options.timeout;
+  return CopyCommand(command);
 }
 
 void CollectionClients::Execute(Process& process, const Command& command,
                                 const std::string& name, const Done& done) {
   if (ExecuteHere(process, command, name, done)) return;
   process.forwards().Write(
-      command, [this, name, done, kind = command.kind](const auto& reply) {
+      command, [this, name, done, command](const auto& reply) {
         if (absl::IsDataLoss(reply.status()))
           world_.checks.Fail("2: " + reply.status().ToString());
         if (absl::IsDeadlineExceeded(reply.status()))
           world_.checks.jobs.OnUnanswered(name);
-        done(ForwardedOutcome(kind, reply));
+        done(ForwardedOutcome(command, reply));
       });
 }
 
 bool CollectionClients::ExecuteHere(Process& process, const Command& command,
                                     const std::string& name, const Done& done) {
+  Outcome outcome;
   const absl::StatusOr<Written> written =
-      process.writes().writer().Apply(command, {});
+      process.writes().writer().Apply(command, {}, outcome);
   if (absl::IsFailedPrecondition(written.status())) return false;
   if (!written.ok()) {
     done(written.status());
@@ -167,14 +185,12 @@ bool CollectionClients::ExecuteHere(Process& process, const Command& command,
                             .at = at},
                            process.member().branch());
   }
-  process.writes().Await(
-      *written, [this, at, applied, done, kind = command.kind,
-                 outcome = written->outcome](
-                    const absl::StatusOr<Receipt>& receipt) mutable {
-        if (applied && receipt.ok() && IsQuorum(receipt->reached))
-          world_.checks.OnToldAsCommitted(at, at.epoch);
-        done(Conclude(kind, std::move(outcome), receipt));
-      });
+  process.writes().Await(*written, [this, at, applied, done, command, outcome](
+                                       const absl::StatusOr<Receipt>& receipt) {
+    if (applied && receipt.ok() && IsQuorum(receipt->reached))
+      world_.checks.OnToldAsCommitted(at, at.epoch);
+    done(Concluded(command, receipt, outcome));
+  });
   return true;
 }
 

@@ -40,13 +40,14 @@ class CollectionClients {
   // Appends a number that the rule does not read. The checks know a write by its bytes.
   engine::MadeCall Numbered(engine::MadeCall call);
   WriteOptions AnyOptions();
-  Command CommandOf(const engine::MadeCall& call);
+  std::shared_ptr<const Command> CommandOf(const engine::MadeCall& call);
   // As CommandExecutor does: here, or else forwarded.
   void Execute(Process& process, const Command& command,
                const std::string& name, const Done& done);
   void Execute(Process& process, const engine::MadeCall& rule,
                const Done& done) {
-    Execute(process, CommandOf(rule), rule.value, done);
+    const auto command = CommandOf(rule);
+    Execute(process, *command, NameOf(*command), done);
   }
   // False: this node is not the master.
   bool ExecuteHere(Process& process, const Command& command,

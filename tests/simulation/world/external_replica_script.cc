@@ -11,8 +11,8 @@ using engine::SourceStream;
 void ApplySourceCommand(Process& node) {
   const auto written = node.writes().writer().Apply(
       {.ack = Ack::kMemory}, {.from_source = true},
-      [&](MonoTime, uint64_t gate) {
-        return SourceStream::Advance(node.engine(), gate);
+      [&](const Admitted& admitted) {
+        return SourceStream::Advance(node.engine(), admitted.gate);
       });
   if (written.ok()) node.writes().Await(*written, [](const auto&) {});
 }

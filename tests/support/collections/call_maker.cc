@@ -21,14 +21,14 @@ struct CallForm {
 constexpr uint64_t kWeightMax = 12;
 
 constexpr CallForm kCallForms[] = {
-    {"hash.set", "h", "[nv]rr0", 8},
-    {"hash.set", "h", "[nv]r01t", 3},
+    {"hash.set", "h", "(rr00)[nv]", 8},
+    {"hash.set", "h", "1r01t0[nv]", 3},
     {"hash.remove", "h", "[n]", 3},
     {"hash.increment", "h", "ni"},
     {"hash.increment_float", "h", "ns"},
     {"hash.increment_decimal", "h", "nv"},
-    {"hash.expire", "h", "1t0[n]", 3},
-    {"hash.expire", "h", "btc[n]"},
+    {"hash.expire", "h", "01t0[n]", 3},
+    {"hash.expire", "h", "c(t)(t)[n]"},
     {"hash.delete_expired", "h", ""},
     {"hash.get", "h", "n"},
     {"hash.size", "h", ""},
@@ -87,11 +87,13 @@ constexpr CallForm kCallForms[] = {
     {"group.claim_idle", "x", "ggib00c"},
 
     {"key.copy", "hh", "bb"},
+    {"key.delete_many", "***", ""},
+    {"key.persist", "*", "00000"},
     {"key.copy", "**", "bb"},
     {"sort.store", "*l", "00cmb1"},
     {"sort.store_joined", "sl", "(w)[w]0cb1"},
     {"string.get_and_delete", "b", ""},
-    {"string.get_and_expire", "b", "b1t"},
+    {"string.get_and_expire", "b", "(t)0"},
     {"string.increment_decimal", "b", "v"},
     {"bitmap.set", "b", "ob"},
     {"bitmap.and", "bbb", ""},
@@ -105,15 +107,24 @@ constexpr CallForm kCallForms[] = {
 
 }  // namespace
 
-RuleCall MadeCall::Decode() const {
-  if (kind == Mutation::Kind::kRule)
-    return RuleCall::Of(mutation(),
-                        {.key_bytes_max = SIZE_MAX, .databases = kDatabasesMax})
-        .value();
-  RuleCall call;
-  call.keys.push_back({key, database});
-  if (kind == Mutation::Kind::kRename) call.keys.push_back({value, database});
-  return call;
+std::vector<KeyName> MadeCall::keys() const {
+  std::vector<KeyName> keys = {{key, database}};
+  if (kind == Mutation::Kind::kRename) keys.push_back({value, database});
+  if (kind != Mutation::Kind::kRule) return keys;
+  TupleReader in(value);
+  for (in.String(); in.More();) keys.push_back({in.String(), in.Read<int>()});
+  return keys;
+}
+
+std::string_view MadeCall::arguments() const {
+  TupleReader in(value);
+  for (in.String(); in.More();) in.String(), in.Integer();
+  return in.rest();
+}
+
+bool MadeCall::has(Rule::Flags flags) const {
+  const Rule* const found = FindRule(internal::RuleId::Of(rule()));
+  return found != nullptr && found->has(flags);
 }
 
 std::string MadeCall::Text() const {
@@ -169,7 +180,7 @@ std::string CallMaker::Key(char kind) {
   return {kind, OneIn(3) ? '1' : '0'};
 }
 
-void CallMaker::Expand(std::string_view form, TupleWriter& out) {
+void CallMaker::Expand(std::string_view form, Writer& out) {
   for (size_t i = 0; i < form.size(); ++i) {
     if (form[i] != '[' && form[i] != '(') {
       AddArgument(form[i], out);
@@ -188,7 +199,7 @@ void CallMaker::Expand(std::string_view form, TupleWriter& out) {
   }
 }
 
-void CallMaker::AddArgument(char letter, TupleWriter& out) {
+void CallMaker::AddArgument(char letter, Writer& out) {
   switch (letter) {
     case '0':
     case 'a':  // no id, so the clock gives one

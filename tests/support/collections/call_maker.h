@@ -7,11 +7,12 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "engine/base/coding.h"
 #include "engine/base/random.h"
-#include "engine/mutation/mutation.h"
-#include "engine/record/tuple.h"
 #include "engine/types/rule.h"
+#include "tests/support/mutation.h"
 
 namespace vigil::engine {
 
@@ -26,8 +27,10 @@ struct MadeCall {
             .value = value,
             .expires_at = expires_at};
   }
-  // If it is no rule, only the keys are set.
-  RuleCall Decode() const;
+  // These two refer to this call.
+  std::vector<KeyName> keys() const;
+  std::string_view arguments() const;  // REQUIRES: it is a rule
+  bool has(Rule::Flags flags) const;   // false if it is no rule
   std::string Text() const;
   // Empty: it is no rule.
   std::string_view rule() const {
@@ -55,10 +58,12 @@ class CallMaker {
   void FavourAType();
 
  private:
+  using Writer = TupleWriter<std::string>;
+
   uint8_t Database() { return databases_[OneIn(8)]; }
   std::string Key(char kind);
-  void Expand(std::string_view form, TupleWriter& out);
-  void AddArgument(char letter, TupleWriter& out);
+  void Expand(std::string_view form, Writer& out);
+  void AddArgument(char letter, Writer& out);
   bool OneIn(uint64_t n) { return random_.Uniform(n) == 0; }
   int64_t Between(int64_t low, int64_t high) {
     return low + static_cast<int64_t>(

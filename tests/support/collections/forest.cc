@@ -85,8 +85,8 @@ class ForestWalk {
   // --- Pages
 
   const RawCell* Reach(uint64_t number) {
-    const auto found =
-        cells_.find({PageDatabaseOf(key_->first), PageKey(head_.id, number)});
+    const auto found = cells_.find(
+        PlainKey(PageDatabaseOf(key_->first), PageKey(head_.id, number)));
     const bool good =
         Expect(found != cells_.end(), "a page is missing") &&
         Expect(reached_.insert(&found->second).second,
@@ -151,9 +151,11 @@ class ForestWalk {
       if (entry.overflow != 0) entry.value = Page(entry.overflow).substr(1);
       all.push_back({std::string(entry.key), std::string(entry.value)});
       if (order == TreeOrder::kRank) continue;
-      const std::string place = order == TreeOrder::kHash
-                                    ? HashOrderKey(entry.key, head_.salt)
-                                    : all.back().name;
+      char cursor[kCursorBytes];
+      const std::string_view place =
+          order == TreeOrder::kHash
+              ? HashOrderKey(CursorOfKey(entry.key, head_.salt), cursor)
+              : entry.key;
       Expect(place >= bounds.low && (!bounds.high || place < *bounds.high),
              "a key is beyond a separator");
     }

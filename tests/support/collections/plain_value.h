@@ -14,7 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
-#include "engine/record/tuple.h"
+#include "engine/base/coding.h"
 #include "engine/types/stream/entry_id.h"
 #include "vigil/operation.h"
 

@@ -16,11 +16,14 @@ struct ReferenceCall {
     return found == nullptr || IsOver(found->expires_at, now) ? nullptr : found;
   }
   void HashSet() {
+    const bool has_options = in.More();
+    const bool only_if_absent = has_options && in.Bool();
+    const bool keep_ttl = has_options && in.Bool();
+    const WallTime expires_at{has_options && in.More() ? now.ms + in.Integer()
+                                                       : 0};
+    known = !has_options || !in.More();  // a point in time
     std::vector<PlainElement> fields;
-    while (in.More()) fields.push_back({Text(), Text()});
-    const bool only_if_absent = in.Bool();
-    const bool keep_ttl = in.Bool();
-    const WallTime expires_at{in.More() ? now.ms + in.Integer() : 0};
+    while (known && in.More()) fields.push_back({Text(), Text()});
     if (!fields.empty() && CountLive() == 0) value.expires_at = {};
     int added = 0;
     for (PlainElement& field : fields) {
@@ -33,9 +36,9 @@ struct ReferenceCall {
     out.Add(added);
   }
   void HashExpire() {
-    const bool from_now = in.Bool();
+    known = in.Read<ExpireIf>() == ExpireIf::kAlways && in.More();
     const WallTime at{now.ms + in.Integer()};
-    known = from_now && in.Integer() == 0;
+    known &= !in.More();
     while (known && in.More()) {
       PlainElement* const field = Live(in.String());
       if (field != nullptr) field->expires_at = at;
@@ -167,7 +170,7 @@ struct ReferenceCall {
     known = known && id.ms == 1;
     value.last_id = id;
     value.Put({id.Text(), ReadEntryFields(in)});
-    id.WriteTo(out);
+    out.Add(id.ms, id.sequence);
   }
   void StreamRemove() {
     int removed = 0;
@@ -217,7 +220,7 @@ struct ReferenceCall {
   WallTime now;
   std::vector<PlainElement>& all = value.elements;
   std::string result = {};
-  TupleWriter out{result};
+  TupleWriter<std::string> out{result};
   bool known = true;
 };
 
@@ -268,25 +271,23 @@ bool ReferenceStore::Predicts(const MadeCall& call) {
 
 std::optional<ReferenceStore::Answer> ReferenceStore::Do(
     const MadeCall& call, WallTime now, std::string_view drawn) {
-  const RuleCall decoded = call.Decode();
+  const std::vector<KeyName> keys = call.keys();
   const auto forget = [&] {
-    for (const KeyName& key : decoded.keys)
-      unknown_.emplace(key.database, key.name);
+    for (const KeyName& key : keys) unknown_.emplace(key.database, key.name);
     return std::nullopt;
   };
-  for (const KeyName& key : decoded.keys) {
+  for (const KeyName& key : keys) {
     if (unknown_.contains(PlainKey(key.database, key.name))) return forget();
   }
-  if (decoded.rule == nullptr) return DoToKey(call, now);
+  if (call.rule().empty()) return DoToKey(call, now);
   const auto rule =
       std::ranges::find(kReferenceRules, call.rule(), &ReferenceRule::name);
-  if (rule == std::end(kReferenceRules) || decoded.keys.size() > 1)
-    return forget();
+  if (rule == std::end(kReferenceRules) || keys.size() > 1) return forget();
 
   const auto [place, is_new] =
       values_.try_emplace({call.database, call.key}, PlainValue{rule->type});
   if (place->second.type != rule->type) return Answer(WrongTypeError());
-  ReferenceCall run{call.key, place->second, TupleReader(decoded.arguments),
+  ReferenceCall run{call.key, place->second, TupleReader(call.arguments()),
                     TupleReader(drawn), now};
   (run.*rule->run)();
   if (run.all.empty() && (is_new || rule->type != ValueType::kStream))

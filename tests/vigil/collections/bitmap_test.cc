@@ -2,7 +2,8 @@
 
 #include <string>
 
-#include "engine/types/invocation.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "tests/support/workbench.h"
 #include "tests/vigil/collections/private_store.h"
 
 namespace vigil {
@@ -30,61 +31,61 @@ TEST_F(Bitmaps, ABadFieldChangesNothing) {
   EXPECT_EQ(*bitmap.Find(false), 0u);
 }
 
-// One transaction, whose batch shows what is copied and logged.
-class LargeBitmap : public testing::Test,
-                    public WriteCommands,
-                    engine::RuleStore {
+// One transaction, whose draft shows what is copied and logged.
+class LargeBitmap : public testing::Test, public WriteCommands {
  protected:
-  engine::MutationBatch batch_;
+  static constexpr size_t kBytes = 12 << 20;
+
+  void InATransaction(absl::FunctionRef<void(engine::Draft&)> body) {
+    bench_.With([](engine::Workspace& workspace) {
+      for (const char* key : {"a", "b"})
+        workspace.draft().Put(workspace.Locate({key}), std::string(kBytes, 0));
+      return true;
+    });
+    bench_.With([&](engine::Workspace& workspace) {
+      workspace_ = &workspace;
+      body(workspace.draft());
+      return false;
+    });
+  }
 
  private:
-  absl::StatusOr<internal::Outcome> ExecuteCommand(
-      const internal::Command& command) override {
-    const engine::MutationLimits limits{100, 16 << 20, 2048};
-    const auto call = engine::RuleCall::Of(
-        {.key = command.operation.key, .value = command.operation.value},
-        limits);
-    engine::MutationResult result;
-    EXPECT_EQ(
-        engine::Invocation::Run(*call, {*this, batch_, limits, 1, 100}, result),
-        absl::OkStatus());
-    return internal::Outcome{.tuple = result.tuple};
-  }
-  WallTime now() override { return {1}; }
-  uint8_t Physical(int) const override { return 0; }
-  uint64_t NewCollectionId(uint8_t, std::string_view) override { return 1; }
-  engine::KeyState Find(uint8_t, std::string_view key) override {
-    if (const auto* change = batch_.Find(0, key)) return change->StateAt(now());
-    return {.exists = true, .value = stored_, .version = 1};
+  absl::Status ExecuteCommand(const internal::Command& command,
+                              internal::Outcome& outcome) override {
+    return bench_.Execute(command, *workspace_, outcome);
   }
 
-  const std::string stored_ = std::string(12 << 20, '\0');
+  ManualClock clock_;
+  engine::Workbench bench_{{100, 16 << 20, 2048}, clock_};
+  engine::Workspace* workspace_ = nullptr;
 };
 
 TEST_F(LargeBitmap, OneWriteCopiesNothing) {
   using enum BitField::Action;
-  ASSERT_TRUE(Bitmap("a").Set(5, true).ok());
-  ASSERT_TRUE(
-      Bitmap("b")
-          .UpdateFields(
-              {{.action = kSet, .value = 1},
-               {.action = kIncrement, .offset = 90'000'000, .value = 2}})
-          .ok());
-  EXPECT_EQ(batch_.value_bytes(), 0u);
-  EXPECT_LT(batch_.Encode().size(), 100u);
-  EXPECT_THAT(*Bitmap("b").GetFields({{.offset = 0}, {.offset = 90'000'000}}),
-              testing::ElementsAre(1, 2));
+  InATransaction([&](engine::Draft& draft) {
+    ASSERT_TRUE(Bitmap("a").Set(5, true).ok());
+    ASSERT_TRUE(
+        Bitmap("b")
+            .UpdateFields(
+                {{.action = kSet, .value = 1},
+                 {.action = kIncrement, .offset = 90'000'000, .value = 2}})
+            .ok());
+    EXPECT_EQ(draft.copied_bytes(), 0u);
+    EXPECT_LT(draft.logged_bytes(), 100u);
+    EXPECT_THAT(*Bitmap("b").GetFields({{.offset = 0}, {.offset = 90'000'000}}),
+                testing::ElementsAre(1, 2));
+  });
 }
 
 TEST_F(LargeBitmap, ManyWritesCopyItOnce) {
-  const void* copy = nullptr;
-  for (uint64_t i = 0; i < 1000; ++i) {
-    ASSERT_FALSE(Bitmap("a").Set(i * 90'001, true)->value);
-    if (i <= 1) copy = batch_.changes()[0].value.data();
-    ASSERT_EQ(copy, batch_.changes()[0].value.data());
-  }
-  EXPECT_LT(batch_.Encode().size(), 8000u);
-  EXPECT_EQ(*Bitmap("a").Count(), 1000u);
+  InATransaction([&](engine::Draft& draft) {
+    for (uint64_t i = 0; i < 1000; ++i) {
+      ASSERT_FALSE(Bitmap("a").Set(i * 90'001, true)->value);
+    }
+    EXPECT_LT(draft.copied_bytes(), kBytes + 8000);
+    EXPECT_LT(draft.logged_bytes(), 8000u);
+    EXPECT_EQ(*Bitmap("a").Count(), 1000u);
+  });
 }
 
 }  // namespace

@@ -19,7 +19,6 @@
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/watch/dropped_feed.h"
-#include "vigil/internal/write/outcome.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -35,13 +34,14 @@ constexpr SessionId kSession{7, 7};
 
 // A request to the first master to increment "n", in slot 1 of kSession.
 ForwardRequest AnIncrement(uint64_t sequence, bool in_doubt = false) {
-  return {.session = kSession,
-          .slot = 1,
-          .sequence = sequence,
-          .epoch = kFirst,
-          .in_doubt = in_doubt,
-          .command = CopyCommand(Command::Of(Operation::Increment("n", 1), {})),
-          .time_left = kPatience};
+  return {
+      .session = kSession,
+      .slot = 1,
+      .sequence = sequence,
+      .epoch = kFirst,
+      .in_doubt = in_doubt,
+      .command = CopyCommand(internal::IncrementRequest("n", 1, {}).command()),
+      .time_left = kPatience};
 }
 
 // A group whose nodes forward to each other.
@@ -93,7 +93,7 @@ class Forwarding : public ::testing::Test {
 
 TEST(LoadLeases, TheClaimOfANodeThatHasDiedRunsOut) {
   LoadLeases leases(1);
-  const Operation key{.key = "k"};
+  const KeyName key{"k"};
   const uint64_t lease = leases.Acquire(key, 1);
   const auto claim_at = [&](int second) {
     return leases.Claim(key, lease, MonoTime{} + absl::Seconds(second),
@@ -169,7 +169,7 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   // Past the replica's own check: the master may have fewer databases.
   EXPECT_TRUE(absl::IsInvalidArgument(
       b.forwarder()
-          .Await(Command::Of(Operation::Delete("k"), {.database = 16}))
+          .Await(internal::DeleteRequest("k", {.database = 16}).command())
           .status()));
 }
 
@@ -331,7 +331,8 @@ TEST_F(Forwarding,
 
   const SystemClock clock;
   Transactions transactions({*group_[0].engine, nodes_[0]->commands,
-                             *nodes_[0]->reader, clock, 16, absl::OkStatus});
+                             *nodes_[0]->reader, clock, 16,
+                             nodes_[0]->presence});
   const uint64_t received = nodes_[master]->server().counters().received;
   auto updated = std::async(std::launch::async, [&] {
     return transactions.Update(
@@ -408,9 +409,9 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
     for (int c = 0; c < kCopies; ++c) {
       copies.emplace_back([&] {
         nodes_[0]->server().Serve(request, [&](const ForwardReply& reply) {
-          const auto outcome = DecodeOutcome(reply.outcome);
-          wrong += !outcome.ok() ||
-                   outcome->results[0].integer != static_cast<int64_t>(i);
+          const auto result =
+              internal::TupleReader(reply.outcome).Read<OperationResult>();
+          wrong += result.integer != static_cast<int64_t>(i);
           ++answers;
         });
       });

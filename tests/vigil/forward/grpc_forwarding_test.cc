@@ -67,7 +67,7 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
 
   const ForwardRequest request{
       .sequence = 1,
-      .command = CopyCommand(Command::Of(Operation::Delete("k"), {}))};
+      .command = CopyCommand(internal::DeleteRequest("k", {}).command())};
   std::atomic<bool> second_answered{false};
   std::promise<bool> third_answered_in_order;
   std::promise<absl::Status> third;
@@ -98,9 +98,10 @@ TEST(GrpcForwarding, ARequestDoesNotWaitForAConnection) {
   replication::GrpcLoop loop;
   absl::Status answer;
   MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20)
-      ->Call(address,
-             {.command = CopyCommand(Command::Of(Operation::Delete("k"), {}))},
-             [&](const auto& reply) { answer = reply.status(); });
+      ->Call(
+          address,
+          {.command = CopyCommand(internal::DeleteRequest("k", {}).command())},
+          [&](const auto& reply) { answer = reply.status(); });
   EXPECT_TRUE(IsNotSent(answer)) << answer;
 }
 
@@ -124,9 +125,9 @@ class FrozenMaster : public testing::Test, private ForwardHandler {
 
   // The answer to the first of so many requests.
   absl::Status FirstOf(size_t requests, const std::string& value) {
-    const ForwardRequest request{.sequence = 1,
-                                 .command = CopyCommand(Command::Of(
-                                     Operation::Set("k", value, {}), {}))};
+    const ForwardRequest request{
+        .sequence = 1,
+        .command = CopyCommand(internal::SetRequest("k", value, {}).command())};
     std::promise<absl::Status> first;
     const auto transport =
         MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);

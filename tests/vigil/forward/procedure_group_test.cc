@@ -14,6 +14,7 @@
 
 #include "engine/transaction/transaction.h"
 #include "tests/replication/engine_group.h"
+#include "tests/support/mutation.h"
 #include "tests/vigil/node_writers.h"
 #include "vigil/internal/forward/forwarded_attempt.h"
 #include "vigil/internal/hooks.h"
@@ -73,7 +74,7 @@ class Calls : public ::testing::Test {
   }
   Transactions TransactionsOf(size_t i) {
     return Transactions({*group_[i].engine, nodes_[i]->commands,
-                         *nodes_[i]->reader, clock_, 16, absl::OkStatus});
+                         *nodes_[i]->reader, clock_, 16, nodes_[i]->presence});
   }
 
   const SystemClock clock_;
@@ -183,7 +184,7 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
 
 TEST_F(Calls, RulesAndProceduresRevokeTheLeasesOfAllKeysThatTheyWrite) {
   Push("job");
-  const Operation moved{.key = "moved"}, counted{.key = "n"};
+  const KeyName moved{"moved"}, counted{"n"};
   LoadLeases& leases = writer().leases();
   const uint64_t first = leases.Acquire(moved, 1),
                  second = leases.Acquire(counted, 1);
@@ -263,14 +264,14 @@ TEST_F(Pops, HaveATrueReceiptOrNoEffectIfTheRoleIsLostAndRegained) {
     ++epoch.number;
   };
   const auto write = [&](bool regains_first) {
-    return writer().Apply({}, {}, [&](MonoTime deadline, uint64_t gate) {
+    return writer().Apply({}, {}, [&](const Admitted& admitted) {
       if (regains_first) regain();
       const auto index = group_[0].engine->Transact(
-          {.all_keys = true, .gate = gate},
+          {.all_keys = true, .gate = admitted.gate},
           [](engine::Transaction* t) {
-            return t->Mutate({.key = "k", .value = "v"}).status();
+            return engine::Mutate(*t, {.key = "k", .value = "v"}).status();
           },
-          deadline);
+          admitted.deadline);
       if (!regains_first) regain();
       return index;
     });
@@ -356,15 +357,10 @@ TEST_F(Pops, ALargeElementSurvivesLostAnswersAndIsThenFreed) {
   ASSERT_TRUE(BeginPop(1, Ack::kMemory).accepted());
   EXPECT_EQ(job_.Get().value().value, large);
   const ForwardRequest pop = net_.requests()[0];
-  const auto entry_is_small = [&](engine::Transaction* t) {
-    return t->FindOwn(SessionKey(pop.session, pop.slot)).value.size() < 100
-               ? absl::OkStatus()
-               : absl::UnknownError("large");
-  };
   EXPECT_TRUE(group_.Eventually([&] {
-    return group_[0]
-        .engine->Transact({.all_keys = true}, entry_is_small, {})
-        .ok();
+    const auto entry =
+        group_[0].engine->ReadDedupEntry(SessionKey(pop.session, pop.slot));
+    return !entry || entry->value.size() < 100;
   }));
 }
 

@@ -7,7 +7,6 @@
 
 #include "engine/record/databases.h"
 #include "vigil/internal/forward/session_table.h"
-#include "vigil/internal/write/outcome.h"
 
 namespace vigil {
 namespace {
@@ -58,39 +57,6 @@ TEST(WriteSession, WhatIsNoEntryIsRefused) {
            std::string("\1\1\1\x60", 4)}) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeSessionEntry(bytes).status()));
   }
-}
-
-TEST(Outcome, ComesBackAsItWas) {
-  const Outcome outcome{
-      .results = {{.applied = true},
-                  {.integer = -7},
-                  {.applied = true, .real = 0.1},
-                  {.size = 1ull << 40},
-                  {.integer = INT64_MIN, .real = -1e300, .size = 3}},
-      .previous = Value{.data = "old",
-                        .version = 9,
-                        .expires_at = absl::FromUnixMillis(123456)}};
-  const auto read = DecodeOutcome(EncodeOutcome(outcome));
-  ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->results.size(), outcome.results.size());
-  for (size_t i = 0; i < outcome.results.size(); ++i) {
-    EXPECT_EQ(read->results[i].applied, outcome.results[i].applied);
-    EXPECT_EQ(read->results[i].integer, outcome.results[i].integer);
-    EXPECT_EQ(read->results[i].real, outcome.results[i].real);
-    EXPECT_EQ(read->results[i].size, outcome.results[i].size);
-  }
-  ASSERT_TRUE(read->previous.has_value());
-  EXPECT_EQ(read->previous->data, "old");
-  EXPECT_EQ(read->previous->version, 9u);
-  EXPECT_EQ(read->previous->expires_at, absl::FromUnixMillis(123456));
-  EXPECT_FALSE(DecodeOutcome(EncodeOutcome({}))->previous.has_value());
-}
-
-TEST(Outcome, AnyBeginningOfOneIsNone) {
-  const std::string bytes = EncodeOutcome(
-      {.results = {{.applied = true, .integer = 300, .size = 5}}});
-  for (size_t n = 0; n < bytes.size(); ++n)
-    EXPECT_TRUE(absl::IsDataLoss(DecodeOutcome(bytes.substr(0, n)).status()));
 }
 
 TEST(SessionTable, NewSessionsAreBoundedUntilOldOnesHaveExpired) {

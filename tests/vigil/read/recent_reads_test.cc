@@ -8,13 +8,19 @@
 namespace vigil {
 namespace {
 
+size_t KeysOf(const std::shared_ptr<const Command>& touch) {
+  size_t keys = 0;
+  touch->ForEachOfMoreKeys([&](const KeyName&) { ++keys; });
+  return keys;
+}
+
 TEST(RecentReads, OneBoundedBatchAtATimeWithEachKeyOnce) {
   RecentReads reads;
   reads.Note({"unwanted"});
   EXPECT_EQ(reads.Take(true), nullptr);
   reads.Note({"k", 3});
   reads.Note({"k", 3});
-  EXPECT_EQ(reads.Take(true)->batch->size(), 1u);
+  EXPECT_EQ(KeysOf(reads.Take(true)), 1u);
 
   const auto read = [&] {
     for (int i = 0; i < 5000; ++i) reads.Note({std::to_string(i)});
@@ -24,7 +30,7 @@ TEST(RecentReads, OneBoundedBatchAtATimeWithEachKeyOnce) {
   EXPECT_EQ(reads.Take(true), nullptr);
   other.join();
   reads.OnAnswered();
-  EXPECT_EQ(reads.Take(true)->batch->size(), RecentReads::kKeysMax);
+  EXPECT_EQ(KeysOf(reads.Take(true)), RecentReads::kKeysMax);
 }
 
 }  // namespace

@@ -33,6 +33,26 @@ TEST(RequestParser, FindsArraysAndInlineCommands) {
             "set|aA\n\"|b' \\n||;");
 }
 
+TEST(RequestParser, ARunEndsBeforeWhatIsNoCompleteArrayAndAtItsLimit) {
+  const std::string two = "*1\r\n$1\r\na\r\n*2\r\n$1\r\nb\r\n$0\r\n\r\n";
+  for (const auto& [behind, commands_max] : {std::pair("", 32u),
+                                             {"PING\r\n", 32u},
+                                             {"*2\r\n$1\r\nc\r\n", 32u},
+                                             {"*1\r\n+c\r\n", 32u},
+                                             {"*1\r\n$1\r\nc\r\n", 2u}}) {
+    const std::string input = two + behind;
+    RequestParser parser;
+    ASSERT_EQ(parser.Parse(input, {}, commands_max),
+              RequestParser::Result::kComplete);
+    EXPECT_THAT(parser.arguments(), testing::ElementsAre("a"));
+    const size_t first = parser.consumed();
+    ASSERT_TRUE(parser.Next());
+    EXPECT_THAT(parser.arguments(), testing::ElementsAre("b", ""));
+    EXPECT_EQ(first + parser.consumed(), two.size());
+    EXPECT_FALSE(parser.Next()) << behind;
+  }
+}
+
 TEST(RequestParser, RefusesWhatRedisRefusesInItsWords) {
   const std::string endless(70'000, '1');
   for (const auto& [input, error] :

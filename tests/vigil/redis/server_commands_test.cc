@@ -33,6 +33,11 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
             "$30\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n");
   EXPECT_EQ(client_("CONFIG RESETSTAT"), "+OK\r\n");
   EXPECT_THAT(client_("INFO ALL"), Not(HasSubstr("cmdstat_get")));
+  for (int resets = 0; resets < 2; ++resets) {
+    client_("GET none");
+    EXPECT_THAT(client_("INFO ALL"), HasSubstr("\ncmdstat_get:calls=1,"));
+    client_("CONFIG RESETSTAT");
+  }
 }
 
 TEST_F(ServerCommands, ConfigIsTheOptionsOfTheNodeAndOfThePort) {

@@ -49,8 +49,8 @@ struct EveryField {
   void operator()(const char* name, SharedCommand& value) {
     if (fill)
       value = std::make_shared<internal::Command>(
-          internal::Command{.database = ++number});
-    if (value) text << name << " " << value->database << "\n";
+          internal::Command{.key = {"", ++number}});
+    if (value) text << name << " " << value->key.database << "\n";
   }
 
   template <typename T>

@@ -62,9 +62,9 @@ TEST_F(InitialKeysTest, AreThoseOfOnePositionWhateverIsWrittenDuringTheScan) {
       const Kind kind = kinds[random() % 4];
       const std::string key = absl::StrCat("k", random() % 30);
       const std::string value = kind == Kind::kSet ? large : absl::StrCat(step);
-      ASSERT_TRUE(engine_
-                      ->Mutate({.kind = kind, .key = key, .value = value},
-                               engine::kForever)
+      ASSERT_TRUE(engine::Mutate(*engine_,
+                                 {.kind = kind, .key = key, .value = value},
+                                 engine::kForever)
                       .ok());
     }
     const std::optional<ChangeBatch> batch = reader_->Step().batch;
@@ -79,7 +79,7 @@ TEST_F(InitialKeysTest, AreThoseOfOnePositionWhateverIsWrittenDuringTheScan) {
 TEST_F(InitialKeysTest, WaitForTheCommitOfWhatTheScanHasSeen) {
   Set("k", "1");
   EXPECT_FALSE(NextBatch());
-  ASSERT_TRUE(engine_->Flush({0}, engine::kForever).ok());
+  ASSERT_TRUE(engine::Flush(*engine_, {0}, engine::kForever).ok());
   Commit();
   const ChangeBatch none = NextBatch().value();
   EXPECT_TRUE(none.initial && none.changes.empty());

@@ -70,7 +70,7 @@ class ChangeStreamTest : public engine::EngineTest {
     stream_->Wake();
   }
   void Delete(std::string_view key) {
-    EXPECT_TRUE(engine_->Delete(key, engine::kForever).ok());
+    EXPECT_TRUE(engine::DeleteKey(*engine_, key, engine::kForever).ok());
   }
   Subscription Watch(const WatchOptions& options, CollectedChanges& received) {
     auto watch = stream_->Watch(options, std::ref(received));
@@ -329,7 +329,7 @@ TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
 TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
   Set("a", "1");
   Set("b", "2");
-  ASSERT_TRUE(engine_->SwapDatabases(0, 1, engine::kForever).ok());
+  ASSERT_TRUE(engine::SwapDatabases(*engine_, 0, 1, engine::kForever).ok());
   Set("c", "3");
   Commit(4);
   CollectedChanges resumed;
@@ -463,11 +463,11 @@ class MessageRouterTest : public ChangeStreamTest {
         executor_.exceptions());
   }
   void Publish(std::string_view channel, std::string_view message) {
-    EXPECT_TRUE(engine_
-                    ->Mutate({.kind = engine::Mutation::Kind::kPublish,
-                              .key = channel,
-                              .value = message},
-                             engine::kForever)
+    EXPECT_TRUE(engine::Mutate(*engine_,
+                               {.kind = engine::Mutation::Kind::kPublish,
+                                .key = channel,
+                                .value = message},
+                               engine::kForever)
                     .ok());
   }
   // The next message on `channel` fulfils `heard`.

@@ -125,8 +125,8 @@ class HookedClock final : public Clock {
   SystemClock clock_;
 };
 
-// A writer reads the time before it asks for the epoch, and again before it
-// writes. Each time, the node loses its role and gets it back.
+// A writer reads the time for its bounds, after it has asked for the epoch. Each time, the
+// node loses its role and gets it back.
 TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   GroupOptions options = PatientWithoutSyncs();
   options.members = 1;
@@ -147,14 +147,15 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   Writer writer(*group[0].engine, port, clock,
                 {.bounds = {.time = absl::Hours(1)}});
   const auto set = [&]() -> absl::StatusOr<Receipt> {
+    Outcome outcome;
     const auto written =
-        writer.Apply(Command::Of(Operation::Set("k", "v", {}), {}), {});
+        writer.Apply(internal::SetRequest("k", "v", {}).command(), {}, outcome);
     return written.ok() ? AnswerOf(written->ack) : written.status();
   };
-  const absl::Status unknown = set().status();
-  EXPECT_TRUE(absl::IsDeadlineExceeded(unknown)) << unknown;
-  EXPECT_EQ(ReceiptOf(unknown), std::nullopt);
-  EXPECT_EQ(epoch.number, 4u);
+  const absl::Status refused = set().status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
+  EXPECT_FALSE(group[0].engine->Get("k"));
+  EXPECT_EQ(epoch.number, 3u);
 
   clock.on_read = nullptr;
   const auto known = set();

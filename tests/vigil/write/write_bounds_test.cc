@@ -70,14 +70,14 @@ TEST(ReachedBound, NamesTheBoundThatIsReached) {
 }
 
 TEST(BoundsIn, AreThoseOfTheOptions) {
-  EXPECT_FALSE(BoundsIn(Options()).any());
+  EXPECT_FALSE(AtomicWriteBounds(BoundsIn(Options())).any());
   Options options;
   options.max_unreplicated_operations = 4;
   options.max_unreplicated_bytes = 5;
   options.max_unreplicated_time = absl::Seconds(6);
   options.on_unreplicated = OnUnreplicated::kRefuse;
   const WriteBounds bounds = BoundsIn(options);
-  EXPECT_TRUE(bounds.any());
+  EXPECT_TRUE(AtomicWriteBounds(bounds).any());
   EXPECT_EQ(bounds.operations, 4u);
   EXPECT_EQ(bounds.bytes, 5u);
   EXPECT_EQ(bounds.time, absl::Seconds(6));

@@ -241,9 +241,10 @@ class ClientImpl final : public Client {
     const std::string node_;
   };
 
-  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+  absl::Status ExecuteCommand(const Command& command,
+                              Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return parts_->Execute(command);
+    return TakeOutcome(parts_->Execute(command), outcome);
   }
   template <typename Request>
   absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,

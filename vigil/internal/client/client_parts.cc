@@ -29,11 +29,6 @@ constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
 constexpr int kLongPollsMax = 24;
 constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
 
-admin::QueryRequest QueryOf(const Command& command) {
-  const Operation& rule = command.operation;
-  return {std::string(rule.key), rule.database, std::string(rule.value)};
-}
-
 absl::Status CheckTimeout(absl::Duration timeout) {
   if (timeout <= absl::ZeroDuration()) {
     return absl::InvalidArgumentError(
@@ -108,7 +103,7 @@ absl::StatusOr<bool> ClientParts::Await(const Command& command,
     absl::SleepFor(left());
     return true;
   }
-  for (admin::AwaitRequest<kAccess> request{QueryOf(command)};;) {
+  for (admin::AwaitRequest<kAccess> request{CopyCommand(command)};;) {
     const bool is_long = ++long_polls_ <= kLongPollsMax;
     if (!is_long) --long_polls_;
     request.wait =
@@ -145,13 +140,15 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
         "the arguments have ", BytesOf(command),
         " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
   }
-  absl::StatusOr<admin::Reply> reply = Call({}, QueryOf(command), timeout_);
+  absl::StatusOr<admin::Reply> reply =
+      Call({}, admin::QueryRequest{CopyCommand(command)}, timeout_);
   if (!reply.ok()) return reply.status();
-  return Outcome{.tuple =
-                     std::move(std::get<admin::QueryReply>(*reply).result)};
+  Outcome outcome;
+  outcome.tuple.assign(std::get<admin::QueryReply>(*reply).result);
+  return outcome;
 }
 
-absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
+absl::StatusOr<Outcome> ClientParts::Write(Command command) {
   if (absl::Status s = CheckTimeout(command.timeout); !s.ok()) return s;
   // A larger one would break the stream, and leave the other writes in doubt.
   if (const uint64_t most = poller_.command_bytes_max();
@@ -160,7 +157,8 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
         absl::StrCat("the write has ", BytesOf(command),
                      " bytes; allowed in this group: ", most));
   }
-  return forwarder_.Await(command.WithAck(command.ack.Or(default_ack_)));
+  command.ack = command.ack.Or(default_ack_);
+  return forwarder_.Await(command);
 }
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,

@@ -62,7 +62,7 @@ class ClientParts final : private ForwardHandler {
   // A client never becomes master, so the forwarder never calls this.
   void Serve(const ForwardRequest&, Answer answer) override { answer({}); }
   absl::StatusOr<Outcome> Read(const Command& command);
-  absl::StatusOr<Outcome> Write(const Command& command);
+  absl::StatusOr<Outcome> Write(Command command);
   template <admin::Access kAccess>
   absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
   admin::RpcResult CallOnce(const CallTarget& target,

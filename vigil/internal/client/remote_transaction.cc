@@ -23,20 +23,14 @@ absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
   if (!stale && !misuse().ok()) return misuse();
-  Proposal proposal{
-      .point = last_.point, .verdict = verdict, .ack = ack(), .stale = stale};
-  ForEachOperation(*last_.proposal, [&](const Operation& each) {
-    if (each.kind == Operation::Kind::kCheck || (verdict.ok() && !stale))
-      proposal.operations.Add(each);
-  });
-  return proposal;
+  return Proposal{
+      std::move(last_.proposal), last_.now, last_.point, verdict, ack(), stale};
 }
 
 absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
     const admin::DryRunRequest& request) {
-  size_t bytes = 0;
-  for (const auto& command : {request.proposal, request.step})
-    bytes += command != nullptr ? BytesOf(*command) : 0;
+  size_t bytes = request.proposal.size();
+  if (request.step != nullptr) bytes += BytesOf(*request.step);
   for (const admin::NamedKey& key : keys_) bytes += sizeof key + key.key.size();
   if (bytes > admin::kRequestBytesMax) {
     return engine::TooLargeError(
@@ -47,12 +41,12 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
   absl::StatusOr<admin::Reply> answer = call_(request);
   if (!answer.ok()) return answer.status();
   auto& reply = std::get<admin::DryRunReply>(*answer);
-  if (reply.proposal == nullptr || reply.found.size() != request.reads.size())
+  if (reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");
   // After a failover or a swap, equal versions prove nothing.
-  if (request.proposal != nullptr && (reply.point.epoch != last_.point.epoch ||
-                                      reply.point.index < last_.point.index ||
-                                      reply.swapped_at != last_.swapped_at)) {
+  if (request.now && (reply.point.epoch != last_.point.epoch ||
+                      reply.point.index < last_.point.index ||
+                      reply.swapped_at != last_.swapped_at)) {
     return absl::AbortedError("the master or the databases have changed");
   }
   return std::move(reply);
@@ -63,6 +57,7 @@ bool RemoteTransaction::Step(admin::DryRunRequest request) {
   request.keys = keys_;
   request.all_keys = options_.all_keys;
   request.proposal = last_.proposal;
+  if (last_.now != absl::Time()) request.now = last_.now;
   absl::StatusOr<admin::DryRunReply> reply = Ask(request);
   failure_ = reply.status();
   if (!reply.ok()) return false;
@@ -97,8 +92,8 @@ std::optional<std::string> RemoteTransaction::GetRange(
   return data.substr(std::min<uint64_t>(offset, data.size()), length);
 }
 
-absl::StatusOr<Outcome> RemoteTransaction::ExecuteCommand(
-    const Command& command) {
+absl::Status RemoteTransaction::ExecuteCommand(const Command& command,
+                                               Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
   const bool writes = command.kind != Command::Kind::kRead;
   if (writes && options_.read_only) {
@@ -115,9 +110,8 @@ absl::StatusOr<Outcome> RemoteTransaction::ExecuteCommand(
   if (!Step(std::move(request))) return failure_;
   if (!last_.refusal.ok())
     return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
-  absl::StatusOr<Outcome> outcome = DecodeOutcome(last_.outcome);
-  if (outcome.ok()) popped_ |= outcome->popped;
-  return outcome;
+  outcome.tuple.assign(last_.outcome);
+  return absl::OkStatus();
 }
 
 }  // namespace vigil

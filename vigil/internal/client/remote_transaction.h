@@ -50,7 +50,7 @@ class RemoteTransaction final : public RunningTransaction {
                                  const ReadOptions& options) override {
     return Fetch(key, options).key.info;
   }
-  bool popped() const override { return popped_; }
+  bool popped() const override { return last_.popped; }
 
   ScanPage Scan(const ScanOptions&) override { return Refuse<ScanPage>(); }
   std::optional<std::string> RandomKey(const ReadOptions&) override {
@@ -68,7 +68,8 @@ class RemoteTransaction final : public RunningTransaction {
     std::string viewed;  // what Find has last returned
   };
 
-  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
+  absl::Status ExecuteCommand(const Command& command,
+                              Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
   // Returns false if the run has failed, now or before.
   bool Step(admin::DryRunRequest request);
@@ -85,7 +86,6 @@ class RemoteTransaction final : public RunningTransaction {
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
   absl::Status failure_;  // of a step
-  bool popped_ = false;
 };
 
 }  // namespace vigil

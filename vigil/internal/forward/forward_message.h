@@ -43,7 +43,7 @@ struct ForwardReply {
   bool duplicate = false;  // decided before, by an earlier copy
   absl::Status status;     // OK only for kDone
   Receipt receipt;         // of kDone and kUnknown; {}: nothing was applied
-  std::string outcome;     // of kDone, if OK, and of kUnknown (outcome.h)
+  std::string outcome;     // of kDone, if OK, and of kUnknown: Outcome::tuple
   bool popped = false;     // as in that outcome
 };
 

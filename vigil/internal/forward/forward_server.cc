@@ -45,7 +45,7 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
   if (attempt.reply.popped && !attempt.reply.duplicate)
     written->deadline =
         clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
-  acks_.Await(written->ack, written->deadline,
+  acks_.Await(written->ack, written->deadline.at(),
               [attempt = std::move(attempt), answer = std::move(answer)](
                   const absl::StatusOr<Receipt>& receipt) mutable {
                 attempt.Complete(receipt);

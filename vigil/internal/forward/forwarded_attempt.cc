@@ -2,12 +2,11 @@
 
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "engine/base/back_pressure.h"
 #include "vigil/internal/write/ack.h"
-#include "vigil/internal/write/outcome.h"
+#include "vigil/internal/write/command.h"
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
@@ -26,12 +25,6 @@ Kind KindOf(const absl::Status& refused) {
   return engine::IsBackPressure(refused) ? Kind::kBackPressure : Kind::kRefused;
 }
 
-// Operations on whole databases have no results.
-bool ChangedAny(absl::Span<const engine::MutationResult> results) {
-  return results.empty() ||
-         absl::c_any_of(results, [](const auto& each) { return each.applied; });
-}
-
 }  // namespace
 
 std::optional<Written> ForwardedAttempt::Apply(
@@ -45,7 +38,7 @@ std::optional<Written> ForwardedAttempt::Apply(
   command.timeout = request.time_left;
   if (command.kind == Command::Kind::kWait)
     return ApplyWait(command, request.epoch, writer);
-  if (command.concerns_lease() || command.kind == Command::Kind::kTouch)
+  if (!command.names_rule() && command.kind != Command::Kind::kCall)
     return ApplyIdempotent(command, writer);
   may_return_ = request.in_doubt && writer.progress().group.index == 0;
   if (!register_session()) {
@@ -80,17 +73,17 @@ void ForwardedAttempt::TellPopped(const ForwardRequest& request,
 std::optional<Written> ForwardedAttempt::ApplyOnce(
     const ForwardRequest& request, Command& command, uint64_t gate,
     Writer& writer, WallTime now) {
+  Outcome outcome;
   engine::DedupEntry dedup;
-  Prepare(request, gate, now, dedup);
-  absl::StatusOr<Written> written = writer.Apply(command, {.dedup = &dedup});
+  Prepare(request, outcome, now, dedup);
+  absl::StatusOr<Written> written =
+      writer.Apply(command, {.dedup = &dedup, .gate = gate}, outcome);
   if (written.ok()) return *std::move(written);
   const uint64_t decided =
       FindDecision(request.sequence, written.status(), dedup.index);
   if (decided == 0) return std::nullopt;
-  if (command.kind == Command::Kind::kCall && verdict_.ok()) {
-    if (const auto outcome = DecodeOutcome(reply.outcome); outcome.ok())
-      command.ack = ProcedureAnswer::Decode(outcome->tuple).ack;
-  }
+  if (command.kind == Command::Kind::kCall && verdict_.ok())
+    command.ack = ProcedureAnswer::Decode(reply.outcome).ack;
   written = writer.Rejoin(decided, command.ack, command.timeout);
   if (!written.ok()) return Refuse(written.status());
   // In another epoch this may be another log.
@@ -104,8 +97,8 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(
 std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
                                                    const Epoch& epoch,
                                                    Writer& writer) {
-  reply.outcome = EncodeOutcome({});
-  absl::StatusOr<Written> written = writer.Apply(command, {});
+  Outcome none;
+  absl::StatusOr<Written> written = writer.Apply(command, {}, none);
   if (written.ok()) return *std::move(written);
   Refuse(written.status());
   // Only a node that is still master, and of a later epoch than the receipt's,
@@ -122,20 +115,20 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
 // copy of a fill ends its lease.
 std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
                                                          Writer& writer) {
-  absl::StatusOr<Written> written = writer.Apply(command, {});
+  Outcome outcome;
+  absl::StatusOr<Written> written = writer.Apply(command, {}, outcome);
   if (!written.ok()) return Refuse(written.status());
-  written->outcome.results = {written->outcome.first};
-  reply.outcome = EncodeOutcome(written->outcome);
+  reply.outcome = outcome.tuple.view();
   return *std::move(written);
 }
 
-void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
-                               WallTime now, engine::DedupEntry& dedup) {
+void ForwardedAttempt::Prepare(const ForwardRequest& request,
+                               const Outcome& outcome, WallTime now,
+                               engine::DedupEntry& dedup) {
   const uint64_t sequence = request.sequence;
   dedup = {
       .key = SessionKey(request.session, request.slot),
       .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-      .gate = gate,
       // With a quorum Ack, a write that changes nothing waits for the quorum,
       // too, and needs a record for that.
       .always = request.in_doubt || IsQuorum(request.command->ack),
@@ -155,17 +148,15 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
         return absl::AlreadyExistsError("it has been decided");
       },
       .value =
-          [this, sequence, in_doubt = request.in_doubt](
-              const absl::Status& verdict,
-              absl::Span<const engine::MutationResult> results) {
+          [this, &outcome, sequence, in_doubt = request.in_doubt](
+              const absl::Status& verdict, bool changed) {
             std::vector<uint64_t> done_again = done_again_;
             if (in_doubt) done_again.push_back(sequence);
             if (done_again.size() > SessionEntry::kDoneAgainMax)
               done_again.erase(done_again.begin());
-            const Outcome outcome = ToOutcome(results);
-            reply.outcome = EncodeOutcome(outcome);
-            reply.popped = outcome.popped;
-            changed_ = verdict.ok() && ChangedAny(results);
+            reply.outcome = verdict.ok() ? outcome.tuple.view() : "";
+            reply.popped = verdict.ok() && outcome.popped;
+            changed_ = changed;
             return EncodeSessionEntry({.sequence = sequence,
                                        .verdict = verdict,
                                        .changed = changed_,
@@ -173,6 +164,7 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, uint64_t gate,
                                        .done_again = std::move(done_again),
                                        .popped = reply.popped});
           },
+      .outcome = &outcome,
       .index = 0};
 }
 

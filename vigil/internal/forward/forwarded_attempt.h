@@ -24,7 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
-#include "engine/mutation/dedup_entry.h"
+#include "engine/draft/dedup_entry.h"
 #include "vigil/internal/forward/forward_message.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/write/writer.h"
@@ -54,8 +54,8 @@ class ForwardedAttempt {
   std::optional<Written> ApplyIdempotent(const Command& command,
                                          Writer& writer);
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
-  void Prepare(const ForwardRequest& request, uint64_t gate, WallTime now,
-               engine::DedupEntry& dedup);
+  void Prepare(const ForwardRequest& request, const Outcome& outcome,
+               WallTime now, engine::DedupEntry& dedup);
   uint64_t FindDecision(uint64_t sequence, absl::Status error,
                         uint64_t recorded_at);
   uint64_t Recall(uint64_t sequence);

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/mutation/mutation.h"
+#include "engine/base/reason.h"
 
 namespace vigil {
 namespace {
@@ -12,14 +12,17 @@ namespace {
 // How many actions a caller carries out at most; they may be those of others.
 constexpr size_t kActionsMax = 64;
 
-absl::StatusOr<Outcome> OutcomeOf(Command::Kind kind,
+absl::StatusOr<Outcome> OutcomeOf(const Command& command,
                                   const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();
-  absl::StatusOr<Outcome> outcome = DecodeOutcome(reply->outcome);
-  if (!outcome.ok()) return outcome;
-  if (!reply->status.ok())
-    return Conclude(kind, *std::move(outcome), reply->status);
-  return Conclude(kind, *std::move(outcome), reply->receipt);
+  Outcome outcome;
+  outcome.tuple.assign(reply->outcome);
+  outcome.popped = reply->popped;
+  const absl::Status concluded =
+      reply->status.ok() ? Conclude(command, reply->receipt, outcome)
+                         : Conclude(command, reply->status, outcome);
+  if (!concluded.ok()) return concluded;
+  return outcome;
 }
 
 }  // namespace
@@ -213,8 +216,8 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
 void Forwarder::Execute(ForwardCore::Finish& finish) {
   if (finish.large_entry) {
     Begin(
-        Command::Of(Command::Kind::kBatch, {}), OnFull::kWait,
-        [](const auto&) {}, finish.slot);
+        internal::CommandOf(internal::kBatchRule, WriteOptions{}),
+        OnFull::kWait, [](const auto&) {}, finish.slot);
   }
   Pending ended;
   {
@@ -225,7 +228,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     worker_.Release();
     if (draining_) changed_.NotifyAll();
   }
-  ended.done(OutcomeOf(ended.command->kind, finish.result));
+  ended.done(OutcomeOf(*ended.command, finish.result));
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {

@@ -43,7 +43,6 @@
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/tasks/cancellable.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/outcome.h"
 #include "vigil/internal/write/write_admission.h"
 #include "vigil/status.h"
 

@@ -20,10 +20,6 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to);
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from);
 absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from);
 
-// A command by itself, as a v1::WriteCommand. Null: not a valid one.
-std::string EncodeCommand(const Command& command);
-std::shared_ptr<const Command> DecodeCommand(const std::string& bytes);
-
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_FORWARD_WIRE_H_

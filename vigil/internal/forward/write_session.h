@@ -10,7 +10,7 @@
 // enough. A write with the sequence of the entry is the same write sent again.
 // A lower sequence is a late copy of a write that its sender has given up. A
 // higher one is a new write; its sender no longer needs the older entry. The
-// entry is a dedup entry (engine/mutation/dedup_entry.h), stored in the record of
+// entry is a dedup entry (engine/draft/dedup_entry.h), stored in the record of
 // its write: the log, the disk, a full sync, a rewind and a failover keep both or
 // neither.
 //
@@ -62,7 +62,7 @@ struct SessionEntry {
   absl::Status verdict;  // the write's own status
   bool changed = true;   // false: the write found nothing to change
   bool kept = true;      // false: the outcome was too large to keep
-  std::string outcome;   // encoded
+  std::string outcome;   // its tuple
   // Sequences of the writes in this slot that were decided although an earlier
   // master may have decided them, too. If that master's copy is dropped, the
   // write is not lost.

@@ -26,7 +26,24 @@ Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
 // A procedure, or an attempt of an Update. So it can be sent again after a refusal.
 bool MayBeOvertaken(const Command& command) {
   return command.kind == Command::Kind::kCall ||
-         (command.kind == Command::Kind::kBatch && command.receipt.index != 0);
+         (command.rule == internal::kBatchRule && command.receipt.index != 0);
+}
+
+constexpr engine::TransactionScope kReadOnly{
+    .mode = engine::TransactionScope::Mode::kRead};
+
+bool Lacks(const Command& command, Ack default_ack) {
+  return command.ack.is_default && command.ack != default_ack;
+}
+
+Command WithAck(Command command, Ack ack) {
+  command.ack = ack;
+  return command;
+}
+
+absl::StatusOr<Outcome> OrStatus(const absl::Status& status, Outcome& outcome) {
+  if (!status.ok()) return status;
+  return std::move(outcome);
 }
 
 }  // namespace
@@ -36,9 +53,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       replicator_(ports.replicator),
       clock_(ports.clock),
       default_ack_(options.default_ack),
-      on_command_(
-          [this](const Command& command) { writer_.leases().Revoke(command); }),
-      check_data_(ports.check_data),
+      presence_(ports.presence),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
       forwarder_(std::make_shared<Forwarder>(
@@ -54,41 +69,57 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });
 }
 
-absl::StatusOr<Outcome> CommandExecutor::Read(const Command& command) {
-  if (absl::Status s = check_data_(); !s.ok()) return s;
-  absl::StatusOr<Outcome> outcome = writer_.Prepare(command).ReadFrom(engine_);
+[[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command,
+                                                     Outcome& outcome) {
+  if (!presence_.HasData()) return presence_.NoData();
+  absl::StatusOr<uint64_t> read = engine_.Execute(command, outcome, kReadOnly);
   if (recent_reads_.open())
     ForEachKey(command,
                [this](const KeyName& key) { recent_reads_.Note(key); });
   // A full sync may have freed the data meanwhile.
-  if (absl::Status s = check_data_(); !s.ok()) return s;
-  return outcome;
+  if (!presence_.HasData()) return presence_.NoData();
+  return std::move(read).status();
+}
+
+absl::Status CommandExecutor::Execute(const Command& command,
+                                      Outcome& outcome) {
+  if (Lacks(command, default_ack_) || command.wait != absl::ZeroDuration())
+    return Prepare(command, outcome);
+  if (command.kind == Command::Kind::kRead) return Read(command, outcome);
+  return writer_.Execute(
+      command, outcome, [&](absl::StatusOr<Written>* written) {
+        if (written->ok())
+          return Conclude(command, AwaitAck(**written), outcome);
+        if (!forwarder_->Takes(written->status(), command.timeout))
+          return written->status();
+        return TakeOutcome(forwarder_->Await(command), outcome);
+      });
+}
+
+[[gnu::noinline]] absl::Status CommandExecutor::Prepare(const Command& given,
+                                                        Outcome& outcome) {
+  Command command = given;
+  if (Lacks(command, default_ack_)) command.ack = default_ack_;
+  if (command.wait <= absl::ZeroDuration()) {
+    command.wait = {};
+    return Execute(command, outcome);
+  }
+  const auto attempt = [this](const Command& each) { return Execute(each); };
+  const auto await = [&](const WaitStep& step) {
+    return turns_->Await(command, step);
+  };
+  return TakeOutcome(WaitLoop::Run(command, clock_, attempt, await), outcome);
 }
 
 absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
-  if (command.lacks(default_ack_))
-    return Execute(command.WithAck(default_ack_));
-  if (command.wait > absl::ZeroDuration()) {
-    return WaitLoop::Run(
-        command, clock_,
-        [this](const Command& attempt) { return Execute(attempt); },
-        [&](const WaitStep& step) { return turns_->Await(command, step); });
-  }
-  if (command.kind == Command::Kind::kRead) return Read(command);
-  absl::StatusOr<Written> written =
-      writer_.Apply(command, {.on_full = OnFull::kWait});
-  if (!written.ok()) {
-    if (forwarder_->Takes(written.status(), command.timeout))
-      return forwarder_->Await(command);
-    return std::move(written).status();
-  }
-  return Conclude(command.kind, std::move(written->outcome),
-                  AwaitAck(written->ack, written->deadline));
+  Outcome outcome;
+  return OrStatus(Execute(command, outcome), outcome);
 }
 
-absl::StatusOr<Receipt> CommandExecutor::AwaitAck(PendingAck& ack,
-                                                  MonoTime deadline) {
+absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
+  PendingAck& ack = written.ack;
   if (ack.reached()) return AnswerOf(ack);
+  const MonoTime deadline = written.deadline.at();
   for (;;) {
     const bool to_disk = ack.to_disk;
     const auto ticket = engine_.sync_waiters().TicketFor(ack.receipt.index);
@@ -114,8 +145,8 @@ absl::Status CommandExecutor::AcquirePermit() {
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done,
                                       AckDelivery delivery) {
-  if (command.lacks(default_ack_))
-    return Begin(command.WithAck(default_ack_), std::move(done), delivery);
+  if (Lacks(command, default_ack_))
+    return Begin(WithAck(command, default_ack_), std::move(done), delivery);
   if (command.wait > absl::ZeroDuration()) {
     const auto call =
         std::make_shared<WaitingCall>(*this, clock_, command, std::move(done));
@@ -128,16 +159,18 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
   }
   if (absl::Status permit = AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
+  Outcome outcome;
   if (command.kind == Command::Kind::kRead) {
-    acks_->AnswerWith(std::move(done), Read(command));
+    acks_->AnswerWith(std::move(done),
+                      OrStatus(Read(command, outcome), outcome));
     return AsyncOperation(absl::OkStatus());
   }
-  absl::StatusOr<Written> written =
-      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true});
+  absl::StatusOr<Written> written = writer_.Apply(
+      command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
   if (forwarder_->Takes(written.status(), command.timeout)) {
     auto answer = [acks = acks_, done = std::move(done)](
-                      absl::StatusOr<Outcome> outcome) mutable {
-      acks->AnswerWith(std::move(done), std::move(outcome));
+                      absl::StatusOr<Outcome> forwarded) mutable {
+      acks->AnswerWith(std::move(done), std::move(forwarded));
     };
     const OnFull on_full =
         MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
@@ -147,10 +180,9 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
     acks_->AnswerWith(std::move(done), written.status());
     return AsyncOperation(absl::OkStatus());
   }
-  auto answer = [done = std::move(done), kind = command.kind,
-                 outcome = std::move(written->outcome)](
+  auto answer = [done = std::move(done), command, outcome = std::move(outcome)](
                     absl::StatusOr<Receipt> receipt) mutable {
-    if (done) done(Conclude(kind, std::move(outcome), receipt));
+    if (done) done(OrStatus(Conclude(command, receipt, outcome), outcome));
   };
   return AnswerAtAck(*written, std::move(answer), delivery);
 }
@@ -160,16 +192,17 @@ AsyncOperation CommandExecutor::AnswerAtAck(const Written& written,
                                             AckDelivery delivery) {
   if (written.ack.to_group == Ack::kQuorum)
     acks_->OncePerGroup([this] { port_.AskQuorum(); });
-  return {acks_, acks_->Await(written.ack, written.deadline, std::move(done),
-                              delivery)};
+  return {acks_, acks_->Await(written.ack, written.deadline.at(),
+                              std::move(done), delivery)};
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {
   // A touch is no write, so it does not depend on forward_writes.
   if (command.kind != Command::Kind::kTouch) {
-    absl::StatusOr<Written> written =
-        writer_.Apply(command, {.on_full = OnFull::kRefuse});
-    if (written.ok()) return done(std::move(written->outcome));
+    Outcome outcome;
+    const absl::StatusOr<Written> written =
+        writer_.Apply(command, {.on_full = OnFull::kRefuse}, outcome);
+    if (written.ok()) return done(std::move(outcome));
     if (!forwarder_->Takes(written.status(), command.timeout))
       return done(written.status());
   }

@@ -25,6 +25,7 @@
 #include "vigil/internal/forward/forward_server.h"
 #include "vigil/internal/forward/forwarder.h"
 #include "vigil/internal/node/replicator_port.h"
+#include "vigil/internal/read/data_presence.h"
 #include "vigil/internal/read/recent_reads.h"
 #include "vigil/internal/write/ack_waiter.h"
 #include "vigil/internal/write/writer.h"
@@ -43,8 +44,7 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()>
         not_master;  // the error that names the master
-    // Not OK: this node lacks the data of its group (DataPresence).
-    std::function<absl::Status()> check_data;
+    const DataPresence& presence;
   };
   struct Options {
     WriterOptions writer;
@@ -55,6 +55,7 @@ class CommandExecutor {
   CommandExecutor(const Ports& ports, const Options& options);
 
   // As the methods of WriteCommands, and of Async.
+  absl::Status Execute(const Command& command, Outcome& outcome);
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
                        AckDelivery delivery = AckDelivery::kPosted);
@@ -88,24 +89,22 @@ class CommandExecutor {
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
   const std::shared_ptr<TurnWaiter>& turns() { return turns_; }
 
-  // For Transactions: the steps of Execute(). on_command() revokes leases.
-  const std::function<void(const Command&)>& on_command() const {
-    return on_command_;
-  }
+  // For Transactions: the steps of Execute().
   Ack default_ack() const { return default_ack_; }
   Writer& writer() { return writer_; }
-  absl::StatusOr<Receipt> AwaitAck(PendingAck& ack, MonoTime deadline);
+  absl::StatusOr<Receipt> AwaitAck(Written& written);
   absl::Status NotMaster() const { return port_.NotMaster(); }
 
  private:
-  absl::StatusOr<Outcome> Read(const Command& command);
+  absl::Status Read(const Command& command, Outcome& outcome);
+  // Execute() for a command that needs the default Ack, or waits for an element.
+  absl::Status Prepare(const Command& given, Outcome& outcome);
 
   engine::Engine& engine_;
   replication::Replicator& replicator_;
   const Clock& clock_;
   const Ack default_ack_;
-  const std::function<void(const Command&)> on_command_;
-  const std::function<absl::Status()> check_data_;
+  const DataPresence& presence_;
   ReplicatorPort port_;
   Writer writer_;
   // Shared with the handles of asynchronous operations.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/fork.h"
 #include "engine/base/out_of_memory.h"
+#include "engine/base/thread_slot.h"
 #include "engine/keyspace/key_waiters.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
@@ -15,7 +16,6 @@
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_status.h"
 #include "vigil/internal/tasks/blocking_task.h"
-#include "vigil/internal/write/expiry.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
@@ -49,12 +49,18 @@ void AwaitAtExit(const std::weak_ptr<BlockingTask>& task,
       timeout);
 }
 
+Value ToValue(engine::Entry&& entry) {
+  return {std::move(entry.value), entry.version, ToTime(entry.expires_at)};
+}
+
 // Not inlined: g++ would take the destroying delete for a mismatch.
 [[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options) {
   return std::unique_ptr<NodeImpl>(::new NodeImpl(options));
 }
 
 }  // namespace
+
+int OwnThreadSlot() { return ThisThreadSlot(); }
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
                                                  const WorkOptions& work) {
@@ -385,8 +391,9 @@ absl::Status NodeImpl::WaitInline(const Receipt& receipt, Ack ack,
   auto answer = [done = std::move(done)](const auto& outcome) mutable {
     done(outcome.status());
   };
-  const Command wait = Command::Wait(receipt, ack, timeout);
-  return parts_->commands->Begin(wait, std::move(answer), AckDelivery::kInline)
+  internal::Request wait = internal::WaitRequest(receipt, ack, timeout);
+  return parts_->commands
+      ->Begin(wait.command(), std::move(answer), AckDelivery::kInline)
       .status();
 }
 

@@ -71,11 +71,6 @@ class NodeImpl final : public HookedNode {
       std::string_view key, const ReadOptions& options) const override;
   absl::StatusOr<bool> Touch(std::string_view key,
                              const ReadOptions& options) const override;
-  void Prefetch(absl::Span<const std::string_view> keys,
-                const ReadOptions& options) const override {
-    if (!guard_.refuses() && HasDatabase(options))
-      parts_->engine->Prefetch(keys, options.database);
-  }
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
                                         const LoadOptions& options) override;
@@ -169,9 +164,10 @@ class NodeImpl final : public HookedNode {
   }
 
  private:
-  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override {
+  absl::Status ExecuteCommand(const Command& command,
+                              Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return parts_->commands->Execute(command);
+    return parts_->commands->Execute(command, outcome);
   }
   // A forked child must not cancel a subscription: that takes a lock, and waits for the
   // callback thread.

@@ -358,26 +358,23 @@ void NodeParts::OpenOperations() {
   };
   changes.emplace(*engine, facts, executor, options.databases, ask_now);
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
-  const auto check_data = [this] {
-    return presence->HasData() ? absl::OkStatus() : presence->NoData();
-  };
   commands.emplace(
       CommandExecutor::Ports{
           *engine, *replicator, network ? network->to_master() : no_network,
-          executor, clock, [this] { return NotMaster(); }, check_data},
+          executor, clock, [this] { return NotMaster(); }, *presence},
       MakeCommandOptions(options));
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
-                                           options.databases, check_data});
+                                           options.databases, *presence});
   loads = std::make_shared<ReadThrough>(
       options,
-      ReadThrough::Ports{*engine, commands->recent_reads(), executor,
-                         [this] {
-                           return ReachesMaster(*replicator) &&
-                                  engine->shortage().ok();
-                         },
-                         std::bind_front(&CommandExecutor::Execute, &*commands),
-                         std::bind_front(&CommandExecutor::Send, &*commands)});
+      ReadThrough::Ports{
+          *engine, commands->recent_reads(), executor,
+          [this] {
+            return ReachesMaster(*replicator) && engine->shortage().ok();
+          },
+          [this](const Command& each) { return commands->Execute(each); },
+          std::bind_front(&CommandExecutor::Send, &*commands)});
   async.emplace(*commands, reader, *transactions, loads);
 }
 

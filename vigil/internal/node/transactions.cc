@@ -6,10 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "engine/base/random.h"
 #include "engine/transaction/transaction.h"
-#include "vigil/internal/write/expiry.h"
 #include "vigil/internal/write/transaction_impl.h"
 #include "vigil/internal/write/turn_waiter.h"
 
@@ -22,7 +20,7 @@ struct Transactions::Call {
        const TransactOptions& given, const Ports& ports)
       : body(run),
         options(given),
-        keys(declared.begin(), declared.end()),
+        keys(declared),
         ack(given.ack.Or(ports.commands.default_ack())) {
     if (!given.read_only) options.ack = ack;
     valid = CheckTransactOptions(given);
@@ -34,7 +32,7 @@ struct Transactions::Call {
 
   const Transaction::Body body;
   TransactOptions options;
-  absl::InlinedVector<KeyName, 8> keys;
+  absl::Span<const KeyName> keys;
   absl::Status valid;
   bool from_source = false;  // these two as in TransactionScope
   bool manual_flush = false;
@@ -43,19 +41,29 @@ struct Transactions::Call {
   Ack ack;
   bool popped = false;
   uint64_t gate = 0;  // as in TransactionScope
+  uint64_t epoch = 0;
+  bool in_loop = false;  // see CommitAndContinue
 };
 
 absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
-                                           MonoTime deadline,
+                                           const Deadline& deadline,
                                            Proposal* proposal) {
   bool given_up = false;  // by the body alone
   // A read invalidates nothing. For a proposal, its checks do so on the master.
-  const std::function<void(const Command&)> none;
-  const auto& on_command =
-      mode == TransactionMode::kWrite ? ports_.commands.on_command() : none;
+  LoadLeases* const leases = mode == TransactionMode::kWrite
+                                 ? &ports_.commands.writer().leases()
+                                 : nullptr;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
-    TransactionImpl handle(*transaction, ports_.databases, on_command,
-                           call.options);
+    TransactionImpl handle(*transaction, leases, call.options);
+    // The bounds count every write. The data cannot go while their shards are locked.
+    Writer& writer = ports_.commands.writer();
+    if (call.in_loop && (leases != nullptr ? !writer.admission().has_bounds()
+                                           : ports_.presence.HasData())) {
+      handle.AllowCommits(
+          {.receipt = {.epoch = call.epoch},
+           .pending = leases != nullptr && writer.Waits(handle.ack()),
+           .ack = handle.ack()});
+    }
     call.verdict = call.body(handle);
     call.ack = handle.ack();
     call.popped = transaction->popped();
@@ -70,11 +78,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     }
     given_up = !call.verdict.ok() && transaction->status().ok();
     if (proposal != nullptr) {
-      transaction->ForEachProposed(
-          /*with_effects=*/call.verdict.ok(),
-          [&](const engine::Mutation& each) {
-            proposal->operations.Add(ProposedOperation(each));
-          });
+      proposal->commands = transaction->EncodeProposal();
+      proposal->now = absl::FromUnixMillis(transaction->now().ms);
     }
     return call.verdict;
   };
@@ -92,18 +97,17 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
 }
 
 absl::Status Transactions::RunReadOnly(Call& call) {
-  const auto check_data = [&] {
-    const bool loads =
-        call.from_source && ports_.engine.external_replica_phase() ==
-                                engine::ExternalReplicaPhase::kLoading;
-    return loads ? absl::OkStatus() : ports_.check_data();
+  const DataPresence& presence = ports_.presence;
+  const auto has_data = [&] {
+    return presence.HasData() ||
+           (call.from_source && presence.loads_from_source());
   };
-  if (absl::Status s = check_data(); !s.ok()) return s;
-  const auto ran = Run(call, TransactionMode::kRead, MonoTime{});
+  if (!has_data()) return presence.NoData();
+  const auto ran = Run(call, TransactionMode::kRead, {});
   if (!ran.ok()) return ran.status();
   for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
   // A full sync may have freed the data meanwhile.
-  if (absl::Status s = check_data(); !s.ok()) return s;
+  if (!has_data()) return presence.NoData();
   return std::move(call.verdict);
 }
 
@@ -111,18 +115,17 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
                                                   absl::Duration timeout,
                                                   OnFull on_full) {
   const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
-  Command command{.ack = call.options.ack,
-                  .timeout = timeout,
-                  .all_keys = call.options.all_keys};
+  Command command{.ack = call.options.ack, .timeout = timeout};
   return ports_.commands.writer().Apply(
       command,
       {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
        .defer_send = !waits,
        .from_source = call.from_source},
-      [&](MonoTime deadline, uint64_t gate) {
-        call.gate = gate;
+      [&](const Admitted& admitted) {
+        call.gate = admitted.gate;
+        call.epoch = admitted.epoch.number;
         absl::StatusOr<uint64_t> index =
-            Run(call, TransactionMode::kWrite, deadline);
+            Run(call, TransactionMode::kWrite, admitted.deadline);
         command.ack = call.ack;
         return index;
       });
@@ -133,6 +136,7 @@ absl::StatusOr<TransactResult> Transactions::Transact(
     const TransactOptions& options, bool manual_flush) {
   Call call(keys, body, options, ports_);
   call.manual_flush = manual_flush;
+  call.in_loop = true;
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
@@ -170,7 +174,7 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
   if (!call.verdict.ok()) written->ack.verdict = call.verdict;
-  return ports_.commands.AwaitAck(written->ack, written->deadline);
+  return ports_.commands.AwaitAck(*written);
 }
 
 // Makes a Proposal on a replica: Run() within a read of FreshnessAfter(), then Take().
@@ -202,7 +206,6 @@ class Transactions::DryRunner {
     proposal_.ack = call_.ack;
     // `point` may be after the body, and the master looks for swaps only after that.
     proposal_.stale = owner_.ports_.engine.last_swap_index() != swapped_at_;
-    if (proposal_.stale) proposal_.operations = {};
     return std::move(proposal_);
   }
 
@@ -256,7 +259,9 @@ class Transactions::AsyncUpdate final
         dry_run_(owner, call_, clock_.Mono() + options.timeout) {
     if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
     names_.reserve(keys.size());
-    for (auto& key : call_.keys) key.name = names_.emplace_back(key.name);
+    for (const KeyName& key : keys)
+      keys_.emplace_back(names_.emplace_back(key.name), key.database);
+    call_.keys = keys_;
   }
 
   Call& call() { return call_; }
@@ -286,10 +291,11 @@ class Transactions::AsyncUpdate final
       return Finish(
           absl::CancelledError("the call was cancelled; nothing was applied"));
     proposal_ = dry_run_.Take(point);
-    const auto batch = loop_.BatchOf(proposal_, dry_run_.left());
+    auto batch = loop_.BatchOf(proposal_, dry_run_.left());
     if (!batch.ok()) return Finish(batch.status());
     Await(commands_.Begin(
-        *batch, std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
+        batch->command(),
+        std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
   }
   void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
     const auto result = loop_.After(*proposal_, outcome, dry_run_.left());
@@ -335,6 +341,7 @@ class Transactions::AsyncUpdate final
       };
   Async::Done<Receipt> done_;
   std::vector<std::string> names_;
+  std::vector<KeyName> keys_;
   Call call_;
   DryRunner dry_run_;
   ProposalLoop loop_;

@@ -9,8 +9,6 @@
 #define VIGIL_INTERNAL_NODE_TRANSACTIONS_H_
 
 #include <cstdint>
-#include <functional>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -32,11 +30,10 @@ class Transactions {
     FreshReader& reader;
     const Clock& clock;
     int databases;
-    // Not OK: this node lacks the data of its group (DataPresence).
-    std::function<absl::Status()> check_data;
+    const DataPresence& presence;
   };
 
-  explicit Transactions(Ports ports) : ports_(std::move(ports)) {}
+  explicit Transactions(const Ports& ports) : ports_(ports) {}
 
   // The last arguments are for TransactInLoop and UpdateFromSource (hooks.h).
   absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
@@ -61,7 +58,8 @@ class Transactions {
   // Runs the body. An error is the engine's; the body's is in call.verdict.
   // Returns the index of the record, or 0.
   absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
-                               MonoTime deadline, Proposal* proposal = nullptr);
+                               const Deadline& deadline,
+                               Proposal* proposal = nullptr);
   absl::Status RunReadOnly(Call& call);
   absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout,
                                       OnFull on_full);

@@ -19,8 +19,9 @@ struct LoadRequest {
   // The answer to Acquire() or Claim(). Without a master, each node loads for itself.
   struct Grant {
     static Grant Of(const absl::StatusOr<Outcome>& answer) {
-      return answer.ok() ? Grant{answer->first.size, answer->first.applied}
-                         : Grant{};
+      if (!answer.ok()) return {};
+      internal::TupleReader in(answer->tuple.view());
+      return {in.Unsigned(), in.Bool()};
     }
 
     uint64_t lease = 0;    // 0: none, so the value is not stored
@@ -33,32 +34,24 @@ struct LoadRequest {
         "again");
   }
 
-  Command Acquire() const { return Make(Command::Kind::kLease, {}); }
-  Command Claim() const {
-    Command claim = Acquire();
-    claim.ttl = std::max(options.timeout / 2, kClaimInterval);
-    return claim;
+  internal::Request Acquire() const {
+    return internal::Request(Make(Command::Kind::kLease));
+  }
+  internal::Request Claim() const {
+    return internal::Request(Make(Command::Kind::kLease),
+                             std::max(options.timeout / 2, kClaimInterval));
   }
   // Stores `value`, or returns the one that a write has stored first. With null it only ends
-  // the lease: no key both has version 0 and exists.
-  Command Fill(uint64_t lease, const std::string* value) const {
-    Command fill = Make(
-        Command::Kind::kFill,
-        value == nullptr ? Operation{.when = When::kIfPresent, .if_version = 0}
-                         : Operation{.value = *value,
-                                     .ttl = options.ttl,
-                                     .when = When::kIfAbsent,
-                                     .return_previous = true});
-    fill.lease = lease;
-    return fill;
+  // the lease.
+  internal::Request Fill(uint64_t lease, const std::string* value) const {
+    Command fill = Make(Command::Kind::kFill);
+    if (value != nullptr) fill.value = *value;
+    return internal::Request(fill, lease, value != nullptr, options.ttl);
   }
-  Command Make(Command::Kind kind, Operation operation) const {
-    operation.key = key;
-    Command command = Command::Of(
-        operation,
-        WriteOptions{Ack::kMemory, options.timeout, options.database});
-    command.kind = kind;
-    return command;
+  Command Make(Command::Kind kind) const {
+    return {.kind = kind,
+            .key = {key, options.database},
+            .timeout = options.timeout};
   }
 
   std::string key;

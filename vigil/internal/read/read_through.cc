@@ -6,7 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
-#include "engine/mutation/mutation.h"
+#include "engine/base/reason.h"
 #include "vigil/internal/read/load_request.h"
 #include "vigil/internal/tasks/one_shot.h"
 
@@ -111,12 +111,10 @@ std::optional<ReadThrough::Result> ReadThrough::WithoutLoad(
     std::string_view key, bool has_loader, const LoadOptions& options) const {
   if (auto found = Find(key, options.database)) return found;
   // Otherwise each call would run the loader, and nobody would learn why.
-  const LoadRequest request{std::string(key), options};
-  const Command store =
-      request.Make(Command::Kind::kOperation, {.ttl = options.ttl});
-  absl::Status valid = PreparedCommand(store, databases_, clock_).status();
+  absl::Status valid = CheckDatabase(options.database, databases_);
+  valid.Update(engine::CheckTtl(options.ttl));
   valid.Update(
-      engine::Validate({.key = key}, {.key_bytes_max = key_bytes_max_}));
+      engine::WriteLimits{.key_bytes_max = key_bytes_max_}.CheckKey(key));
   if (!valid.ok()) return valid;
   if (!has_loader) return absl::InvalidArgumentError("the loader is empty");
   return std::nullopt;
@@ -158,7 +156,9 @@ uint64_t ReadThrough::Start(const LoadPtr& load, MonoTime deadline, Done done) {
   return call;
 }
 
-void ReadThrough::Ask(const LoadPtr& load, const Command& command, Step then) {
+void ReadThrough::Ask(const LoadPtr& load, internal::Request request,
+                      Step then) {
+  const Command& command = request.command();
   const auto answered = [this, load, then](Answer answer) {
     load->post({}, std::bind_front(then, this, load, std::move(answer)));
   };
@@ -260,7 +260,9 @@ void ReadThrough::Fill(const LoadPtr& load, bool stores) {
 
 // Idempotent.
 void ReadThrough::End(const LoadPtr& load, const Answer& filled) {
-  if (filled.ok() && filled->previous) Publish(*load, filled->previous->data);
+  if (auto first =
+          filled.ok() ? filled->As<SetResult>().previous : std::nullopt)
+    Publish(*load, std::move(first->data));
   std::vector<uint64_t> calls;
   {
     const MutexLock lock(mu_);

@@ -85,7 +85,7 @@ class ReadThrough final : public Cancellable,
 
   // The steps, in the order of the picture.
   uint64_t Start(const LoadPtr& load, MonoTime deadline, Done done);
-  void Ask(const LoadPtr& load, const Command& command, Step then);
+  void Ask(const LoadPtr& load, internal::Request request, Step then);
   void Join(const LoadPtr& load, const Answer& answer);
   LoadPtr LoadToJoin(const Load& load) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Claim(const LoadPtr& load);

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "engine/base/mutex.h"
 #include "vigil/internal/write/command.h"
@@ -46,8 +47,8 @@ class RecentReads {
   std::array<std::atomic<bool>, 16 * kKeysMax> seen_{};  // by hash
   std::atomic<bool> under_way_{false};
   Mutex mu_;
-  OperationList keys_ ABSL_GUARDED_BY(mu_);
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  std::string keys_ ABSL_GUARDED_BY(mu_);  // as Command::more_keys
+  size_t count_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace vigil

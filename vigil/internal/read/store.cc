@@ -41,11 +41,10 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
         "keys of the protected database are deleted only by name");
   }
   // No scan finds the keys that are being loaded (write/load_leases.h).
-  const internal::Request revoke{
-      internal::Command::Kind::kRevokePrefix,
-      {.ack = Ack::kMemory, .timeout = options.timeout}};
-  const auto revoked =
-      revoke.SendTo<WriteCommands>(*this, {prefix, options.database});
+  const auto revoked = internal::Sender::Execute<Receipt>(
+      *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
+                                .key = {prefix, options.database},
+                                .timeout = options.timeout}));
   if (!revoked.ok()) return revoked.status();
 
   // A replica that is behind would not find the newest keys. So learn the end of the

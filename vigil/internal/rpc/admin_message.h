@@ -150,6 +150,8 @@ struct KeyCountRequest {
   int database = 0;
 };
 
+using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
+
 struct QueryReply {
   std::string result;
 };
@@ -158,9 +160,7 @@ struct QueryReply {
 struct QueryRequest {
   static constexpr Method kMethod{"Query", Access::kRead};
   using Reply = QueryReply;
-  std::string key = {};
-  int database = 0;
-  std::string call = {};  // of a rule
+  SharedCommand command = {};
 };
 
 struct AwaitReply {
@@ -176,7 +176,7 @@ struct AwaitRequest {
   static constexpr Method kMethod{
       kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
   using Reply = AwaitReply;
-  QueryRequest query = {};
+  SharedCommand command = {};
   absl::Duration wait = {};
   absl::Duration waited = {};
 };
@@ -207,12 +207,11 @@ struct FoundKey {
   std::string data = {};
 };
 
-using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
-
 struct DryRunReply {
-  SharedCommand proposal = {};  // a kBatch, with this step
-  // Of the step: its outcome (write/outcome.h), or its error with the Reason.
+  std::string proposal = {};  // Proposal::commands, with this step
+  // Of the step: its outcome, or its error with the Reason.
   std::string outcome = {};
+  bool popped = false;
   absl::Status refusal = {};
   uint64_t reason = 0;
   std::vector<FoundKey> found = {};  // for each of `reads`, after the step
@@ -227,7 +226,8 @@ struct DryRunRequest {
   using Reply = DryRunReply;
   std::vector<NamedKey> keys = {};  // that it has declared
   bool all_keys = false;
-  SharedCommand proposal = {};  // of the last reply
+  std::string proposal = {};           // these two of the last reply
+  std::optional<absl::Time> now = {};  // nullopt: this is the first step
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};
 };

@@ -30,19 +30,14 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
                         absl::Duration timeout) {
   // In the queues, a request with many short keys takes fifty times its size.
   constexpr size_t kAwaitingBytesMax = 4 << 20;
-  const QueryRequest& query = request.query;
-  const size_t bytes = sizeof request + query.key.size() + query.call.size();
+  Command command = request.command != nullptr ? *request.command : Command{};
+  command.kind =
+      kAccess == Access::kRead ? Command::Kind::kRead : Command::Kind::kWrite;
+  const size_t bytes = BytesOf(command);
   if ((awaiting_bytes_ += bytes) > kAwaitingBytesMax) {
     awaiting_bytes_ -= bytes;
     return false;
   }
-  const Command command{.kind = kAccess == Access::kRead
-                                    ? Command::Kind::kRead
-                                    : Command::Kind::kOperation,
-                        .operation = {.kind = Operation::Kind::kRule,
-                                      .database = query.database,
-                                      .key = query.key,
-                                      .value = query.call}};
   const MonoTime now = SystemClock().Mono();
   const WaitStep step{
       .since = now + -request.waited,

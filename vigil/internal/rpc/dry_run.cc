@@ -6,23 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/transaction/transaction.h"
-#include "vigil/internal/write/command.h"
+#include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil::admin {
 namespace {
-
-absl::Status DryRunStep(const Command& step, int databases,
-                        engine::Transaction& transaction, DryRunReply& reply) {
-  const PreparedCommand prepared(step, databases,
-                                 [&] { return transaction.now(); });
-  if (!prepared.status().ok()) return prepared.status();
-  absl::StatusOr<Outcome> outcome = prepared.ApplyTo(transaction);
-  if (!outcome.ok()) return outcome.status();
-  if (step.has_one_operation()) outcome->results = {outcome->first};
-  reply.outcome = EncodeOutcome(*outcome);
-  return absl::OkStatus();
-}
 
 absl::Status DryRunReads(const std::vector<NamedKey>& keys, int databases,
                          engine::Transaction& transaction, DryRunReply& reply) {
@@ -45,13 +33,16 @@ absl::Status DryRunReads(const std::vector<NamedKey>& keys, int databases,
 absl::Status DryRunIn(engine::Transaction& transaction,
                       const DryRunRequest& request, int databases,
                       DryRunReply& reply) {
-  if (request.proposal != nullptr) {
-    const PreparedCommand before(*request.proposal, databases,
-                                 [&] { return transaction.now(); });
-    if (absl::Status s = before.Resume(transaction); !s.ok()) return s;
+  Outcome outcome;
+  if (request.now) {
+    const absl::Status repeated = transaction.Execute(
+        ReplayRequest(request.proposal, *request.now).command(), outcome);
+    if (!repeated.ok()) return repeated;
   }
   if (request.step != nullptr) {
-    reply.refusal = DryRunStep(*request.step, databases, transaction, reply);
+    reply.refusal = transaction.Execute(*request.step, outcome);
+    if (reply.refusal.ok()) reply.outcome = outcome.tuple.view();
+    reply.popped = transaction.popped();
     reply.reason = static_cast<uint64_t>(engine::ReasonIn(reply.refusal));
   }
   const absl::Status read =
@@ -60,14 +51,7 @@ absl::Status DryRunIn(engine::Transaction& transaction,
 
   // The time of the first step stands, even while nothing is written.
   reply.now = absl::FromUnixMillis(transaction.now().ms);
-  OperationList proposal;
-  proposal.Add({.kind = Operation::Kind::kReplay, .expires_at = reply.now});
-  transaction.ForEachProposed(/*with_effects=*/true, [&](const auto& each) {
-    if (each.kind != engine::Mutation::Kind::kReplay)
-      proposal.Add(ProposedOperation(each));
-  });
-  reply.proposal =
-      OwningCommand({.kind = Command::Kind::kBatch}, std::move(proposal));
+  reply.proposal = transaction.EncodeProposal();
   return absl::OkStatus();
 }
 
@@ -88,8 +72,7 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
       [&](engine::Transaction* transaction) {
         reply = {};
         return DryRunIn(*transaction, request, databases, reply);
-      },
-      MonoTime{});
+      });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();
   return reply;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/mutation/mutation.h"
+#include "engine/base/reason.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/dry_run.h"
 #include "vigil/types/handle.h"
@@ -109,17 +109,17 @@ absl::StatusOr<Reply> NodeCalls::operator()(
 }
 
 absl::StatusOr<Reply> NodeCalls::operator()(const QueryRequest& request) const {
-  const internal::Request read{
-      internal::Command::Kind::kRead, {}, request.call};
-  auto outcome =
-      read.SendTo<WriteCommands>(node, {request.key, request.database});
-  if (!outcome.ok()) return outcome.status();
-  if (outcome->tuple.size() <= kQueryBytesMax)
-    return QueryReply{std::move(outcome->tuple)};
-  return engine::TooLargeError(
-      absl::StrCat("the result has ", outcome->tuple.size(),
-                   " bytes; allowed for a client: ", kQueryBytesMax,
-                   ". Ask for fewer elements at a time"));
+  internal::Command read =
+      request.command != nullptr ? *request.command : internal::Command{};
+  read.kind = internal::Command::Kind::kRead;
+  internal::Outcome outcome;
+  if (absl::Status s = internal::Sender::Execute(node, read, outcome); !s.ok())
+    return s;
+  if (outcome.tuple.size() <= kQueryBytesMax)
+    return QueryReply{std::string(outcome.tuple.view())};
+  return engine::TooLargeError(absl::StrCat(
+      "the result has ", outcome.tuple.size(), " bytes; allowed for a client: ",
+      kQueryBytesMax, ". Ask for fewer elements at a time"));
 }
 
 absl::StatusOr<Reply> NodeCalls::operator()(

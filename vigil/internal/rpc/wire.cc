@@ -17,8 +17,8 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
-#include "vigil/internal/forward/wire.h"
 #include "vigil/internal/rpc/fields.h"
+#include "vigil/internal/write/command.h"
 #include "vigil/metrics.h"
 
 namespace vigil::admin {
@@ -236,8 +236,9 @@ class Decoder {
   void Get(SharedCommand& to) {
     std::string bytes;
     Get(bytes);
-    to = DecodeCommand(bytes);
-    if (to == nullptr && !bytes.empty()) valid_ = false;
+    if (bytes.empty()) return;
+    to = DecodeCommand(std::move(bytes));
+    valid_ &= to != nullptr;
   }
   void Get(std::map<std::string, std::string>& to) {
     std::vector<MapEntry> entries;

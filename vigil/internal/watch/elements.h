@@ -30,7 +30,7 @@ void DecodeElement(ValueType type, std::string_view effect, bool with_value,
   }
   if (!with_value) return;
   if (to.type == ValueType::kStream)
-    return internal::Unpack(from.value, to.fields);
+    return internal::TupleReader(from.value).Read(to.fields);
   report.value = from.value;
 }
 

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "vigil/internal/write/expiry.h"
-
 namespace vigil {
 
 size_t BytesOf(const Change& change) {

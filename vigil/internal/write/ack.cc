@@ -112,11 +112,6 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   }
 }
 
-absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
-  if (!ack.verdict.ok()) return ack.verdict;
-  return ack.receipt;
-}
-
 std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
                                                 const AckProgress& progress) {
   if (progress.ended.group.epoch)

@@ -85,7 +85,10 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress);
 void UpdateAck(PendingAck& ack, const AckProgress& progress);
 
 // The answer to a write that has reached its Ack.
-absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack);
+inline absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
+  if (!ack.verdict.ok()) return ack.verdict;
+  return ack.receipt;
+}
 
 // Calls UpdateAck(), and returns the answer, or nullopt if the write must go on
 // waiting. An error carries the receipt of what was applied.

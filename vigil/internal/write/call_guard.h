@@ -18,7 +18,7 @@ class CallGuard {
   // Ask only for a call that is then refused: a transaction takes note of it.
   bool refuses() const { return forked() || RunningTransaction::RefusesCall(); }
   // REQUIRES: refuses().
-  absl::Status Refusal() const {
+  [[gnu::cold, gnu::noinline]] absl::Status Refusal() const {
     return forked() ? OpenedBeforeFork() : RunningTransaction::CalledFromBody();
   }
 

@@ -40,20 +40,23 @@ class LoadLeases {
   // `seed` is random, so that no other master gives the same numbers.
   explicit LoadLeases(uint64_t seed) : seed_(seed), last_(seed / 2) {}
 
-  // Returns the lease for the key of `operation`, never 0. All callers get the same
+  // Returns the lease for `key`, never 0. All callers get the same
   // one until it is revoked. `gate`: Engine::gate().
-  uint64_t Acquire(const Operation& operation, uint64_t gate);
-  bool Holds(const Operation& operation, uint64_t lease, uint64_t gate);
+  uint64_t Acquire(const KeyName& key, uint64_t gate);
+  bool Holds(const KeyName& key, uint64_t lease, uint64_t gate);
   // For LoadOptions::once_per_group: whether the caller is the one to load. Others are then
   // refused for `length`, a minute at most, or until the lease is revoked.
-  bool Claim(const Operation& operation, uint64_t lease, MonoTime now,
+  bool Claim(const KeyName& key, uint64_t lease, MonoTime now,
              absl::Duration length);
   // Ends the leases of all keys that `command` names, whatever it does to them.
   void Revoke(const Command& command) {
     if (any_) RevokeSome(command);
   }
-  // Ends the leases of all keys that begin with the key of `operation`.
-  void RevokePrefix(const Operation& operation);
+  void Revoke(const KeyName& key) {
+    if (any_) RevokeOne(key);
+  }
+  // Ends the leases of all keys that begin with `key`.
+  void RevokePrefix(const KeyName& key);
 
  private:
   static constexpr size_t kHeadBytes = 64;
@@ -66,8 +69,9 @@ class LoadLeases {
     std::string head = {};  // the first kHeadBytes of the key
   };
 
-  uint64_t HashOf(int database, std::string_view key) const;
+  uint64_t HashOf(const KeyName& key) const;
   void RevokeSome(const Command& command);
+  void RevokeOne(const KeyName& key);
 
   const uint64_t seed_;
   Mutex mu_;

@@ -6,35 +6,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/coding.h"
 #include "engine/base/reason.h"
-#include "engine/record/tuple.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {
 
-internal::ProcedureCall::ProcedureCall(std::string_view name,
-                                       absl::Span<const KeyName> keys,
-                                       std::string_view argument,
-                                       const CallOptions& options)
-    : command{.kind = Command::Kind::kCall,
-              .ack = options.ack,
-              .timeout = options.timeout,
-              .batch = &batch,
-              .ttl = options.busy_after,
-              .receipt = {options.read_at.epoch, options.read_at.index},
-              .all_keys = options.all_keys} {
-  batch.Add(Operation::Publish(name, argument));
-  for (const KeyName& key : keys)
-    batch.Add({.kind = Operation::Kind::kCheck,
-               .database = key.database,
-               .key = key.name});
-}
-
 std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
-  engine::TupleWriter(tuple).Add(ack.level, ack.replicas, status.code(),
-                                 engine::ReasonIn(status));
+  engine::TupleWriter(tuple).Add(ack.level, ack.replicas, changed,
+                                 status.code(), engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;
   return absl::StrCat(tuple, status.message());
 }
@@ -44,10 +26,11 @@ ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
   Ack needed = static_cast<Ack::Level>(
       std::min<uint64_t>(in.Unsigned(), Ack::kQuorumDurable));
   needed.replicas = static_cast<int>(in.Integer());
+  const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());
   const Reason reason = engine::ToReason(in.Unsigned());
   std::string rest(in.rest());
-  if (code == absl::StatusCode::kOk) return {needed, std::move(rest)};
+  if (code == absl::StatusCode::kOk) return {needed, std::move(rest), wrote};
   return {needed, engine::WithReason(reason, absl::Status(code, rest))};
 }
 

@@ -23,6 +23,7 @@ namespace vigil {
 struct ProcedureAnswer {
   Ack ack;  // with what the body asked for; a second copy of the call must wait for it, too
   absl::StatusOr<std::string> result;
+  bool changed = false;
 
   std::string Encode() const;
   static ProcedureAnswer Decode(std::string_view tuple);

@@ -7,23 +7,34 @@
 #include "engine/base/random.h"
 
 namespace vigil {
+namespace {
 
-absl::StatusOr<Command> ProposalLoop::BatchOf(
+size_t BytesOfChecks(std::string_view commands) {
+  for (internal::TupleReader in(commands);;) {
+    const size_t bytes = commands.size() - in.rest().size();
+    if (in.Read<Command>().rule != internal::kCheckRule) return bytes;
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<internal::Request> ProposalLoop::BatchOf(
     absl::StatusOr<Proposal>& proposal, absl::Duration left) const {
   if (absl::IsDeadlineExceeded(proposal.status())) return Late();
   if (!proposal.ok()) return proposal.status();
   if (left <= absl::ZeroDuration()) return Late();
-  // It loses like any other. No key both exists and has version 0.
+  std::string& commands = proposal->commands;
   if (proposal->stale) {
-    proposal->operations.Add({.kind = Operation::Kind::kCheck,
-                              .when = When::kIfPresent,
-                              .if_version = 0});
+    // It loses like any other. No key both exists and has version 0.
+    commands = EncodeCommand(
+        internal::CheckRequest("", When::kIfPresent, 0).command());
+  } else if (!proposal->verdict.ok()) {
+    commands.resize(BytesOfChecks(commands));
   }
-  Command batch = Command::Of(Command::Kind::kBatch,
-                              {.ack = proposal->ack, .timeout = left},
-                              &proposal->operations);
-  batch.receipt = {.epoch = proposal->point.epoch,
-                   .index = proposal->point.index};
+  internal::Request batch = ReplayRequest(
+      commands, proposal->now, {.ack = proposal->ack, .timeout = left});
+  batch.command().receipt = {.epoch = proposal->point.epoch,
+                             .index = proposal->point.index};
   return batch;
 }
 
@@ -67,9 +78,9 @@ absl::StatusOr<Receipt> ProposeUntilAccepted(
     const Clock& clock, MonoTime deadline) {
   for (ProposalLoop loop;;) {
     absl::StatusOr<Proposal> proposal = propose(loop.losses());
-    const auto batch = loop.BatchOf(proposal, deadline - clock.Mono());
+    auto batch = loop.BatchOf(proposal, deadline - clock.Mono());
     if (!batch.ok()) return batch.status();
-    const absl::StatusOr<Outcome> outcome = execute(*batch);
+    const absl::StatusOr<Outcome> outcome = execute(batch->command());
     if (auto result = loop.After(*proposal, outcome, deadline - clock.Mono()))
       return *result;
     absl::SleepFor(loop.Pause(RandomFromSystem()));

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -22,7 +23,8 @@
 namespace vigil {
 
 struct Proposal {
-  OperationList operations = {};  // only the checks, unless `verdict` is OK
+  std::string commands = {};  // engine::Workspace::EncodeProposal
+  absl::Time now = {};        // of its run
   // Where the body has read: a failover can give a version to another value.
   ReadPoint point = {};
   absl::Status verdict = {};  // of the body
@@ -30,12 +32,21 @@ struct Proposal {
   bool stale = false;  // it is known already that the body must run again
 };
 
+// The command that checks and repeats a proposal's run. It refers to `commands`.
+inline internal::Request ReplayRequest(std::string_view commands,
+                                       absl::Time now,
+                                       const WriteOptions& options = {}) {
+  return internal::Request(
+      internal::CommandOf(internal::kBatchRule, options, {}, commands),
+      std::optional(now));
+}
+
 // The loop of the picture, without its waits.
 class ProposalLoop {
  public:
   // The batch to execute, which refers to `proposal`; or the error of the transaction.
-  absl::StatusOr<Command> BatchOf(absl::StatusOr<Proposal>& proposal,
-                                  absl::Duration left) const;
+  absl::StatusOr<internal::Request> BatchOf(absl::StatusOr<Proposal>& proposal,
+                                            absl::Duration left) const;
   // The result of the transaction; nullopt: pause, and propose again.
   std::optional<absl::StatusOr<Receipt>> After(
       const Proposal& proposal, const absl::StatusOr<Outcome>& outcome,

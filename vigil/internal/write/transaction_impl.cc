@@ -7,7 +7,6 @@
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/ack.h"
-#include "vigil/internal/write/expiry.h"
 
 namespace vigil {
 
@@ -65,8 +64,12 @@ absl::Status RunningTransaction::Admit(const Command& command) {
     return absl::InvalidArgumentError(
         "a transaction cannot wait for an element; leave `wait` at zero");
   const absl::Status adopted = Adopt(command);
-  Fail(adopted);
+  if (!adopted.ok()) Fail(adopted);
   return adopted;
+}
+
+bool TransactionImpl::Has(int database) const {
+  return engine::IsDatabase(database, engine_.limits().databases);
 }
 
 absl::Time TransactionImpl::now() {
@@ -104,10 +107,7 @@ std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
 // The body may have looked in order to delete the key, as Redis' DEL does.
 std::nullopt_t TransactionImpl::Missed(std::string_view key,
                                        const ReadOptions& options) const {
-  if (on_command_) {
-    on_command_(Command::Of({.kind = Operation::Kind::kCheck, .key = key},
-                            WriteOptions{.database = options.database}));
-  }
+  if (leases_ != nullptr) leases_->Revoke(KeyName(key, options.database));
   return std::nullopt;
 }
 
@@ -146,14 +146,28 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
 
 bool TransactionImpl::popped() const { return engine_.popped(); }
 
-absl::StatusOr<Outcome> TransactionImpl::ExecuteCommand(
-    const Command& command) {
+absl::Status TransactionImpl::ExecuteCommand(const Command& command,
+                                             Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
-  const PreparedCommand prepared(command, databases_,
-                                 [this] { return engine_.now(); });
-  if (!prepared.status().ok()) return prepared.status();
-  if (on_command_ && command.kind != Command::Kind::kRead) on_command_(command);
-  return prepared.ApplyTo(engine_);
+  if (leases_ != nullptr && command.kind != Command::Kind::kRead)
+    leases_->Revoke(command);
+  return engine_.Execute(command, outcome);
+}
+
+std::optional<TransactResult> TransactionImpl::CommitAndContinue() {
+  if (!committed_ || !misuse().ok() || ack() != committed_->ack)
+    return std::nullopt;
+  committed_->popped = engine_.popped();
+  const std::optional<uint64_t> index = engine_.CommitAndContinue();
+  if (!index) return std::nullopt;
+  committed_->receipt.index = *index;
+  committed_->changed = *index != 0;
+  return committed_;
+}
+
+[[gnu::flatten]] std::optional<TransactResult> CommitAndContinue(
+    Transaction& transaction) {
+  return static_cast<TransactionImpl&>(transaction).CommitAndContinue();
 }
 
 bool OverMemoryLimit(Transaction& transaction) {

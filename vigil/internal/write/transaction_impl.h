@@ -6,7 +6,6 @@
 #define VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +15,7 @@
 #include "engine/base/clock.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"
+#include "vigil/internal/write/load_leases.h"
 #include "vigil/transaction.h"
 
 namespace vigil {
@@ -29,10 +29,12 @@ class RunningTransaction : public Transaction {
   // and the call could wait for them for ever. The transaction fails, too: the body
   // may take the refusal for an answer, such as "no such key".
   static bool RefusesCall() {
-    if (running_ == nullptr) [[likely]]
-      return false;
-    running_->Fail(CalledFromBody());
+    if (running_ == nullptr) return false;
+    FailRunning();
     return true;
+  }
+  [[gnu::cold, gnu::noinline]] static void FailRunning() {
+    running_->Fail(CalledFromBody());
   }
   static absl::Status CalledFromBody();
 
@@ -68,15 +70,10 @@ class RunningTransaction : public Transaction {
 
 class TransactionImpl final : public RunningTransaction {
  public:
-  // `databases`: how many there are. `on_command`, unless it is empty, is called
-  // before each write, and with a check of each key that is found missing.
-  TransactionImpl(engine::Transaction& engine, int databases,
-                  const std::function<void(const Command&)>& on_command,
+  // `leases`, unless null, are revoked before each write, and for each key that is found missing.
+  TransactionImpl(engine::Transaction& engine, LoadLeases* leases,
                   const TransactOptions& options = {})
-      : RunningTransaction(options),
-        engine_(engine),
-        databases_(databases),
-        on_command_(on_command) {}
+      : RunningTransaction(options), engine_(engine), leases_(leases) {}
 
   absl::Time now() override;
   std::optional<ValueView> Find(std::string_view key,
@@ -94,17 +91,20 @@ class TransactionImpl final : public RunningTransaction {
   bool Changed(const WatchedKey& watched) override;
   bool popped() const override;
   engine::Transaction& engine() { return engine_; }
+  // As the function of hooks.h, which returns nullopt unless it was allowed. `result` is what
+  // all those commits have in common.
+  void AllowCommits(const TransactResult& result) { committed_ = result; }
+  std::optional<TransactResult> CommitAndContinue();
 
  private:
-  absl::StatusOr<Outcome> ExecuteCommand(const Command& command) override;
+  absl::Status ExecuteCommand(const Command& command,
+                              Outcome& outcome) override;
   std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
-  bool Has(int database) const {
-    return engine::IsDatabase(database, databases_);
-  }
+  bool Has(int database) const;
 
   engine::Transaction& engine_;
-  const int databases_;
-  const std::function<void(const Command&)>& on_command_;
+  LoadLeases* const leases_;
+  std::optional<TransactResult> committed_;
 };
 
 }  // namespace vigil

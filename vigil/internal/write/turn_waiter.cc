@@ -13,13 +13,6 @@ namespace {
 // How long a caller that was told, but has died or is busy, holds up its queue.
 constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
-engine::Mutation RuleMutationOf(const Command& command) {
-  return {.kind = engine::Mutation::Kind::kRule,
-          .database = static_cast<uint8_t>(command.operation.database),
-          .key = command.operation.key,
-          .value = command.operation.value};
-}
-
 }  // namespace
 
 absl::Status TurnWaiter::Cancelled() {
@@ -29,7 +22,7 @@ absl::Status TurnWaiter::Cancelled() {
 uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
                            Done done) {
   std::shared_ptr<const Command> copy = CopyCommand(command);
-  absl::Status begun = CheckDatabase(command.operation.database, databases_);
+  absl::Status begun = CheckDatabase(command.key.database, databases_);
   if (begun.ok()) {
     const MutexLock lock(mu_);
     begun = stopped_ ? Cancelled() : thread_.Hold();
@@ -134,14 +127,13 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
 }
 
 absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
-  const auto call = engine::RuleCall::Of(
-      RuleMutationOf(*wait.command),
-      {.key_bytes_max = SIZE_MAX, .databases = databases_});
-  if (!call.ok()) return call.status();
+  engine::RuleCall call(*wait.command);
+  if (absl::Status s = call.Decode({.databases = databases_}); !s.ok())
+    return s;
   // Whatever rule it names, a client that may only read must not hold up a queue.
   const bool reads = wait.command->kind == Command::Kind::kRead;
   wait.ticket =
-      engine_.waiters()->Join(call->AwaitedKeys(), reads ? "" : call->Queue(),
+      engine_.waiters()->Join(call.AwaitedKeys(), reads ? "" : call.Queue(),
                               wait.step.since, [this, number] {
                                 const MutexLock lock(mu_);
                                 Wake(number);
@@ -150,13 +142,14 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
 }
 
 bool TurnWaiter::WouldAnswer(const Command& command) const {
-  const engine::Mutation rule = RuleMutationOf(command);
+  using Mode = engine::TransactionScope::Mode;
   bool found = false;
   const absl::Status ran = CatchOutOfMemory([&] {
-    const auto result = command.kind == Command::Kind::kRead
-                            ? engine_.Query(rule)
-                            : engine_.DryRun(rule);
-    found = result.ok() && !result->tuple.empty();
+    const bool reads = command.kind == Command::Kind::kRead;
+    Outcome outcome;
+    const auto result = engine_.Execute(
+        command, outcome, {.mode = reads ? Mode::kRead : Mode::kPropose});
+    found = !outcome.tuple.empty();
     return result.status();
   });
   // The caller gets an error from its own attempt.

@@ -11,8 +11,20 @@
 namespace vigil {
 
 absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
-                                            OnFull on_full, MonoTime deadline,
+                                            OnFull on_full,
+                                            const Deadline& deadline,
                                             bool from_source) {
+  const replication::WriteTerms terms = port_.write_terms();
+  // Nothing but these can stand in the way of a write that waits for nothing.
+  if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas &&
+      !closed_ && !options_.refuses_when_isolated && !has_bounds())
+    return terms.epoch;
+  return AdmitOrRefuse(command, on_full, deadline, from_source);
+}
+
+[[gnu::noinline]] absl::StatusOr<Epoch> WriteAdmission::AdmitOrRefuse(
+    const Command& command, OnFull on_full, const Deadline& deadline,
+    bool from_source) {
   absl::StatusOr<Epoch> epoch = TryAdmit(command, from_source);
   const auto at_bound = [&] {
     return !epoch.ok() && engine::IsBackPressure(epoch.status());
@@ -21,8 +33,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
   if (on_full == OnFull::kWait &&
       bounds_.Load().then == OnUnreplicated::kWait) {
     std::optional<WaitMeter::Wait> wait;
-    if (clock_.Mono() < deadline) wait.emplace(delays_);
-    port_.AwaitCommits(deadline, [&] {
+    if (clock_.Mono() < deadline.at()) wait.emplace(delays_);
+    port_.AwaitCommits(deadline.at(), [&] {
       epoch = TryAdmit(command, from_source);
       if (!at_bound()) return true;
       port_.AskQuorum();
@@ -65,8 +77,8 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
     Count(refused, command);
     return refused;
   }
+  if (!has_bounds()) return epoch;
   const WriteBounds bounds = bounds_.Load();
-  if (!bounds.any()) return epoch;
   // Reading the clock costs a write 3 % of its time.
   const MonoTime now =
       bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};

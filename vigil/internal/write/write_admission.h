@@ -54,7 +54,7 @@ class WriteAdmission {
   // Returns the epoch to write in, or the error that refuses the write.
   // min_replicas_to_write does not hold for a write that is `from_source`: its source has it, too.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
-                              MonoTime deadline, bool from_source);
+                              const Deadline& deadline, bool from_source);
   // Checks only the role and the Ack, for a write that is in the log already.
   // Up to `applied`, an isolated master still answers for what is committed.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
@@ -65,7 +65,7 @@ class WriteAdmission {
 
   // Replaces WriterOptions::bounds.
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
-  bool has_bounds() const { return bounds_.Load().any(); }
+  bool has_bounds() const { return bounds_.any(); }
 
   // Refuses all writes from now on, with kCancelled.
   void Close() { closed_ = true; }
@@ -76,6 +76,9 @@ class WriteAdmission {
   BackPressureStatus back_pressure(const BackPressureStatus& of_engine) const;
 
  private:
+  absl::StatusOr<Epoch> AdmitOrRefuse(const Command& command, OnFull on_full,
+                                      const Deadline& deadline,
+                                      bool from_source);
   absl::StatusOr<Epoch> TryAdmit(const Command& command, bool from_source);
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;

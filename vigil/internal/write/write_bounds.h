@@ -23,10 +23,6 @@ struct WriteBounds {
   uint64_t bytes = 0;
   absl::Duration time;
   OnUnreplicated then = OnUnreplicated::kWait;
-
-  bool any() const {
-    return operations != 0 || bytes != 0 || time > absl::ZeroDuration();
-  }
 };
 WriteBounds BoundsIn(const Options& options);
 
@@ -41,7 +37,9 @@ class AtomicWriteBounds {
     bytes_ = bounds.bytes;
     time_ns_ = absl::ToInt64Nanoseconds(bounds.time);
     then_ = bounds.then;
+    any_ = operations_ != 0 || bytes_ != 0 || time_ns_ > 0;
   }
+  bool any() const { return any_; }
   WriteBounds Load() const {
     return {operations_, bytes_, absl::Nanoseconds(time_ns_.load()), then_};
   }
@@ -51,6 +49,7 @@ class AtomicWriteBounds {
   std::atomic<uint64_t> bytes_;
   std::atomic<int64_t> time_ns_;
   std::atomic<OnUnreplicated> then_;
+  std::atomic<bool> any_;
 };
 
 // What is unreplicated after `from`, if the log ends at `last` and writers have

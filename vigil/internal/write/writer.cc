@@ -1,7 +1,6 @@
 #include "vigil/internal/write/writer.h"
 
 #include <algorithm>
-#include <functional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,40 +23,44 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack,
 
 }  // namespace
 
+[[gnu::flatten]] absl::Status Writer::Execute(const Command& command,
+                                              Outcome& outcome, Await await) {
+  static constexpr WriteMode kMode{.on_full = OnFull::kWait};
+  absl::StatusOr<Written> written = Apply(command, kMode, outcome);
+  if (!written.ok() || !written->ack.reached() || !written->ack.verdict.ok() ||
+      !command.names_rule())
+    return await(&written);
+  outcome.receipt = written->ack.receipt;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Written> Writer::Apply(const Command& command,
-                                      const WriteMode& mode) {
-  if (command.kind == Command::Kind::kWait) return Wait(command);
-  if (command.kind == Command::Kind::kLease ||
-      command.kind == Command::Kind::kRevokePrefix)
-    return Lease(command);
-  if (command.kind == Command::Kind::kFill) return Fill(command, mode);
-  if (command.kind == Command::Kind::kCall) return Call(command, mode);
-  if (command.kind == Command::Kind::kTouch) return Touch(command);
+                                      const WriteMode& mode, Outcome& outcome) {
+  if (!command.names_rule()) return ApplyOther(command, mode, outcome);
   leases_.Revoke(command);
-  PreparedCommand prepared(command, databases_, clock_);
-  if (!prepared.status().ok()) return prepared.status();
-  return AdmitAndWrite(command, mode, [&](Admitted& admitted) {
-    // Its versions are those of another log. The engine must still decide: it may
-    // know this write already, or have to record the refusal (DedupEntry).
-    if (command.kind == Command::Kind::kBatch && command.receipt.index != 0 &&
-        !Has(command.receipt)) {
-      prepared.AddFailingCheck();
-    }
-    return prepared.ApplyTo(engine_, admitted.deadline, mode.dedup,
-                            admitted.outcome);
+  return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
+    return engine_.Execute(command, outcome, ScopeOf(command, admitted.gate),
+                           admitted.deadline, mode.dedup);
   });
 }
 
-absl::StatusOr<Written> Writer::Apply(
+[[gnu::flatten]] absl::StatusOr<Written> Writer::Apply(
     const Command& command, const WriteMode& mode,
-    absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime, uint64_t)> write) {
-  return AdmitAndWrite(command, mode, [&](Admitted& admitted) {
-    admitted.is_gated = true;
-    return write(admitted.deadline, admitted.gate);
-  });
+    absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write) {
+  return AdmitAndWrite(command, mode, write);
 }
 
-bool Writer::Has(const Receipt& receipt) const {
+[[gnu::noinline]] absl::StatusOr<Written> Writer::ApplyOther(
+    const Command& command, const WriteMode& mode, Outcome& outcome) {
+  using enum Command::Kind;
+  if (command.kind == kCall) return Call(command, mode, outcome);
+  if (command.kind == kWait) return Wait(command);
+  if (command.kind == kTouch) return Touch(command);
+  if (command.kind == kFill) return Fill(command, mode, outcome);
+  return Lease(command, outcome);
+}
+
+[[gnu::noinline]] bool Writer::Has(const Receipt& receipt) const {
   return receipt.index <= engine_.last_index() &&
          port_.EpochAt(receipt.index).number == receipt.epoch;
 }
@@ -72,62 +75,85 @@ template <typename Write>
 absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
                                               const WriteMode& mode,
                                               Write write) {
-  Written written;
-  written.deadline = clock_.Mono() + command.timeout;
+  absl::StatusOr<Written> written(absl::in_place,
+                                  Deadline(clock_, command.timeout));
+  if (absl::Status s = AdmitAndWrite(command, mode, write, *written); !s.ok())
+    written = std::move(s);
+  return written;
+}
+
+template <typename Write>
+absl::Status Writer::AdmitAndWrite(const Command& command,
+                                   const WriteMode& mode, Write write,
+                                   Written& written) {
+  const Deadline& deadline = written.deadline;
+  PendingAck& ack = written.ack;
   // Read before the epoch, so that it is never the gate of a later epoch.
   uint64_t gate = engine_.gate();
-  absl::StatusOr<Epoch> epoch = admission_.Admit(
-      command, mode.on_full, written.deadline, mode.from_source);
+  absl::StatusOr<Epoch> epoch =
+      admission_.Admit(command, mode.on_full, deadline, mode.from_source);
   // Admit() may have waited while this node became master again. Nothing is
   // applied yet, so the write can still begin in the new epoch.
   if (epoch.ok() && engine_.gate() != gate) {
     gate = engine_.gate();
-    epoch = admission_.Admit(command, mode.on_full, written.deadline,
-                             mode.from_source);
+    epoch = admission_.Admit(command, mode.on_full, deadline, mode.from_source);
   }
   if (!epoch.ok()) return epoch.status();
+  ack.epoch = *epoch;
   // With a deadline in the past, the engine does not wait.
-  const MonoTime engine_deadline =
-      mode.on_full == OnFull::kWait ? written.deadline : MonoTime{};
-  Admitted admitted{engine_deadline, gate, written.outcome, /*is_gated=*/false};
-  const absl::StatusOr<uint64_t> index = write(admitted);
-  if (!index.ok() && !NeedsConfirmation(index.status(), command.ack, mode))
-    return Refusal(index.status(), command);
-  const bool applied = index.ok() && *index != 0;
+  static const Deadline past;
+  const Deadline& engine_deadline =
+      mode.on_full == OnFull::kWait ? deadline : past;
+  const absl::StatusOr<uint64_t> index =
+      write({engine_deadline, mode.gate != 0 ? mode.gate : gate, ack.epoch});
+  if (!index.ok() || *index == 0)
+    return Unchanged(command, mode, index.status(),
+                     {engine_deadline, gate, ack.epoch}, ack);
+  RequestAck(command.ack, *index, mode.defer_send, ack);
+  return absl::OkStatus();
+}
+
+[[gnu::noinline]] absl::Status Writer::Unchanged(const Command& command,
+                                                 const WriteMode& mode,
+                                                 const absl::Status& verdict,
+                                                 const Admitted& admitted,
+                                                 PendingAck& ack) {
+  if (!verdict.ok() && !NeedsConfirmation(verdict, command.ack, mode))
+    return Refusal(verdict, command);
   const absl::StatusOr<uint64_t> upto =
-      applied ? *index : IndexIfUnchanged(command, mode, engine_deadline);
+      IndexIfUnchanged(command, mode, admitted.deadline);
   if (!upto.ok()) return Refusal(upto.status(), command);
-  // If the gate was opened again, the record may be of a later epoch. A receipt
-  // that names `epoch` would then be that of a lost write. (The engine itself
-  // compares the gate of a dedup entry. A cancelled handover opens it again in
-  // the same epoch.)
-  if (mode.dedup == nullptr && !(applied && admitted.is_gated) &&
-      engine_.gate() != gate && master_epoch() != *epoch) {
-    written.ack.verdict = absl::DeadlineExceededError(
-        "this node lost its role during the write, and became master again: "
-        "the outcome of the write is unknown");
-    return written;
+  // If the gate was opened again, the end of the log may be of a later epoch. A receipt
+  // that names `epoch` would then be that of a lost write. (For a write's own record, the
+  // engine compares the gate. A cancelled handover opens it again in the same epoch.)
+  if (mode.dedup == nullptr && engine_.gate() != admitted.gate &&
+      master_epoch() != admitted.epoch) {
+    ack = {.verdict = absl::DeadlineExceededError(
+               "this node lost its role during the write, and became master "
+               "again: "
+               "the outcome of the write is unknown")};
+    return absl::OkStatus();
   }
-  written.ack = RequestAck(command.ack, *epoch, *upto, mode.defer_send);
-  written.ack.applied = applied;
-  if (!index.ok()) written.ack.verdict = index.status();
-  return written;
+  RequestAck(command.ack, *upto, mode.defer_send, ack);
+  ack.applied = false;
+  ack.verdict = verdict;
+  return absl::OkStatus();
 }
 
 // The write changed nothing, because of the data that it found. With a quorum
 // Ack, no failover may contradict this answer, and the data must not be older
 // than what another master has acknowledged. If an empty record, appended now,
 // is committed, both are true. Other Acks wait for the end of the log.
-absl::StatusOr<uint64_t> Writer::IndexIfUnchanged(const Command& command,
-                                                  const WriteMode& mode,
-                                                  MonoTime engine_deadline) {
+absl::StatusOr<uint64_t> Writer::IndexIfUnchanged(
+    const Command& command, const WriteMode& mode,
+    const Deadline& engine_deadline) {
   if (mode.dedup != nullptr && mode.dedup->index != 0) return mode.dedup->index;
   if (!IsQuorum(command.ack)) return engine_.last_index();
-  return engine_.AppendEmpty(engine_deadline);
+  return engine_.AppendEmpty(engine_deadline.at());
 }
 
-absl::Status Writer::Refusal(const absl::Status& error,
-                             const Command& command) {
+[[gnu::noinline]] absl::Status Writer::Refusal(const absl::Status& error,
+                                               const Command& command) {
   admission_.Count(error, command);
   return absl::IsFailedPrecondition(error) ? port_.NotMaster() : error;
 }
@@ -139,13 +165,13 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   const Epoch author = port_.EpochAt(index);
   const absl::StatusOr<Epoch> epoch = admission_.CheckAck(ack);
   if (!epoch.ok()) return epoch.status();
-  Written written{.ack = RequestAck(ack, *epoch, index),
-                  .deadline = clock_.Mono() + timeout};
+  Written written({clock_, timeout}, *epoch);
+  RequestAck(ack, index, /*defer_send=*/false, written.ack);
   written.ack.receipt.epoch = author.number;
   return written;
 }
 
-absl::StatusOr<Written> Writer::Wait(const Command& command) {
+[[gnu::noinline]] absl::StatusOr<Written> Writer::Wait(const Command& command) {
   const Receipt& receipt = command.receipt;
   const absl::StatusOr<Epoch> epoch =
       admission_.CheckAck(command.ack, receipt.index);
@@ -171,43 +197,45 @@ absl::StatusOr<Written> Writer::Wait(const Command& command) {
   }
   // An invented receipt must not ask for a sync of every write that is yet to come.
   const uint64_t known = std::min(receipt.index, engine_.last_index());
-  Written written{.ack = RequestAck(command.ack, *epoch, known),
-                  .deadline = clock_.Mono() + command.timeout};
+  Written written({clock_, command.timeout}, *epoch);
+  RequestAck(command.ack, known, /*defer_send=*/false, written.ack);
   written.ack.receipt.epoch = receipt.epoch;
   written.ack.receipt.index = receipt.index;
   return written;
 }
 
-Written Writer::Touch(const Command& command) {
+[[gnu::noinline]] Written Writer::Touch(const Command& command) {
   ForEachKey(command, [&](const KeyName& key) {
     if (CheckDatabase(key.database, databases_).ok()) engine_.MarkUsed(key);
   });
-  return {};
+  return Written();
 }
 
-// The lease is the `size` of the result; `applied`: it was claimed for command.ttl.
-// The receipt is the end of the log: a
-// replica that has it sees the value of a fill that has just ended.
-absl::StatusOr<Written> Writer::Lease(const Command& command) {
+// The receipt is the end of the log: a replica that has it sees the value of a fill that
+// has just ended.
+[[gnu::noinline]] absl::StatusOr<Written> Writer::Lease(const Command& command,
+                                                        Outcome& outcome) {
   // Read before the epoch, so that it is never the gate of a later epoch.
   const uint64_t gate = engine_.gate();
   const absl::StatusOr<Epoch> epoch = admission_.CheckAck(Ack::kMemory);
   if (!epoch.ok()) return epoch.status();
   Written written;
   if (command.kind == Command::Kind::kRevokePrefix) {
-    leases_.RevokePrefix(command.operation);
+    leases_.RevokePrefix(command.key);
     // A fill that has just found its lease valid must end first, or the caller's scan
     // would miss its key.
     const auto barrier = engine_.Transact(
         {.all_keys = true, .mode = engine::TransactionScope::Mode::kRead},
-        [](engine::Transaction*) { return absl::OkStatus(); }, MonoTime{});
+        [](engine::Transaction*) { return absl::OkStatus(); });
     if (!barrier.ok()) return barrier.status();
   } else {
-    written.outcome.first.size = leases_.Acquire(command.operation, gate);
-    written.outcome.first.applied =
-        command.ttl > absl::ZeroDuration() &&
-        leases_.Claim(command.operation, written.outcome.first.size,
-                      clock_.Mono(), command.ttl);
+    const uint64_t lease = leases_.Acquire(command.key, gate);
+    const auto claim =
+        internal::TupleReader(command.arguments).Read<absl::Duration>();
+    internal::TupleWriter<>(outcome.tuple)
+        .Add(lease,
+             claim > absl::ZeroDuration() &&
+                 leases_.Claim(command.key, lease, clock_.Mono(), claim));
   }
   written.ack.epoch = *epoch;
   written.ack.receipt = {.epoch = epoch->number, .index = engine_.last_index()};
@@ -215,42 +243,41 @@ absl::StatusOr<Written> Writer::Lease(const Command& command) {
 }
 
 // A transaction, because the lease must be checked under the lock of the key.
-absl::StatusOr<Written> Writer::Fill(const Command& command,
-                                     const WriteMode& mode) {
-  const Operation& set = command.operation;
-  if (absl::Status s = CheckDatabase(set.database, databases_); !s.ok())
+[[gnu::noinline]] absl::StatusOr<Written> Writer::Fill(const Command& command,
+                                                       const WriteMode& mode,
+                                                       Outcome& outcome) {
+  const KeyName& key = command.key;
+  if (absl::Status s = CheckDatabase(key.database, databases_); !s.ok())
     return s;
-  const KeyName key{set.key, set.database};
+  internal::TupleReader in(command.arguments);
+  const uint64_t lease = in.Unsigned();
+  const bool stores = in.Bool();
+  const auto ttl = in.Read<absl::Duration>();
+  const auto holds = [&] { return leases_.Holds(key, lease, engine_.gate()); };
+  const auto body = [&](engine::Transaction* transaction) {
+    SetOptions options{.ttl = ttl,
+                       .if_version = 0,
+                       .return_previous = stores,
+                       .database = key.database};
+    // No key both has version 0 and exists. Its value is still returned.
+    if (!stores || !holds()) options.when = When::kIfPresent;
+    return transaction->Execute(
+        internal::SetRequest(key.name, command.value, options).command(),
+        outcome);
+  };
   absl::StatusOr<Written> written =
-      AdmitAndWrite(command, mode, [&](Admitted& admitted) {
-        const auto body =
-            [&](engine::Transaction* transaction) -> absl::Status {
-          Command conditional =
-              Command::Of(set, WriteOptions{.database = set.database});
-          if (!leases_.Holds(set, command.lease, engine_.gate())) {
-            // No key both has version 0 and exists. Its value is still returned.
-            conditional.operation.when = When::kIfPresent;
-            conditional.operation.if_version = 0;
-          }
-          const PreparedCommand prepared(conditional, databases_, clock_);
-          if (!prepared.status().ok()) return prepared.status();
-          absl::StatusOr<Outcome> decided = prepared.ApplyTo(*transaction);
-          if (!decided.ok()) return decided.status();
-          admitted.outcome = *std::move(decided);
-          return absl::OkStatus();
-        };
-        return engine_.Transact({.keys = {&key, 1}}, body, admitted.deadline);
+      AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
+        return engine_.Transact({.keys = {&key, 1}, .gate = admitted.gate},
+                                body, admitted.deadline);
       });
   // Not after a late fill: a newer load may have the lease by now.
-  if (leases_.Holds(set, command.lease, engine_.gate()))
-    leases_.Revoke(command);
+  if (holds()) leases_.Revoke(key);
   return written;
 }
 
-absl::StatusOr<Written> Writer::Call(const Command& call,
-                                     const WriteMode& mode) {
-  if (call.batch->size() == 0)
-    return absl::InvalidArgumentError("the call names no procedure");
+[[gnu::noinline]] absl::StatusOr<Written> Writer::Call(const Command& call,
+                                                       const WriteMode& mode,
+                                                       Outcome& outcome) {
   std::vector<KeyName> keys;
   absl::Status valid;
   ForEachKey(call, [&](const KeyName& key) {
@@ -259,63 +286,57 @@ absl::StatusOr<Written> Writer::Call(const Command& call,
   });
   if (!valid.ok()) return valid;
   Command raised = call;
-  return AdmitAndWrite(raised, mode, [&](Admitted& admitted) {
-    const bool stale = call.receipt.index != 0 && !Has(call.receipt);
-    // All is decided in here, because the engine may know this call already.
-    const auto body = [&](engine::Transaction* transaction) {
-      if (stale)
-        return absl::AbortedError(
-            "a failover has lost what the caller had read; nothing was "
-            "applied");
-      const absl::StatusOr<Ack> ack = RunProcedure(call, keys, *transaction);
-      if (!ack.ok()) return ack.status();
-      raised.ack = *ack;
-      if (mode.dedup != nullptr) mode.dedup->always |= IsQuorum(*ack);
-      admitted.outcome = ToOutcome(transaction->results());
-      return absl::OkStatus();
-    };
-    admitted.is_gated = true;
-    return engine_.Transact({.keys = keys,
-                             .all_keys = call.all_keys,
-                             .busy_after = call.ttl,
-                             .read_at = call.receipt.index,
-                             .gate = admitted.gate},
-                            body, admitted.deadline, mode.dedup);
+  // All is decided in here, because the engine may know this call already.
+  const auto body = [&](engine::Transaction* transaction) {
+    const absl::StatusOr<Ack> ack =
+        RunProcedure(call, keys, *transaction, outcome);
+    if (!ack.ok()) return ack.status();
+    raised.ack = *ack;
+    if (mode.dedup != nullptr) mode.dedup->always |= IsQuorum(*ack);
+    return absl::OkStatus();
+  };
+  return AdmitAndWrite(raised, mode, [&](const Admitted& admitted) {
+    engine::TransactionScope scope = ScopeOf(call, admitted.gate);
+    scope.keys = keys;
+    internal::TupleReader in(call.arguments);
+    in.String();
+    in.Read(scope.all_keys);
+    in.Read(scope.busy_after);
+    return engine_.Transact(scope, body, admitted.deadline, mode.dedup);
   });
 }
 
 absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
                                          absl::Span<const KeyName> keys,
-                                         engine::Transaction& transaction) {
-  const std::function<void(const Command&)> revoke =
-      [this](const Command& each) { leases_.Revoke(each); };
-  TransactionImpl handle(transaction, databases_, revoke, {.ack = call.ack});
-  const Operation message = (*call.batch)[0];
-  ProcedureAnswer answer{
-      .result = procedures_.Run(message.key, handle, keys, message.value)};
+                                         engine::Transaction& transaction,
+                                         Outcome& outcome) {
+  TransactionImpl handle(transaction, &leases_, {.ack = call.ack});
+  const std::string_view name = internal::TupleReader(call.arguments).String();
+  ProcedureAnswer answer{.result =
+                             procedures_.Run(name, handle, keys, call.value)};
   answer.ack = handle.ack();
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
   if (answer.ack != call.ack) {
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
       return admitted.status();
   }
-  if (!answer.result.ok()) transaction.Discard();
-  const bool applied =
-      !transaction.batch().empty() || transaction.changes_databases();
-  transaction.results().push_back({.applied = applied,
-                                   .tuple = answer.Encode(),
-                                   .popped = applied && transaction.popped()});
+  engine::Draft& draft = transaction.draft();
+  if (!answer.result.ok()) draft.Clear();
+  answer.changed = !draft.empty();
+  outcome.tuple.assign(answer.Encode());
+  outcome.popped = answer.changed && transaction.popped();
+  const absl::Status fits = transaction.limits().CheckBatch(
+      draft.logged_bytes() + outcome.tuple.size());
+  if (!fits.ok()) return fits;
   return answer.ack;
 }
 
-PendingAck Writer::RequestAck(Ack ack, const Epoch& epoch, uint64_t index,
-                              bool defer_send) {
-  // After a failure of the disk, only writes with Ack::kDisk wait for it.
-  const bool synced_anyway =
-      sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
-  PendingAck pending{.epoch = epoch,
-                     .receipt = {.epoch = epoch.number, .index = index},
-                     .to_disk = ack == Ack::kDisk || synced_anyway};
+void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send,
+                        PendingAck& pending) {
+  pending.receipt.epoch = pending.epoch.number;
+  pending.receipt.index = index;
+  if (!Waits(ack)) return;
+  pending.to_disk = ack == Ack::kDisk || SyncsAll();
   if (ack != Ack::kDisk) pending.to_group = ack;
   if (pending.to_disk) port_.RequestSync(index);
   switch (pending.to_group.level) {
@@ -333,7 +354,6 @@ PendingAck Writer::RequestAck(Ack ack, const Epoch& epoch, uint64_t index,
       port_.RequestSync(index);
       break;
   }
-  return pending;
 }
 
 AckProgress Writer::progress() const {

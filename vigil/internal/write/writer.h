@@ -1,7 +1,7 @@
 // Writer: applies a command on the master, and says what it must wait for. The
 // caller does the waiting, on its own thread or in an AckQueue.
 //
-//   Command ─▶ prepare ─▶ WriteAdmission ─▶ engine ─▶ Outcome, PendingAck
+//   Command ─▶ WriteAdmission ─▶ engine ─▶ Outcome, PendingAck
 //
 // The epoch is read before the write. What is appended afterwards either is of
 // that epoch, or the engine's gate has been opened again since, and the outcome
@@ -10,6 +10,16 @@
 // A write that changes nothing waits for its Ack, too, at the end of the log:
 // its key may be missing, for example, only because of a delete that is not yet
 // committed.
+//
+// The commands that name no rule:
+//   kCall          keys: more_keys. name, all_keys, busy_after; `value` is the argument
+//                  ─▶ a ProcedureAnswer
+//   kWait          for the write of `receipt`
+//   kTouch         marks more_keys as used, for eviction
+//   kLease         for `key` (load_leases.h). How long to claim it; zero: not at all
+//                  ─▶ the lease, whether it was claimed
+//   kFill          lease, whether to store `value`, ttl ─▶ as a Set that returns the previous value
+//   kRevokePrefix  ends the leases of keys that begin with `key`
 //
 // Thread-safety: as that of the port; it has no thread of its own, and does not
 // block with OnFull::kRefuse.
@@ -28,7 +38,6 @@
 #include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/load_leases.h"
-#include "vigil/internal/write/outcome.h"
 #include "vigil/internal/write/procedures.h"
 #include "vigil/internal/write/replication_port.h"
 #include "vigil/internal/write/write_admission.h"
@@ -38,18 +47,29 @@ namespace vigil {
 struct WriteMode {
   OnFull on_full = OnFull::kRefuse;
   engine::DedupEntry* dedup = nullptr;  // to be stored with the write
+  uint64_t gate = 0;                    // unless 0: as in TransactionScope
   // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
   // then the write is sent like one that nobody waits for.
   bool defer_send = false;
   bool from_source = false;  // of a transaction
 };
 
-// A write that was decided. The receipt of `outcome` is known after the wait
-// for `ack`.
+// A write that was decided. Its receipt is known after the wait for `ack`.
 struct Written {
-  Outcome outcome;
+  explicit Written(const Deadline& until = {}, const Epoch& epoch = {})
+      : deadline(until) {
+    ack.epoch = epoch;
+  }
+
   PendingAck ack;
-  MonoTime deadline;  // of that wait
+  Deadline deadline;  // of that wait
+};
+
+// The terms on which a write may call the engine.
+struct Admitted {
+  const Deadline& deadline;
+  uint64_t gate;  // as in TransactionScope
+  const Epoch& epoch;
 };
 
 class Writer {
@@ -65,22 +85,25 @@ class Writer {
         leases_(options.lease_seed) {}
 
   // Errors are those of WriteCommands; nothing was applied.
-  absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode);
-  // Likewise, for a transaction: `command` gives only the Ack, the time-out and all_keys.
-  // write(deadline, gate) calls the engine with that TransactionScope::gate, and returns
-  // the index of its record, or 0.
+  absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
+                                Outcome& outcome);
+  // Likewise, for a caller that blocks. A write that is complete at once gets its receipt
+  // here. Of any other, it returns await(what Apply has returned).
+  using Await = absl::FunctionRef<absl::Status(absl::StatusOr<Written>*)>;
+  absl::Status Execute(const Command& command, Outcome& outcome, Await await);
+  // As Apply, for a transaction: `command` gives only the Ack and the time-out.
+  // `write` calls the engine, and returns the index of its record, or 0.
   // It may raise command.ack to one that has passed admission().CheckAck().
   absl::StatusOr<Written> Apply(
       const Command& command, const WriteMode& mode,
-      absl::FunctionRef<absl::StatusOr<uint64_t>(MonoTime, uint64_t)> write);
+      absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
   // Prepares the wait for the Ack of a record that is in the log already,
   // whichever master wrote it. Errors are those of a write that was not applied.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
                                  absl::Duration timeout);
 
-  PreparedCommand Prepare(const Command& command) const {
-    return {command, databases_, clock_};
-  }
+  // Whether a write with this Ack has anything to wait for.
+  bool Waits(Ack ack) const { return ack != Ack::kMemory || SyncsAll(); }
   AckProgress progress() const;
   std::optional<engine::Entry> ReadDedupEntry(std::string_view key) const {
     return engine_.ReadDedupEntry(key);
@@ -97,38 +120,54 @@ class Writer {
   const WriteAdmission& admission() const { return admission_; }
 
  private:
-  // What a write passes to the engine, and gets from it.
-  struct Admitted {
-    MonoTime deadline;
-    uint64_t gate;
-    Outcome& outcome;
-    bool
-        is_gated;  // the engine was given the gate, so a record is of the admitted epoch
-  };
   template <typename Write>
   absl::StatusOr<Written> AdmitAndWrite(const Command& command,
                                         const WriteMode& mode, Write write);
+  template <typename Write>
+  absl::Status AdmitAndWrite(const Command& command, const WriteMode& mode,
+                             Write write, Written& written);
+  absl::StatusOr<Written> ApplyOther(const Command& command,
+                                     const WriteMode& mode, Outcome& outcome);
+  // After a failure of the disk, only writes with Ack::kDisk wait for it.
+  bool SyncsAll() const {
+    return sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
+  }
   // Whether this node's log has the record of `receipt`.
   bool Has(const Receipt& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
-  absl::StatusOr<Written> Lease(const Command& command);
+  absl::StatusOr<Written> Lease(const Command& command, Outcome& outcome);
   Written Touch(const Command& command);
-  absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode);
-  absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode);
-  // The body of its transaction. Adds the result, and returns the Ack that the call needs.
+  absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode,
+                               Outcome& outcome);
+  absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode,
+                               Outcome& outcome);
+  // The body of its transaction. Returns the Ack that the call needs.
   absl::StatusOr<Ack> RunProcedure(const Command& call,
                                    absl::Span<const KeyName> keys,
-                                   engine::Transaction& transaction);
+                                   engine::Transaction& transaction,
+                                   Outcome& outcome);
+  // The scope of a command, but for its keys.
+  engine::TransactionScope ScopeOf(const Command& command,
+                                   uint64_t gate) const {
+    const uint64_t read_at = command.receipt.index;
+    return {.read_at = read_at,
+            .lost = read_at != 0 && !Has(command.receipt),
+            .gate = gate};
+  }
+  // The rest of AdmitAndWrite(), if the write has changed nothing.
+  absl::Status Unchanged(const Command& command, const WriteMode& mode,
+                         const absl::Status& verdict, const Admitted& admitted,
+                         PendingAck& ack);
   // The index whose Ack to wait for if nothing changed.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command,
                                             const WriteMode& mode,
-                                            MonoTime engine_deadline);
+                                            const Deadline& engine_deadline);
   // Counts an error of the engine, and returns it as the caller gets it.
   absl::Status Refusal(const absl::Status& error, const Command& command);
-  // Says what the record `index` waits for, and asks the disk and the replicas
-  // for it.
-  PendingAck RequestAck(Ack ack, const Epoch& epoch, uint64_t index,
-                        bool defer_send = false);
+  // Says in `pending`, which has its epoch, what the record `index` waits for. Asks the disk
+  // and the replicas for it.
+  void RequestAck(const Ack& ack, uint64_t index, bool defer_send,
+                  PendingAck& pending);
 
   engine::Engine& engine_;
   ReplicationPort& port_;

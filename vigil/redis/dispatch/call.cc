@@ -185,11 +185,11 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   if (nested.has(kWrite) && !context_.refusal.ok())
     return out.Error(ErrorOf(context_.refusal));
   const size_t begin = out.size();
-  const Stopwatch stopwatch;
+  Stopwatch stopwatch;
   Call call(context_, nested, words, out);
   call.from_script_ = true;
   call.RunAdmitted();
-  service().statistics().AddCall(nested, stopwatch.nanoseconds(),
+  service().statistics().AddCall(nested, stopwatch.Lap(),
                                  out.Since(begin).starts_with('-'));
   // More would disconnect the monitors anyway.
   constexpr size_t kMonitorBytesMax = 64 << 20;

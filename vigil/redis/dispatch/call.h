@@ -84,6 +84,11 @@ struct Context {
       }
     };
     std::optional<Block> block;
+
+    // Of a command that is neither a script nor blocking.
+    bool empty() const {
+      return abort_error.empty() && !published && local_messages.empty();
+    }
   };
   Effects effects = {};
 };

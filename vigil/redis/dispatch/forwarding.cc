@@ -123,7 +123,7 @@ std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
   const std::optional<ReadPoint> read_at = AddWatched(job, request);
   if (!read_at) return std::nullopt;
   std::string bytes;
-  internal::Pack(bytes, request);
+  internal::TupleWriter(bytes).Add(request);
   const Service& service = job.context.service;
   const Plan plan = job.MakePlan();
   const TransactOptions scope = OptionsFor(plan, service);
@@ -152,9 +152,8 @@ std::optional<RunResult> TakeAnswer(Job& job,
   if (job.queue.watched_key_changed()) return RunResult{};
   const std::optional<std::string> popped = UnconfirmedResultOf(status);
   if (!called.ok() && !popped) return RunResult::Failed(status);
-  std::string_view answer = popped ? *popped : called->value;
   auto members = AnswerMembers(job);
-  internal::Unpack(answer, members);
+  internal::TupleReader(popped ? *popped : called->value).Read(members);
   if (!job.queue.HasAllResults())
     return RunResult::Failed(absl::DeadlineExceededError(
         "the master's answer is malformed: the outcome is unknown"));
@@ -176,8 +175,7 @@ Subscription ServeReplicas(Service& service) {
 
 absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
                                          std::string_view request) {
-  ForwardedJob sent;
-  internal::Unpack(request, sent);
+  auto sent = internal::TupleReader(request).Read<ForwardedJob>();
   if (sent.database < 0 || sent.database >= service.limits().databases)
     return absl::InvalidArgumentError("DB index is out of range");
   if (sent.renamed != service.commands().renamed())
@@ -213,7 +211,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
       !error.empty())
     return absl::Status(kUndoneCode, error);
   std::string answer;
-  internal::Pack(answer, AnswerMembers(job));
+  internal::TupleWriter(answer).Add(AnswerMembers(job));
   return answer;
 }
 

@@ -213,10 +213,10 @@ void CommandQueue::RunWithin(Context& context, int protocol,
   for (const Entry& entry : entries_) {
     if (!entry.runs_within()) continue;
     const size_t begin = reply.size();
-    const Stopwatch stopwatch;
+    Stopwatch stopwatch;
     Call call(context, *entry.command, entry.arguments, reply);
     call.Run();
-    results_.commands.emplace_back(context.database, stopwatch.nanoseconds(),
+    results_.commands.emplace_back(context.database, stopwatch.Lap(),
                                    reply.size() - begin);
     if (reply.size() > reply_bytes_max) {
       call.Abort(absl::StrCat(
@@ -250,10 +250,10 @@ void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
       reply.Raw(replies.substr(0, bytes));
       replies.remove_prefix(std::min(bytes, replies.size()));
     } else {
-      const Stopwatch stopwatch;
+      Stopwatch stopwatch;
       Call call(context, *entry.command, entry.arguments, reply);
       call.Run();
-      nanoseconds = stopwatch.nanoseconds();
+      nanoseconds = stopwatch.Lap();
     }
     done(*entry.command, entry.arguments, context.database, nanoseconds,
          reply.Since(begin));

@@ -1,6 +1,7 @@
 #include "vigil/redis/dispatch/statistics.h"
 
 #include "absl/strings/str_cat.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::redis {
 namespace {
@@ -8,10 +9,6 @@ namespace {
 // Scripts can invent codes without end.
 constexpr size_t kErrorCodesMax = 128;
 constexpr size_t kErrorCodeBytesMax = 32;
-
-void Count(std::atomic<uint64_t>& cell, uint64_t amount) {
-  cell.fetch_add(amount, std::memory_order_relaxed);
-}
 
 }  // namespace
 
@@ -39,28 +36,44 @@ std::vector<std::string> Abridged(const RedisCommand& command,
   return words;
 }
 
-Statistics::Stripe& Statistics::Mine() {
-  static std::atomic<size_t> threads = 0;
-  thread_local const size_t number = threads++;
-  return stripes_[number % kStripes];
+[[gnu::noinline]] Statistics::Row* Statistics::NewRow(size_t slot) {
+  const MutexLock lock(mutex_);
+  if (by_slot_[slot] == nullptr) by_slot_[slot] = &rows_.emplace_front();
+  return by_slot_[slot];
 }
 
-void Statistics::Add(Counter counter, uint64_t amount) {
-  Count(Mine().counters[static_cast<size_t>(counter)], amount);
+inline void Statistics::Count(size_t cell,
+                              std::initializer_list<uint64_t> amounts) {
+  constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
+  const auto slot = static_cast<size_t>(OwnThreadSlot());
+  Row* const known = by_slot_[slot];
+  Row& row = known != nullptr ? *known : *NewRow(slot);
+  for (const uint64_t amount : amounts) {
+    std::atomic<uint64_t>& count = row[cell++];
+    slot < kThreadSlots ? count.store(count.load(kRelaxed) + amount, kRelaxed)
+                        : void(count.fetch_add(amount, kRelaxed));
+  }
 }
 
-void Statistics::AddCall(const RedisCommand& command, int64_t nanoseconds,
-                         bool failed) {
+uint64_t Statistics::Sum(size_t cell) const {
+  uint64_t sum = 0;
+  for (const Row& row : rows_) sum += row[cell];
+  return sum - reset_[cell];
+}
+
+[[gnu::flatten]] void Statistics::Add(Counter counter, uint64_t amount) {
+  Count(static_cast<size_t>(counter), {amount});
+}
+
+[[gnu::flatten]] void Statistics::AddCall(const RedisCommand& command,
+                                          int64_t nanoseconds, bool failed) {
   if (command.number >= kCommandsMax) return;
-  CommandCells& cells = Mine().commands[command.number];
-  Count(cells.calls, 1);
-  Count(cells.nanoseconds, static_cast<uint64_t>(nanoseconds));
-  if (failed) Count(cells.failed, 1);
+  Count(CellOf(command, kCalls), {1, static_cast<uint64_t>(nanoseconds)});
+  if (failed) Count(CellOf(command, kFailed), {1});
 }
 
 void Statistics::AddRejection(const RedisCommand& command) {
-  if (command.number < kCommandsMax)
-    Count(Mine().commands[command.number].rejected, 1);
+  if (command.number < kCommandsMax) Count(CellOf(command, kRejected), {1});
 }
 
 void Statistics::AddError(std::string_view reply) {
@@ -74,23 +87,15 @@ void Statistics::AddError(std::string_view reply) {
 }
 
 uint64_t Statistics::Get(Counter counter) const {
-  uint64_t sum = 0;
-  for (const Stripe& stripe : stripes_)
-    sum += stripe.counters[static_cast<size_t>(counter)];
-  return sum;
+  const MutexLock lock(mutex_);
+  return Sum(static_cast<size_t>(counter));
 }
 
 CommandCounts Statistics::Get(const RedisCommand& command) const {
-  CommandCounts sum;
-  if (command.number >= kCommandsMax) return sum;
-  for (const Stripe& stripe : stripes_) {
-    const CommandCells& cells = stripe.commands[command.number];
-    sum.calls += cells.calls;
-    sum.nanoseconds += cells.nanoseconds;
-    sum.rejected += cells.rejected;
-    sum.failed += cells.failed;
-  }
-  return sum;
+  if (command.number >= kCommandsMax) return {};
+  const MutexLock lock(mutex_);
+  return {Sum(CellOf(command, kCalls)), Sum(CellOf(command, kNanoseconds)),
+          Sum(CellOf(command, kRejected)), Sum(CellOf(command, kFailed))};
 }
 
 std::map<std::string, uint64_t> Statistics::errors() const {
@@ -99,12 +104,8 @@ std::map<std::string, uint64_t> Statistics::errors() const {
 }
 
 void Statistics::Reset() {
-  for (Stripe& stripe : stripes_) {
-    for (Cell& cell : stripe.counters) cell = 0;
-    for (CommandCells& cells : stripe.commands)
-      cells.calls = cells.nanoseconds = cells.rejected = cells.failed = 0;
-  }
   const MutexLock lock(mutex_);
+  for (size_t cell = 0; cell < kCells; ++cell) reset_[cell] += Sum(cell);
   errors_.clear();
 }
 

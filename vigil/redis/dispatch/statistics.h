@@ -9,27 +9,33 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
+#include <initializer_list>
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "engine/base/slow_log.h"
+#include "engine/base/thread_slot.h"
 #include "vigil/redis/dispatch/command_table.h"
 
 namespace vigil::redis {
 
 class Stopwatch {
  public:
-  int64_t nanoseconds() const {
-    return std::chrono::nanoseconds(Clock::now() - start_).count();
+  // Returns the nanoseconds since the last call, or since the start.
+  int64_t Lap() {
+    const Clock::time_point began = std::exchange(start_, Clock::now());
+    return std::chrono::nanoseconds(start_ - began).count();
   }
 
  private:
   using Clock = std::chrono::steady_clock;
-  const Clock::time_point start_ = Clock::now();
+  Clock::time_point start_ = Clock::now();
 };
 
 enum class Counter {
@@ -83,21 +89,27 @@ class Statistics {
   void Reset();  // all but the slow log
 
  private:
-  using Cell = std::atomic<uint64_t>;
-  struct CommandCells {
-    Cell calls, nanoseconds, rejected, failed;
-  };
-  struct alignas(64) Stripe {
-    std::array<Cell,
-               static_cast<size_t>(Counter::kOutputLimitDisconnections) + 1>
-        counters;
-    std::array<CommandCells, kCommandsMax> commands;
-  };
-  static constexpr size_t kStripes = 8;
-  Stripe& Mine();
+  // First a cell for each Counter; then these, for each command.
+  enum Field { kCalls, kNanoseconds, kRejected, kFailed, kFields };
+  static constexpr size_t kCounters =
+      static_cast<size_t>(Counter::kOutputLimitDisconnections) + 1;
+  static constexpr size_t kCells = kCounters + kCommandsMax * kFields;
+  static size_t CellOf(const RedisCommand& command, Field field) {
+    return kCounters + command.number * kFields + field;
+  }
+  // As in StripedCounters, but only threads that count have a row: it takes 16 KiB.
+  using Row = std::array<std::atomic<uint64_t>, kCells>;
 
-  std::vector<Stripe> stripes_ = std::vector<Stripe>(kStripes);
+  // Adds to the cells from `cell` on.
+  void Count(size_t cell, std::initializer_list<uint64_t> amounts);
+  Row* NewRow(size_t slot);
+  uint64_t Sum(size_t cell) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  std::array<std::atomic<Row*>, kThreadSlots + 1> by_slot_{};
   mutable Mutex mutex_;
+  std::forward_list<Row> rows_ ABSL_GUARDED_BY(mutex_);
+  // The sums at the last Reset(), which cannot write the rows of other threads.
+  std::array<uint64_t, kCells> reset_ ABSL_GUARDED_BY(mutex_) = {};
   std::map<std::string, uint64_t> errors_ ABSL_GUARDED_BY(mutex_);
   SlowLog<SlowCommand> slow_log_;
 };

@@ -13,14 +13,14 @@ namespace vigil::redis {
 SourceOffset SourceOffset::In(Transaction& data) {
   const ExternalReplicaState state = GetExternalReplica(data);
   SourceOffset source_offset{state.phase};
-  std::string_view position = state.position;
-  if (state.phase != kOff) internal::Unpack(position, source_offset);
+  if (state.phase != kOff)
+    internal::TupleReader(state.position).Read(source_offset);
   return source_offset;
 }
 
 absl::Status SourceOffset::StoreIn(Transaction& data) const {
   ExternalReplicaState state{phase};
-  if (phase != kOff) internal::Pack(state.position, *this);
+  if (phase != kOff) internal::TupleWriter(state.position).Add(*this);
   return SetExternalReplica(data, state);
 }
 

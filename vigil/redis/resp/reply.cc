@@ -6,6 +6,20 @@
 #include "absl/strings/str_format.h"
 
 namespace vigil::redis {
+namespace {
+
+constexpr size_t kNumberLineBytesMax =
+    24;  // the type, a sign, 19 digits, CR LF
+
+// These two return the end of what they have stored.
+char* StoreLineEnd(char* out) { return std::copy_n("\r\n", 2, out); }
+[[gnu::flatten]] char* StoreHeader(char type, int64_t number, char* out) {
+  *out = type;
+  return StoreLineEnd(
+      std::to_chars(out + 1, out + kNumberLineBytesMax - 2, number).ptr);
+}
+
+}  // namespace
 
 void Reply::Line(char type, std::string_view text) {
   out_.push_back(type);
@@ -18,19 +32,24 @@ void Reply::Line(char type, std::string_view text) {
 }
 
 void Reply::Header(char type, int64_t number) {
-  char line[24];  // the type, a sign, 19 digits, CR LF
-  line[0] = type;
-  char* end = std::to_chars(line + 1, line + 22, number).ptr;
-  *end++ = '\r';
-  *end++ = '\n';
-  out_.append(line, static_cast<size_t>(end - line));
+  char line[kNumberLineBytesMax];
+  out_.append(line,
+              static_cast<size_t>(StoreHeader(type, number, line) - line));
 }
 
 void Reply::Bulk(std::string_view bytes) {
   if (out_.size() > bytes_max_) return;
-  Header('$', static_cast<int64_t>(bytes.size()));
-  out_.append(bytes);
-  out_.append("\r\n");
+  // Each append costs more than to copy a short value twice.
+  constexpr size_t kShortBytesMax = 256;
+  char reply[kNumberLineBytesMax + kShortBytesMax + 2];
+  char* end = StoreHeader('$', static_cast<int64_t>(bytes.size()), reply);
+  if (bytes.size() > kShortBytesMax) {
+    out_.append(reply, static_cast<size_t>(end - reply)).append(bytes);
+    end = reply;
+  } else {
+    end = std::copy(bytes.begin(), bytes.end(), end);
+  }
+  out_.append(reply, static_cast<size_t>(StoreLineEnd(end) - reply));
 }
 
 void Reply::Bool(bool value) {

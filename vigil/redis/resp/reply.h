@@ -25,6 +25,7 @@ class Reply {
   Reply(std::string& out, int protocol, size_t bytes_max = SIZE_MAX)
       : out_(out), protocol_(protocol), bytes_max_(bytes_max) {}
 
+  size_t bytes_max() const { return bytes_max_; }
   int protocol() const { return protocol_; }
   void set_protocol(int protocol) { protocol_ = protocol; }
 

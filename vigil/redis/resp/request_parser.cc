@@ -1,9 +1,10 @@
 #include "vigil/redis/resp/request_parser.h"
 
+#include <algorithm>
 #include <limits>
 #include <optional>
+#include <utility>
 
-#include "vigil/redis/resp/short_header.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -30,34 +31,52 @@ HeaderLine ReadAnyHeaderLine(std::string_view rest) {
           end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
 }
 
+// Nearly all have a few digits, which are read in one pass and cannot overflow. It does not
+// look at the first byte. As in Redis, any byte may follow the CR.
 inline HeaderLine ReadHeaderLine(std::string_view rest) {
-  const ShortHeader line = ReadShortHeader(rest);
-  if (line.bytes == 0) [[unlikely]]
-    return ReadAnyHeaderLine(rest);
-  return {line.bytes, static_cast<int64_t>(line.number)};
+  constexpr size_t kDigitsMax = 9;
+  const size_t end = std::min(rest.size(), kDigitsMax + 3);
+  int64_t number = 0;
+  for (size_t i = 1; i + 1 < end; ++i) {
+    if (rest[i] == '\r' && i > 1) return {i + 2, number};
+    const auto digit = static_cast<uint8_t>(rest[i] - '0');
+    const bool after_leading_zero = i > 1 && number == 0;
+    if (digit > 9 || after_leading_zero) break;
+    number = 10 * number + digit;
+  }
+  return ReadAnyHeaderLine(rest);
 }
 
 }  // namespace
 
 RequestParser::Result RequestParser::Parse(std::string_view input,
-                                           const RequestLimits& limits) {
-  if (position_ == 0) {
-    if (arguments_.capacity() > kArgumentsKept) *this = {};
-    if (input.empty()) return Result::kIncomplete;
-    if (input[0] != '*') return ParseInline(input);
-    if (const Result count = ParseCount(input, limits);
-        count != Result::kComplete)
-      return count;
+                                           const RequestLimits& limits,
+                                           size_t commands_max) {
+  if (words_.capacity() > kArgumentsKept) words_ = decltype(words_)();
+  words_.clear();
+  run_.clear();
+  present_ = 0;
+  if (partial_.bytes != 0) {
+    // Its earlier words may have moved. So this only tells when to begin again.
+    const Result rest = ParseArray(input, limits, partial_);
+    if (rest != Result::kComplete) return rest;
+    partial_ = {};
+    words_.clear();
   }
-  for (; missing_ > 0; --missing_) {
-    if (const Result bulk = ParseBulk(input, limits); bulk != Result::kComplete)
-      return bulk;
-  }
-  arguments_.clear();
-  for (const auto& [offset, size] : extents_)
-    arguments_.emplace_back(input.data() + offset, size);
-  extents_.clear();
-  consumed_ = std::exchange(position_, 0);
+  if (input.empty()) return Result::kIncomplete;
+  if (input[0] != '*') return ParseInline(input);
+  do {
+    const size_t first_word = words_.size();
+    Progress at;
+    if (const Result result = ParseArray(input, limits, at);
+        result != Result::kComplete) {
+      if (!run_.empty()) break;
+      partial_ = at;
+      return result;
+    }
+    run_.push_back({first_word, at.words, at.bytes});
+    input.remove_prefix(at.bytes);
+  } while (run_.size() < commands_max && input.starts_with('*'));
   return Result::kComplete;
 }
 
@@ -69,47 +88,48 @@ RequestParser::Result RequestParser::ParseInline(std::string_view input) {
   }
   auto words = SplitWords(input.substr(0, end));
   if (!words) return Fail("unbalanced quotes in request");
-  words_ = *std::move(words);
-  arguments_.assign(words_.begin(), words_.end());
-  consumed_ = end + 1;
+  inline_words_ = *std::move(words);
+  words_.assign(inline_words_.begin(), inline_words_.end());
+  run_.push_back({0, words_.size(), end + 1});
   return Result::kComplete;
 }
 
-RequestParser::Result RequestParser::ParseCount(std::string_view input,
-                                                const RequestLimits& limits) {
-  const auto [header, count] = ReadHeaderLine(input);
-  if (header == 0) {
-    return input.size() > kLineBytesMax ? Fail("too big mbulk count string")
-                                        : Result::kIncomplete;
+RequestParser::Result RequestParser::ParseArray(std::string_view input,
+                                                const RequestLimits& limits,
+                                                Progress& at) {
+  if (at.bytes == 0) {
+    const auto [header, count] = ReadHeaderLine(input);
+    if (header == 0) {
+      return input.size() > kLineBytesMax ? Fail("too big mbulk count string")
+                                          : Result::kIncomplete;
+    }
+    if (!count || *count > std::numeric_limits<int32_t>::max())
+      return Fail("invalid multibulk length");
+    if (!limits.authenticated && *count > kUnauthenticatedArgumentsMax)
+      return Fail("unauthenticated multibulk length");
+    at = {.bytes = header,
+          .announced = *count > 0 ? static_cast<size_t>(*count) : 0};
   }
-  if (!count || *count > std::numeric_limits<int32_t>::max())
-    return Fail("invalid multibulk length");
-  if (!limits.authenticated && *count > kUnauthenticatedArgumentsMax)
-    return Fail("unauthenticated multibulk length");
-  position_ = header;
-  missing_ = *count > 0 ? static_cast<size_t>(*count) : 0;
-  return Result::kComplete;
-}
-
-RequestParser::Result RequestParser::ParseBulk(std::string_view input,
-                                               const RequestLimits& limits) {
-  const std::string_view rest = input.substr(position_);
-  const auto [header, announced] = ReadHeaderLine(rest);
-  if (header == 0) {
-    return rest.size() > kLineBytesMax ? Fail("too big bulk count string")
-                                       : Result::kIncomplete;
+  for (; at.words < at.announced; ++at.words) {
+    const std::string_view rest(input.data() + at.bytes,
+                                input.size() - at.bytes);
+    const auto [header, announced] = ReadHeaderLine(rest);
+    if (header == 0) {
+      return rest.size() > kLineBytesMax ? Fail("too big bulk count string")
+                                         : Result::kIncomplete;
+    }
+    if (rest[0] != '$')
+      return Fail(std::string("expected '$', got '") + rest[0] + "'");
+    if (!announced || *announced < 0 ||
+        static_cast<size_t>(*announced) > limits.bulk_bytes_max)
+      return Fail("invalid bulk length");
+    if (!limits.authenticated && *announced > kUnauthenticatedBulkBytesMax)
+      return Fail("unauthenticated bulk length");
+    const auto size = static_cast<size_t>(*announced);
+    if (rest.size() - header < size + 2) return Result::kIncomplete;
+    words_.emplace_back(rest.data() + header, size);
+    at.bytes += header + size + 2;
   }
-  if (rest[0] != '$')
-    return Fail(std::string("expected '$', got '") + rest[0] + "'");
-  if (!announced || *announced < 0 ||
-      static_cast<size_t>(*announced) > limits.bulk_bytes_max)
-    return Fail("invalid bulk length");
-  if (!limits.authenticated && *announced > kUnauthenticatedBulkBytesMax)
-    return Fail("unauthenticated bulk length");
-  const auto size = static_cast<size_t>(*announced);
-  if (rest.size() - header < size + 2) return Result::kIncomplete;
-  extents_.emplace_back(position_ + header, size);
-  position_ += header + size + 2;
   return Result::kComplete;
 }
 

@@ -1,8 +1,8 @@
 // RequestParser: finds the commands in what a client sends: arrays of bulk
 // strings, or inline commands, which are lines of words.
 //
-// It copies no bulk string, and does not parse an argument again when more of the
-// command arrives. It allocates for what has arrived, never for what is announced.
+// It copies no bulk string, and parses a command at most twice, in however many pieces
+// it arrives. It allocates for what has arrived, never for what is announced.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_RESP_REQUEST_PARSER_H_
@@ -13,7 +13,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace vigil::redis {
@@ -31,33 +30,57 @@ class RequestParser {
  public:
   enum class Result { kComplete, kIncomplete, kError };
 
-  // Parses the command at the front of `input`. After kIncomplete, `input` must
-  // begin with the same bytes, which may have moved. After kError the rest of
-  // the input has no meaning.
-  Result Parse(std::string_view input, const RequestLimits& limits);
+  // Parses the command at the front of `input`; and with it a *run* of up to `commands_max`,
+  // as far as they are complete and valid. After kIncomplete, `input` must begin with the
+  // same bytes, which may have moved. After kError the rest of the input has no meaning.
+  Result Parse(std::string_view input, const RequestLimits& limits,
+               size_t commands_max = 1);
+  // Goes on to the next command of the run; false if there is none.
+  bool Next() { return ++present_ < run_.size(); }
+  // Forgets the run. Call it before its input may move.
+  void EndRun() { run_.clear(); }
 
-  // After kComplete. The arguments are valid until `input` changes or Parse is
+  // After kComplete or Next(). The arguments are valid until `input` changes or Parse is
   // called. There are none for an empty line or array.
-  Arguments arguments() const { return arguments_; }
-  size_t consumed() const { return consumed_; }
+  Arguments arguments() const { return ArgumentsOf(run_[present_]); }
+  size_t consumed() const { return run_[present_].bytes; }
+  // Of the command so many behind that one; none beyond the run.
+  Arguments Ahead(size_t commands) const {
+    return present_ + commands < run_.size()
+               ? ArgumentsOf(run_[present_ + commands])
+               : Arguments();
+  }
   // After kError: Redis' reply.
   const std::string& error() const { return error_; }
 
-  // What an incomplete command takes besides its input.
-  size_t memory_bytes() const { return extents_.size() * sizeof(extents_[0]); }
+  // What an incomplete command is going to take besides its input.
+  size_t memory_bytes() const { return partial_.words * sizeof(words_[0]); }
 
  private:
+  struct Parsed {
+    size_t first_word, words, bytes;
+  };
+  // How far an array is parsed.
+  struct Progress {
+    size_t bytes = 0;
+    size_t words = 0;
+    size_t announced = 0;
+  };
+
+  Arguments ArgumentsOf(const Parsed& command) const {
+    return Arguments(words_).subspan(command.first_word, command.words);
+  }
   Result ParseInline(std::string_view input);
-  Result ParseCount(std::string_view input, const RequestLimits& limits);
-  Result ParseBulk(std::string_view input, const RequestLimits& limits);
+  // Goes on from `at`, and adds to words_.
+  Result ParseArray(std::string_view input, const RequestLimits& limits,
+                    Progress& at);
   Result Fail(std::string_view what);
 
-  size_t position_ = 0;  // in the input: all before it is parsed
-  size_t missing_ = 0;   // arguments that are announced and not yet parsed
-  std::vector<std::pair<size_t, size_t>> extents_;  // offset and size of each
-  std::vector<std::string> words_;                  // of an inline command
-  std::vector<std::string_view> arguments_;
-  size_t consumed_ = 0;
+  Progress partial_;  // of the command that was incomplete
+  std::vector<std::string> inline_words_;
+  std::vector<std::string_view> words_;
+  std::vector<Parsed> run_;
+  size_t present_ = 0;
   std::string error_;
 };
 

@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/resp/text.h"
@@ -80,6 +81,7 @@ void Session::Run(absl::Time now) {
   if (wait_.deadline <= now) Unblock(false);
   while (RunNextCommand()) {
   }
+  parser_.EndRun();
   if (wait_.check) wait_.check_at = wait_.check();
   if (output_.held() && (!awaiting_ack_ || ask_again_at_ <= now)) AwaitAck();
 
@@ -133,21 +135,7 @@ bool Session::RunNextCommand() {
   if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
       !output_.CanHold(ack()) || service_.draining())
     return false;
-  switch (parser_.Parse(input_.bytes(),
-                        {options_->bulk_bytes_max, !needs_auth()})) {
-    case RequestParser::Result::kIncomplete:
-      return false;
-    case RequestParser::Result::kError:
-      Reject(nullptr, parser_.error());
-      closing_ = true;
-      return false;
-    case RequestParser::Result::kComplete:
-      break;
-  }
-  if (service_.node() != nullptr && !needs_auth()) {
-    prefetcher_.BeforeCommand(*service_.node(), state_.database, input_.bytes(),
-                              parser_.consumed());
-  }
+  if (!parser_.Next() && !ParseRun()) return false;
   // The limit by which the reply is cut, even if the command raises it.
   const size_t limit = output_bytes_max();
   if (!parser_.arguments().empty()) Dispatch(parser_.arguments());
@@ -157,6 +145,21 @@ bool Session::RunNextCommand() {
   }
   if (output_.size() > limit) OutputOverflowed();
   if (wait_.kind != Wait::Kind::kPause) input_.Consume(parser_.consumed());
+  return true;
+}
+
+bool Session::ParseRun() {
+  // A stranger's limits may end with any command.
+  const bool trusted = !needs_auth();
+  const RequestParser::Result result =
+      parser_.Parse(input_.bytes(), {options_->bulk_bytes_max, trusted},
+                    trusted ? CommandRun::kCommandsMax : 1);
+  if (result == RequestParser::Result::kError) {
+    Reject(nullptr, parser_.error());
+    closing_ = true;
+  }
+  if (result != RequestParser::Result::kComplete) return false;
+  stopwatch_.Lap();
   return true;
 }
 
@@ -173,7 +176,7 @@ void Session::Dispatch(Arguments arguments) {
   const std::string refusal = CommandRefusal(*this, *command, arguments);
   if (!refusal.empty()) return Reject(command, refusal);
   if (Paused(*command)) return;
-  size_t begin = output_.tail().size();
+  reply_begin_ = output_.tail().size();
   if (state_.in_multi && !command->has(kNotQueued)) {
     state_.queue.Add(*command, arguments);
     NewReply().Status("QUEUED");
@@ -184,12 +187,12 @@ void Session::Dispatch(Arguments arguments) {
     Execute(*command, arguments);
     // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
     if (command->has(kPubSub) && command->has(kSubscribed))
-      begin = output_.tail().size();
+      reply_begin_ = output_.tail().size();
   }
   if (state_.tracking && !state_.in_multi &&
       !command->name.starts_with("client|"))
     state_.tracking->excepted = false;
-  if (wait_.kind == Wait::Kind::kNone) EndReply(begin);
+  if (wait_.kind == Wait::Kind::kNone) EndReply(reply_begin_);
 }
 
 void Session::Reject(const RedisCommand* command, std::string_view error) {
@@ -216,37 +219,90 @@ bool Session::Paused(const RedisCommand& command) {
 }
 
 void Session::Execute(const RedisCommand& command, Arguments arguments) {
-  const Stopwatch stopwatch;
+  if (command.is_data()) {
+    run_.Begin(command, arguments, state_.database, service_);
+    if (MayShareLocks())
+      run_.Extend(parser_, state_.database, service_, user());
+    return ExecuteRun();
+  }
   Reply reply = NewReply();
   const size_t begin = reply.size();
   Context context = NewContext();
-  Call call(context, command, arguments, reply);
-  const auto record = [&] {
-    Record(command, arguments, state_.database, stopwatch.nanoseconds(),
-           reply.Since(begin));
-  };
-  if (!command.is_data()) {
-    context.session = this;
-    call.Run();
-    if (command.has(kPure)) state_.database = context.database;
-    return record();
-  }
-  plan_.Clear();
-  plan_.Add(command, arguments, state_.database, service_.limits().databases);
+  context.session = this;
+  Call(context, command, arguments, reply).Run();
+  if (command.has(kPure)) state_.database = context.database;
+  Record(command, arguments, state_.database, stopwatch_.Lap(),
+         reply.Since(begin));
+}
+
+// Whether the next command needs nothing that Dispatch() does for each.
+bool Session::MayShareLocks() const {
+  return !parser_.Ahead(1).empty() && !blocking_ && !state_.tracking &&
+         !service_.clients().monitored();
+}
+
+// Its last command, or the one at which it stops, is left for Dispatch() to end.
+void Session::ExecuteRun() {
+  Reply reply = NewReply();
+  reply_begin_ = reply.size();
+  Context context = NewContext();
+  const RunMode mode = run_mode();
+  // After an eviction, which the next command would need, too.
+  bool is_repeated = false;
   const std::optional<RunResult> result =
-      RunNow(context, plan_, run_mode(), [&] {
-        reply.Truncate(begin);
-        call.Run();
+      RunNow(context, run_.plan(), mode, [&] {
+        if (is_repeated) reply.Truncate(reply_begin_);
+        do {
+          Call(context, run_.command(), run_.arguments(), reply).Run();
+        } while (!is_repeated && GoesOn(context, mode, reply));
+        is_repeated = true;
       });
-  if (!result || !result->error.empty()) reply.Truncate(begin);
+  const RedisCommand& command = run_.command();
+  const Arguments arguments = run_.arguments();
+  const bool failed = !result || !result->error.empty();
+  if (failed) reply.Truncate(reply_begin_);
+  // The keys of the other commands were locked, too, so they could not be evicted for it.
+  if (result && failed && !result->outcome_unknown && !run_.is_single()) {
+    run_.Begin(command, arguments, state_.database, service_);
+    return ExecuteRun();
+  }
   if (!result) {
     const std::shared_ptr<Job> job = NewJob({}, false);
     job->queue.Add(command, arguments);
     return StartWaiting(job, reply);
   }
-  if (!result->error.empty()) reply.Error(result->error);
-  record();
+  if (failed) reply.Error(result->error);
+  Record(command, arguments, state_.database, stopwatch_.Lap(),
+         reply.Since(reply_begin_));
   Commit(context, *result);
+}
+
+// Ends the present command of the run within its locks, if it can.
+bool Session::GoesOn(const Context& context, const RunMode& mode,
+                     Reply& reply) {
+  const RedisCommand& command = run_.command();
+  if (run_.is_last() || !run_.has_time() || !context.effects.empty() ||
+      output_.size() > reply.bytes_max() ||
+      service_.clients().PausedUntil(command.has(kWrite)) > now_)
+    return false;
+  const std::optional<TransactResult> applied =
+      CommitAndContinue(*context.data);
+  if (!applied) return false;
+  if (command.has(kWrite)) {
+    // That it has changed nothing must be confirmed, too, which only the usual commit does.
+    if (applied->pending && !applied->changed) return false;
+    NoteWrite(*applied, /*one_write=*/true, mode);
+  }
+  const int64_t nanoseconds = stopwatch_.Lap();
+  Record(command, run_.arguments(), state_.database, nanoseconds,
+         reply.Since(reply_begin_));
+  EndReply(reply_begin_);
+  reply_begin_ = reply.size();
+  input_.Consume(parser_.consumed());
+  parser_.Next();
+  run_.Next(nanoseconds, parser_.arguments());
+  info_.last_command = &run_.command();
+  return true;
 }
 
 std::shared_ptr<Job> Session::NewJob(CommandQueue queue, bool is_exec) {
@@ -314,14 +370,20 @@ void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
   in_exec_ = false;
 }
 
+void Session::NoteWrite(const TransactResult& applied, bool one_write,
+                        const RunMode& mode) {
+  if (applied.changed) state_.last_write = applied.receipt;
+  if (applied.pending || (applied.changed && mode.manual_flush))
+    unacknowledged_ = {applied.receipt, mode.ack,
+                       !applied.popped ? IfMissed::kFail
+                       : one_write     ? IfMissed::kSend
+                                       : IfMissed::kWaitOn};
+}
+
 void Session::Commit(const Context& context, const RunResult& result) {
   const TransactResult& applied = result.applied;
-  if (applied.changed) state_.last_write = applied.receipt;
-  if (applied.pending || (applied.changed && run_mode().manual_flush))
-    unacknowledged_ = {applied.receipt, ack(),
-                       !applied.popped    ? IfMissed::kFail
-                       : result.one_write ? IfMissed::kSend
-                                          : IfMissed::kWaitOn};
+  if (applied.changed || applied.pending)
+    NoteWrite(applied, result.one_write, run_mode());
   const Context::Effects& effects = context.effects;
   if (blocking_) blocking_->request = effects.block;
   LogScriptDenials(*this, effects);
@@ -384,6 +446,7 @@ void Session::RetryBlocked() {
     return;
   Resume([&](Reply& reply) {
     const Arguments arguments = blocking_->arguments();
+    stopwatch_.Lap();
     const std::string error = RightsRefusal(*this, command, arguments);
     error.empty() ? Execute(command, arguments) : reply.Error(error);
   });

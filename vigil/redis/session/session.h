@@ -2,6 +2,8 @@
 // knows no socket: a connection, or a test, fills input(), calls Run(), hands
 // TakeAckRequest() to an AckBatch, and empties output().
 //
+// The data commands of a pipeline go in *runs* (run.h), which share their locks.
+//
 // Commands run in order. While one waits (Defer, Offload), or a pipeline waits for
 // its Ack, the client's later commands do, too; other clients' do not.
 //
@@ -29,7 +31,7 @@
 #include "vigil/redis/resp/request_parser.h"
 #include "vigil/redis/session/input_buffer.h"
 #include "vigil/redis/session/output_buffer.h"
-#include "vigil/redis/session/prefetcher.h"
+#include "vigil/redis/session/run.h"
 
 namespace vigil::redis {
 
@@ -159,14 +161,20 @@ class Session {
   void HandleMail();
   void TakeChanges();
   bool RunNextCommand();
+  bool ParseRun();
   void Dispatch(Arguments arguments);
   void Reject(const RedisCommand* command, std::string_view error);
   bool Paused(const RedisCommand& command);
   void Execute(const RedisCommand& command, Arguments arguments);
+  void ExecuteRun();
+  bool MayShareLocks() const;
+  bool GoesOn(const Context& context, const RunMode& mode, Reply& reply);
   std::shared_ptr<Job> NewJob(CommandQueue queue, bool is_exec);
   void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
   void RunOnWorker(std::shared_ptr<Job> job, Reply& reply);
   void FinishJob(Job& job, const RunResult& result, Reply& reply);
+  void NoteWrite(const TransactResult& applied, bool one_write,
+                 const RunMode& mode);
   void Commit(const Context& context, const RunResult& result);
   void Record(const RedisCommand& command, Arguments arguments, int database,
               int64_t nanoseconds, std::string_view reply);
@@ -195,13 +203,14 @@ class Session {
 
   InputBuffer input_;
   RequestParser parser_;
-  Prefetcher prefetcher_;
+  Stopwatch stopwatch_;  // since the last command has ended
   OutputBuffer output_;
   SessionState state_;
   ClientInfo info_;
   absl::Time now_;
 
-  Plan plan_;  // kept for its memory
+  CommandRun run_;
+  size_t reply_begin_ = 0;  // of the running command, in the tail of the output
   // Of the running command, if its write has not reached this Ack yet.
   std::optional<OutputBuffer::Write> unacknowledged_;
   Wait wait_;

@@ -1,12 +1,11 @@
-// Tests of the effect of each kind of mutation, as tables: the key before, the
-// mutation, the effect.
-#include "engine/mutation/mutation.h"
-
+// Tests of the rules of strings and keys, as tables: the key before, the write, the effect.
 #include <gtest/gtest.h>
 
 #include <cmath>
 #include <limits>
 #include <vector>
+
+#include "tests/engine/types/one_write.h"
 
 namespace vigil::engine {
 namespace {
@@ -15,8 +14,7 @@ using Kind = Mutation::Kind;
 using ExpireIf = Mutation::ExpireIf;
 using absl::StatusCode;
 
-constexpr WallTime kNow{1000};
-constexpr MutationLimits kLimits{.key_bytes_max = 10, .value_bytes_max = 20};
+constexpr WriteLimits kLimits{.key_bytes_max = 10, .value_bytes_max = 20};
 constexpr KeyState kAbsent{};
 
 KeyState Present(std::string_view value, WallTime expires_at = {}) {
@@ -30,29 +28,23 @@ struct Decided {
   MutationResult result;
 };
 
-Decided Do(const Mutation& mutation, const KeyState& present) {
-  Decided decided;
-  Effect effect;
-  decided.result.previous = PreviousOf(mutation, present);
-  absl::Status s = Validate(mutation, kLimits);
-  if (s.ok())
-    s = Decide(mutation, present, kNow, kLimits, effect, decided.result);
-  decided.code = s.code();
-  if (!effect.type) {
-    decided.effect = "none";
-  } else if (*effect.type == RecordType::kDelete) {
-    decided.effect = "delete";
-  } else {
-    decided.effect = "set " + std::string(effect.value);
-    if (effect.expires_at != WallTime{})
-      decided.effect += " until " + std::to_string(effect.expires_at.ms);
+Decided Do(const Mutation& mutation, const KeyState& present,
+           const WriteLimits& limits = kLimits) {
+  OneWrite write(limits);
+  if (present.exists) write.present[{0, "k"}] = present;
+  Decided decided{write.Run(RequestOf(mutation).command()).code(), "none",
+                  ResultOf(mutation, write.outcome.tuple.view())};
+  for (const std::string& effect : write.effects) {
+    decided.effect = effect.ends_with(" deleted")
+                         ? "delete"
+                         : "set " + effect.substr(effect.find('=') + 1);
   }
   return decided;
 }
 
 // --- Conditions
 
-TEST(MutationConditions, Table) {
+TEST(Conditions, Table) {
   using Existence = Mutation::Existence;
   const struct {
     Existence existence;
@@ -73,8 +65,7 @@ TEST(MutationConditions, Table) {
     Mutation mutation{.key = "k", .value = "new"};
     mutation.existence = row.existence;
     mutation.version = row.version;
-    EXPECT_EQ(Holds(mutation, kAbsent), row.on_absent);
-    EXPECT_EQ(Holds(mutation, Present("v")), row.on_present);
+    EXPECT_EQ(Do(mutation, kAbsent).result.applied, row.on_absent);
     const Decided decided = Do(mutation, Present("v"));
     EXPECT_EQ(decided.code, StatusCode::kOk);
     EXPECT_EQ(decided.result.applied, row.on_present);
@@ -82,7 +73,7 @@ TEST(MutationConditions, Table) {
   }
 }
 
-TEST(MutationConditions, ThePreviousEntryIsReturnedEvenIfTheyDoNotHold) {
+TEST(Conditions, ThePreviousEntryIsReturnedEvenIfTheyDoNotHold) {
   Mutation mutation{.key = "k", .value = "new"};
   mutation.existence = Mutation::Existence::kAbsent;
   mutation.want_previous = true;
@@ -97,19 +88,21 @@ TEST(MutationConditions, ThePreviousEntryIsReturnedEvenIfTheyDoNotHold) {
 
 // --- Kinds
 
-TEST(Mutation, SetReplacesValueAndExpiryUnlessToldToKeepIt) {
+TEST(StringRules, SetReplacesValueAndExpiryUnlessToldToKeepIt) {
   Mutation set{.key = "k", .value = "new"};
   EXPECT_EQ(Do(set, kAbsent).effect, "set new");
   EXPECT_EQ(Do(set, Present("old", {5000})).effect, "set new");
   set.expires_at = {6000};
   EXPECT_EQ(Do(set, Present("old", {5000})).effect, "set new until 6000");
   set.keep_expiry = true;
+  EXPECT_EQ(Do(set, kAbsent).code, StatusCode::kInvalidArgument);
+  set.expires_at = {};
   EXPECT_EQ(Do(set, Present("old", {5000})).effect, "set new until 5000");
   EXPECT_EQ(Do(set, Present("old")).effect, "set new");
   EXPECT_EQ(Do(set, kAbsent).effect, "set new");
 }
 
-TEST(Mutation, DeleteAppliesToAKeyThatIsThere) {
+TEST(StringRules, DeleteAppliesToAKeyThatIsThere) {
   const Mutation del{.kind = Kind::kDelete, .key = "k"};
   EXPECT_EQ(Do(del, Present("v")).effect, "delete");
   EXPECT_TRUE(Do(del, Present("v")).result.applied);
@@ -117,13 +110,13 @@ TEST(Mutation, DeleteAppliesToAKeyThatIsThere) {
   EXPECT_FALSE(Do(del, kAbsent).result.applied);
 }
 
-TEST(Mutation, CheckChangesNothing) {
+TEST(StringRules, CheckChangesNothing) {
   const Mutation check{.kind = Kind::kCheck, .key = "k"};
   EXPECT_TRUE(Do(check, Present("v")).result.applied);
   EXPECT_EQ(Do(check, Present("v")).effect, "none");
 }
 
-TEST(Mutation, ExpireByCondition) {
+TEST(StringRules, ExpireByCondition) {
   // 0 means no expiry, which is later than any time.
   const struct {
     ExpireIf condition;
@@ -163,7 +156,7 @@ TEST(Mutation, ExpireByCondition) {
   }
 }
 
-TEST(Mutation, ExpireAtTheTimeThatIsSetAppliesAndTakesNoRecord) {
+TEST(StringRules, ExpireAtTheTimeThatIsSetAppliesAndTakesNoRecord) {
   const struct {
     ExpireIf condition;
     bool applies;
@@ -182,12 +175,12 @@ TEST(Mutation, ExpireAtTheTimeThatIsSetAppliesAndTakesNoRecord) {
   }
 }
 
-TEST(Mutation, ExpireInThePastDeletes) {
+TEST(StringRules, ExpireInThePastDeletes) {
   Mutation expire{.kind = Kind::kExpire, .key = "k"};
   expire.expires_at = {999};
   EXPECT_EQ(Do(expire, Present("v")).effect, "delete");
   EXPECT_TRUE(Do(expire, Present("v")).result.applied);
-  expire.expires_at = kNow;
+  expire.expires_at = OneWrite::kNow;
   EXPECT_EQ(Do(expire, Present("v")).effect, "delete");
   expire.expires_at = {1001};
   EXPECT_EQ(Do(expire, Present("v")).effect, "set v until 1001");
@@ -196,7 +189,7 @@ TEST(Mutation, ExpireInThePastDeletes) {
   EXPECT_EQ(Do(expire, Present("v", {5000})).effect, "none");
 }
 
-TEST(Mutation, Increment) {
+TEST(StringRules, Increment) {
   constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
   constexpr int64_t kMin = std::numeric_limits<int64_t>::min();
   const struct {
@@ -226,8 +219,9 @@ TEST(Mutation, Increment) {
   for (const auto& row : table) {
     Mutation mutation{.kind = Kind::kIncrement, .key = "k"};
     mutation.delta = row.delta;
-    const Decided decided = Do(
-        mutation, row.before == nullptr ? kAbsent : Present(row.before, {9}));
+    const Decided decided =
+        Do(mutation,
+           row.before == nullptr ? kAbsent : Present(row.before, {9000}));
     EXPECT_EQ(decided.code, row.code) << row.before;
     if (row.code != StatusCode::kOk) {
       EXPECT_EQ(decided.effect, "none");
@@ -235,13 +229,13 @@ TEST(Mutation, Increment) {
     }
     EXPECT_EQ(decided.result.integer, row.after);
     EXPECT_EQ(decided.effect, "set " + std::to_string(row.after) +
-                                  (row.before == nullptr ? "" : " until 9"))
+                                  (row.before == nullptr ? "" : " until 9000"))
         << "the expiry stays";
   }
 }
 
 // The answers are those of Redis 7.0.
-TEST(Mutation, IncrementFloat) {
+TEST(StringRules, IncrementFloat) {
   const struct {
     const char* before;
     double delta;
@@ -298,21 +292,17 @@ TEST(Mutation, IncrementFloat) {
 }
 
 // Regression test: a sum could be longer than value_bytes_max.
-TEST(Mutation, ASumIsNoLongerThanAnyOtherValue) {
+TEST(StringRules, ASumIsNoLongerThanAnyOtherValue) {
   for (const Kind kind : {Kind::kIncrement, Kind::kIncrementFloat}) {
     const Mutation mutation{
         .kind = kind, .key = "k", .delta = 1, .delta_float = 1};
-    Effect effect;
-    MutationResult result;
-    EXPECT_EQ(
-        Decide(mutation, Present("99"), {}, {1, 2}, effect, result).code(),
-        StatusCode::kInvalidArgument);
-    EXPECT_TRUE(
-        Decide(mutation, Present("98"), {}, {1, 2}, effect, result).ok());
+    EXPECT_EQ(Do(mutation, Present("99"), {1, 2}).code,
+              StatusCode::kInvalidArgument);
+    EXPECT_EQ(Do(mutation, Present("98"), {1, 2}).code, StatusCode::kOk);
   }
 }
 
-TEST(Mutation, AppendAndSetRange) {
+TEST(StringRules, AppendAndSetRange) {
   const std::string zeros(3, '\0');
   const struct {
     Kind kind;
@@ -351,12 +341,12 @@ TEST(Mutation, AppendAndSetRange) {
   }
 }
 
-TEST(Mutation, KeysAndValuesHaveTheirLimits) {
+TEST(StringRules, KeysAndValuesHaveTheirLimits) {
   const std::string ten(10, 'k');
   const std::string eleven(11, 'k');
   const std::string twenty_one(21, 'v');
   const auto valid = [](const Mutation& mutation) {
-    return Validate(mutation, kLimits).code() == StatusCode::kOk;
+    return Do(mutation, Present("v")).code == StatusCode::kOk;
   };
   EXPECT_TRUE(
       valid({.key = ten, .value = std::string_view(twenty_one).substr(1)}));

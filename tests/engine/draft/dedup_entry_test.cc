@@ -1,6 +1,6 @@
 // Tests of dedup entries: a dedup entry is in the same record as its write, or
 // neither exists.
-#include "engine/mutation/dedup_entry.h"
+#include "engine/draft/dedup_entry.h"
 
 #include <gtest/gtest.h>
 
@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/record/databases.h"
 #include "tests/engine/engine_fixture.h"
+#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {
@@ -23,15 +24,13 @@ class DedupEntryTest : public EngineTest {
   // exists with that value.
   DedupEntry Once(std::string text, bool always = false) {
     return {.key = "once/1",
-            .gate = engine_->gate(),
             .always = always,
             .check = [text](const KeyState& present) -> absl::Status {
               if (present.exists && present.value == text)
                 return absl::AlreadyExistsError(absl::StrCat(present.version));
               return absl::OkStatus();
             },
-            .value = [text](const absl::Status&,
-                            absl::Span<const MutationResult>) { return text; }};
+            .value = [text](const absl::Status&, bool) { return text; }};
   }
 
   struct LogEffect {
@@ -57,9 +56,9 @@ class DedupEntryTest : public EngineTest {
   }
 
   absl::StatusOr<MutationResult> Increment(DedupEntry& dedup) {
-    return engine_->Mutate(
-        {.kind = Mutation::Kind::kIncrement, .key = "n", .delta = 1}, kAtOnce,
-        &dedup);
+    return Mutate(*engine_,
+                  {.kind = Mutation::Kind::kIncrement, .key = "n", .delta = 1},
+                  kAtOnce, &dedup);
   }
 };
 
@@ -110,14 +109,14 @@ TEST_F(DedupEntryTest, WhatChangesNothingHasOneOnlyIfAsked) {
   const Mutation absent{.kind = Mutation::Kind::kDelete, .key = "none"};
   const uint64_t before = engine_->last_index();
   DedupEntry plain = Once("a");
-  const auto done = engine_->Mutate(absent, kAtOnce, &plain);
+  const auto done = Mutate(*engine_, absent, kAtOnce, &plain);
   ASSERT_TRUE(done.ok());
   EXPECT_FALSE(done->applied);
   EXPECT_EQ(plain.index, 0u);
   EXPECT_EQ(engine_->last_index(), before);
 
   DedupEntry always = Once("a", /*always=*/true);
-  const auto recorded = engine_->Mutate(absent, kAtOnce, &always);
+  const auto recorded = Mutate(*engine_, absent, kAtOnce, &always);
   ASSERT_TRUE(recorded.ok());
   EXPECT_FALSE(recorded->applied);
   EXPECT_EQ(recorded->index, 0u) << "nothing was changed";
@@ -145,19 +144,25 @@ TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
   DedupEntry aborted = Once("b", /*always=*/true);
   const uint64_t before = engine_->last_index();
   EXPECT_TRUE(
-      absl::IsAborted(engine_->MutateMany(batch, kAtOnce, &aborted).status()));
+      absl::IsAborted(MutateMany(*engine_, batch, kAtOnce, &aborted).status()));
   EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{DedupEntryAt(before + 1)});
   EXPECT_EQ(Get("k"), "(none)");
 }
 
 TEST_F(DedupEntryTest, IsRefusedInAnotherGenerationOfTheGate) {
-  DedupEntry dedup = Once("a");
+  const uint64_t gate = engine_->gate();
   engine_->CloseGate();
   engine_->OpenGate({});
-  EXPECT_TRUE(absl::IsFailedPrecondition(Increment(dedup).status()));
-  const int all[] = {0};
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      engine_->Flush(all, kAtOnce, &dedup).status()));
+  for (internal::Request request : {internal::IncrementRequest("n", 1, {}),
+                                    internal::FlushRequest(false, {})}) {
+    DedupEntry dedup = Once("a");
+    internal::Outcome outcome;
+    EXPECT_TRUE(absl::IsFailedPrecondition(
+        engine_
+            ->Execute(request.command(), outcome, {.gate = gate}, kAtOnce,
+                      &dedup)
+            .status()));
+  }
   DedupEntry now = Once("a");
   EXPECT_TRUE(Increment(now).ok());
 }
@@ -166,15 +171,15 @@ TEST_F(DedupEntryTest, GoesWithFlushAndSwapToo) {
   Set("k", "v");
   const int first[] = {0};
   DedupEntry flush = Once("f");
-  ASSERT_TRUE(engine_->Flush(first, kAtOnce, &flush).ok());
+  ASSERT_TRUE(Flush(*engine_, first, kAtOnce, &flush).ok());
   EXPECT_EQ(Get("k"), "(none)");
   DedupEntry swap = Once("s");
-  const auto swapped = engine_->SwapDatabases(0, 1, kAtOnce, &swap);
+  const auto swapped = SwapDatabases(*engine_, 0, 1, kAtOnce, &swap);
   ASSERT_TRUE(swapped.ok());
   EXPECT_EQ(*swapped, swap.index);
   DedupEntry again = Once("s");
   EXPECT_TRUE(absl::IsAlreadyExists(
-      engine_->SwapDatabases(0, 1, kAtOnce, &again).status()));
+      SwapDatabases(*engine_, 0, 1, kAtOnce, &again).status()));
 }
 
 TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
@@ -220,10 +225,10 @@ TEST_F(DedupEntryTest, TakesNoPartInMaxMemory) {
   OpenMasterOnDisk();
   const std::string value(10000, 'v');
   int keys = 0;
-  while (engine_->Set(absl::StrCat(keys), value, {}, kAtOnce).ok()) ++keys;
+  while (SetKey(*engine_, absl::StrCat(keys), value, {}, kAtOnce).ok()) ++keys;
   DedupEntry dedup = Once("a");
-  const auto deleted = engine_->Mutate(
-      {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &dedup);
+  const auto deleted = Mutate(
+      *engine_, {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &dedup);
   EXPECT_TRUE(deleted.ok()) << deleted.status();
 }
 

@@ -4,7 +4,7 @@
 // time.
 //
 //   writer ─▶ lock the shards of the keys and of the entry ─▶ check(old entry)
-//          ─▶ decide ─▶ value(outcome) ─▶ one record: effects and entry
+//          ─▶ decide ─▶ value(verdict) ─▶ one record: effects and entry
 //
 // Writing a dedup entry is never refused for max_memory and evicts no key: a
 // write that frees memory must not need memory first. Dedup entries count
@@ -13,42 +13,39 @@
 //
 // Thread-safety: used by one writer. Its functions run while shards are locked:
 // they only look at their arguments, and return.
-#ifndef VIGIL_ENGINE_MUTATION_DEDUP_ENTRY_H_
-#define VIGIL_ENGINE_MUTATION_DEDUP_ENTRY_H_
+#ifndef VIGIL_ENGINE_DRAFT_DEDUP_ENTRY_H_
+#define VIGIL_ENGINE_DRAFT_DEDUP_ENTRY_H_
 
 #include <cstdint>
 #include <functional>
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/types/span.h"
 #include "engine/base/clock.h"
-#include "engine/mutation/mutation.h"
+#include "engine/record/entry.h"
+#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 
 struct DedupEntry {
   std::string key;      // in kOwnDatabase; not ConcernsDatabases(key)
   WallTime expires_at;  // zero: never
-  // Engine::gate() when the writer learned that it may write. The write enters
-  // the log before the gate closes again, or not at all.
-  uint64_t gate = 0;
   // Whether the entry is written even if the write changes nothing, or
   // fails by itself.
   bool always = false;
   // Gets the present state of `key`. If it returns an error, the write
   // fails with that error, and nothing is applied.
   std::function<absl::Status(const KeyState& present)> check;
-  // Returns the value of the entry, given the outcome of the write. `verdict`
-  // is an error if the mutations themselves failed. Also called if the entry is
-  // not written in the end.
-  std::function<std::string(const absl::Status& verdict,
-                            absl::Span<const MutationResult> results)>
-      value;
+  // Returns the value of the entry, given the write's own status and whether it changes
+  // anything. Also called if the entry is not written in the end.
+  std::function<std::string(const absl::Status& verdict, bool changed)> value;
+  // Unless null: the write's. If it has popped, the entry keeps its result, which then
+  // counts towards the size of the record.
+  const internal::Outcome* outcome = nullptr;
   // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;
 };
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_MUTATION_DEDUP_ENTRY_H_
+#endif  // VIGIL_ENGINE_DRAFT_DEDUP_ENTRY_H_

@@ -2,8 +2,8 @@
 // before and after it.
 //
 // Pure.
-#ifndef VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_
-#define VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_
+#ifndef VIGIL_ENGINE_DRAFT_MEMORY_NEED_H_
+#define VIGIL_ENGINE_DRAFT_MEMORY_NEED_H_
 
 #include <cstddef>
 #include <string_view>
@@ -30,4 +30,4 @@ struct MemoryNeed {
 
 }  // namespace vigil::engine
 
-#endif  // VIGIL_ENGINE_MUTATION_MEMORY_NEED_H_
+#endif  // VIGIL_ENGINE_DRAFT_MEMORY_NEED_H_

@@ -1,0 +1,70 @@
+// SmallVector: a vector that allocates only for more than kInline elements, as LLVM's. Each
+// access of an absl::InlinedVector first asks where the elements are, and on the write path
+// that costs a sixth of all instructions.
+//
+// The methods are those of std::vector, except that an argument must not be an element.
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_ENGINE_BASE_SMALL_VECTOR_H_
+#define VIGIL_ENGINE_BASE_SMALL_VECTOR_H_
+
+#include <cstddef>
+#include <memory>
+#include <new>
+#include <utility>
+
+namespace vigil {
+
+template <typename T, size_t kInline>
+class SmallVector {
+ public:
+  using value_type = T;
+
+  SmallVector() : begin_(Inline()), end_(begin_), limit_(begin_ + kInline) {}
+  SmallVector(SmallVector&& other) : SmallVector() {
+    for (T& each : other) emplace_back(std::move(each));
+  }
+  ~SmallVector() { Free(); }
+
+  T* begin() const { return begin_; }
+  T* end() const { return end_; }
+  T* data() const { return begin_; }
+  size_t size() const { return static_cast<size_t>(end_ - begin_); }
+  bool empty() const { return end_ == begin_; }
+  T& operator[](size_t i) const { return begin_[i]; }
+  T& back() const { return end_[-1]; }
+
+  template <typename... Arguments>
+  T& emplace_back(Arguments&&... arguments) {
+    if (end_ == limit_) Grow();
+    new (end_) T{std::forward<Arguments>(arguments)...};
+    return *end_++;
+  }
+  void pop_back() { std::destroy_at(--end_); }
+  void EraseFrom(T* first) { std::destroy(first, std::exchange(end_, first)); }
+  void clear() { EraseFrom(begin_); }
+
+ private:
+  T* Inline() { return reinterpret_cast<T*>(storage_); }
+  void Free() {
+    std::destroy(begin_, end_);
+    if (begin_ != Inline()) ::operator delete(begin_);
+  }
+  [[gnu::noinline, gnu::cold]] void Grow() {
+    const size_t count = size();
+    T* const larger = static_cast<T*>(::operator new(2 * count * sizeof(T)));
+    std::uninitialized_move(begin_, end_, larger);
+    Free();
+    begin_ = larger;
+    end_ = larger + count;
+    limit_ = larger + 2 * count;
+  }
+
+  T* begin_;
+  T* end_;
+  T* limit_;
+  alignas(T) std::byte storage_[kInline * sizeof(T)];
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_ENGINE_BASE_SMALL_VECTOR_H_

@@ -1,0 +1,79 @@
+#include "engine/draft/lock_plan.h"
+
+#include <algorithm>
+
+namespace vigil::engine {
+
+[[gnu::noinline]] void LockPlan::AddOwn(std::string_view key) {
+  several().shards.Add(ShardOf(data_.Hash(kOwnDatabase, key), data_.shards()));
+}
+
+[[gnu::noinline, gnu::flatten]] void LockPlan::LockSeveral(
+    absl::FunctionRef<void()> on_wait) {
+  Several& all = several();
+  for (size_t i = 0; all_keys_ && i < data_.shards(); ++i) all.shards.Add(i);
+  do {
+    all.keys.clear();
+    for (const KeyName& name : names_.first(all_keys_ ? 0 : names_.size())) {
+      const Key& key = all.keys.emplace_back(Hash(name));
+      all.shards.Add(ShardOf(key.stored.hash, data_.shards()));
+    }
+    keys_ = absl::MakeSpan(all.keys);
+    last_ = keys_.empty() ? nullptr : keys_.data();
+    const absl::Span<const size_t> shards = all.shards.Sorted();
+    at_ = data_.Lock(shards, on_wait);
+    locked_ = shards;
+  } while (!FindSeveral());
+}
+
+bool LockPlan::FindSeveral() {
+  // The cache misses of the keys overlap, as in a pipeline of Valkey 8.
+  for (Key& key : keys_) {
+    key.stored.shard = &at_(ShardOf(key.stored.hash, data_.shards()));
+    key.stored.shard->PrefetchBucket(key.stored.hash);
+  }
+  for (Key& key : keys_)
+    key.stored.cell = key.stored.shard->PrefetchCell(key.stored.hash);
+  bool swapped = false;
+  std::vector<size_t> missing;
+  const KeyName* name = names_.data();
+  for (Key& key : keys_) {
+    const auto [shard, hash, likely] = key.stored;
+    key.Found(
+        {shard, hash, shard->FindStored(hash, key.database, key.name, likely)});
+    swapped |= at_.Physical(name++->database) != key.database;
+    // A pipeline often has one collection many times.
+    if (&key != keys_.data() && key.stored.cell == (&key - 1)->stored.cell)
+      continue;
+    const std::optional<size_t> pages = ShardOfPages(key);
+    if (pages && !std::ranges::binary_search(locked_, *pages))
+      missing.push_back(*pages);
+  }
+  if (!swapped && missing.empty()) return true;
+  Unlock();
+  for (const size_t shard_id : missing) several_->shards.Add(shard_id);
+  return false;
+}
+
+[[gnu::noinline]] CellRef LockPlan::FindOther(uint8_t physical,
+                                              std::string_view key) {
+  for (Key* near = last_;
+       near != nullptr && near != keys_.end() && near - last_ < 2; ++near) {
+    if (!near->Is(physical, key)) continue;
+    if (!near->is_current())
+      near->Found(at_.Find(near->stored.hash, physical, key));
+    return (last_ = near)->stored;
+  }
+  const uint64_t hash = data_.Hash(physical, key);
+  if (all_keys_) return at_.Find(hash, physical, key);
+  // By hash and not by shard: whether a mistake shows must not depend on the seed.
+  std::vector<uint64_t>& hashes = several().hashes;
+  if (hashes.empty()) {
+    for (const Key& each : keys_) hashes.push_back(each.stored.hash);
+    std::ranges::sort(hashes);
+  }
+  if (!std::ranges::binary_search(hashes, hash)) return {.hash = hash};
+  return at_.Find(hash, physical, key);
+}
+
+}  // namespace vigil::engine

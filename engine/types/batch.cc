@@ -1,0 +1,94 @@
+// The rules that have no key of their own: batches, messages, and whole databases.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+namespace {
+
+// A batch holds up the readers of its shards while it is decided, and each of its
+// commands may copy a whole value. This much takes about a tenth of a second,
+// and allows for four times the largest record.
+constexpr size_t kCopiedBytesMax = 256 << 20;
+
+absl::Status CheckCopied(size_t bytes) {
+  if (bytes <= kCopiedBytesMax) return absl::OkStatus();
+  return TooLargeError(absl::StrCat(
+      "the batch has copied ", bytes, " bytes of values so far; allowed: ",
+      kCopiedBytesMax, ". Nothing was applied; split the batch"));
+}
+
+// All of its commands or none. A proposal has the time at which it was made; its maker has
+// the results already.
+// optional time ─▶ the result of each command, as a string
+void RunBatch(Invocation& op) {
+  if (const int database = op.command().key.database; database != 0) {
+    return op.Fail(absl::InvalidArgumentError(
+        absl::StrCat("database is ", database,
+                     "; allowed for a batch: 0 (use Batch::In() instead)")));
+  }
+  const bool replays = op.in.More();
+  if (replays) op.workspace().Replay({std::max<int64_t>(op.in.Integer(), 1)});
+  op.draft().SetSavepoint();
+  const size_t copied = op.draft().copied_bytes();
+  TupleReader commands(op.value());
+  for (size_t nth = 0; !commands.done(); ++nth) {
+    internal::Outcome outcome;
+    absl::Status ran =
+        op.RunNested(commands.Read<internal::Command>(), outcome);
+    ran.Update(op.workspace().CheckRecordSize());
+    ran.Update(CheckCopied(op.draft().copied_bytes() - copied));
+    if (!ran.ok()) {
+      const auto why = absl::StrCat("operation ", nth, ": ", ran.message());
+      return op.Fail(WithReason(ReasonIn(ran), absl::Status(ran.code(), why)));
+    }
+    if (!replays) op.out.Add(outcome.tuple.view());
+  }
+}
+
+// The key is the channel, and the value the message. ─▶ true
+void Publish(Invocation& op) {
+  op.draft().Publish(op.command().key.name, op.value());
+  op.out.Add(true);
+}
+
+bool MayEmpty(Invocation& op, int64_t database) {
+  op.Fail(CheckDatabase(database, op.limits().databases));
+  if (database == kProtectedDatabase) {
+    op.Fail(absl::InvalidArgumentError(
+        "the protected database cannot be flushed or swapped"));
+  }
+  return op.ok() && op.workspace().RequireAllKeys();
+}
+
+// whether all, and not only that of the key ─▶
+void FlushDatabases(Invocation& op) {
+  const bool all = op.in.Bool();
+  const int first = all ? 0 : op.command().key.database;
+  const int end = all ? op.limits().databases : first + 1;
+  for (int i = first; i < end && MayEmpty(op, i); ++i) op.workspace().Flush(i);
+}
+
+// two databases ─▶
+void SwapDatabases(Invocation& op) {
+  const int a = op.in.Read<int>(), b = op.in.Read<int>();
+  if (MayEmpty(op, a) && MayEmpty(op, b)) op.workspace().SwapDatabases(a, b);
+}
+
+constexpr int kKeylessWrite = Rule::kWrites | Rule::kKeyless;
+constexpr Rule kBatchRules[] = {
+    {"batch", kKeylessWrite | Rule::kBatch, RunBatch, OperationKind::kBatch},
+    {"publish", kKeylessWrite, Publish, OperationKind::kBatch},
+    {"database.flush", kKeylessWrite | Rule::kDatabases, FlushDatabases,
+     OperationKind::kFlush},
+    {"database.swap", kKeylessWrite | Rule::kDatabases, SwapDatabases,
+     OperationKind::kSwap},
+};
+
+}  // namespace
+
+absl::Span<const Rule> BatchRules() { return kBatchRules; }
+
+}  // namespace vigil::engine

@@ -1,0 +1,169 @@
+// Not part of the API: the commands of the calls that WriteCommands, Async and Batch have in
+// common, and their results. The rules are in engine/types/string.cc and key.cc.
+#ifndef VIGIL_INTERNAL_REQUESTS_H_
+#define VIGIL_INTERNAL_REQUESTS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "vigil/internal/command.h"
+#include "vigil/items.h"
+#include "vigil/operation.h"
+
+#pragma GCC visibility push(default)
+namespace vigil::internal {
+
+template <typename Options>
+Command CommandOf(RuleId rule, const Options& options,
+                  std::string_view key = {}, std::string_view value = {}) {
+  return {.rule = rule,
+          .key = {key, options.database},
+          .value = value,
+          .ack = options.ack,
+          .timeout = options.timeout};
+}
+
+// The *expiry* of a rule: each is left out if it is infinite.
+inline auto Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteFuture()) {
+  return std::pair(
+      ttl == absl::InfiniteDuration() ? std::nullopt : std::optional(ttl),
+      at == absl::InfiniteFuture() ? std::nullopt : std::optional(at));
+}
+
+inline Request SetRequest(std::string_view key, std::string_view value,
+                          const SetOptions& options) {
+  Request request(CommandOf("string.set", options, key, value));
+  // Otherwise all arguments are zero, and need not be written.
+  if (options.when != When::kAlways || options.if_version ||
+      options.return_previous || options.keep_ttl ||
+      options.ttl != absl::InfiniteDuration() ||
+      options.expires_at != absl::InfiniteFuture()) [[unlikely]] {
+    request.AddArguments(options.when, options.if_version,
+                         options.return_previous, options.keep_ttl,
+                         Expiry(options.ttl, options.expires_at));
+  }
+  return request;
+}
+inline Request IncrementRequest(std::string_view key, int64_t delta,
+                                const IncrementOptions& options) {
+  return Request(CommandOf("string.increment", options, key), delta,
+                 options.max, Expiry(options.ttl));
+}
+inline Request IncrementFloatRequest(std::string_view key, double delta,
+                                     const WriteOptions& options) {
+  return Request(CommandOf("string.increment_float", options, key), delta);
+}
+inline Request AppendRequest(std::string_view key, std::string_view value,
+                             const WriteOptions& options) {
+  return Request(CommandOf("string.append", options, key, value));
+}
+inline Request SetRangeRequest(std::string_view key, uint64_t offset,
+                               std::string_view value,
+                               const WriteOptions& options) {
+  return Request(CommandOf("string.set_range", options, key, value), offset);
+}
+
+inline Request CheckRequest(const KeyName& key, When when,
+                            std::optional<uint64_t> version) {
+  return Request({.rule = kCheckRule, .key = key}, when, version);
+}
+inline Request DeleteRequest(std::string_view key,
+                             const DeleteOptions& options) {
+  return Request(CommandOf("key.delete", options, key), When::kAlways,
+                 options.if_version);
+}
+inline Request DeleteManyRequest(Items<std::string_view> keys,
+                                 const WriteOptions& options) {
+  Request request(CommandOf("key.delete_many", options));
+  for (const std::string_view key : keys)
+    request.AddKey({key, options.database});
+  return request;
+}
+inline Request RenameRequest(std::string_view key, std::string_view new_key,
+                             const RenameOptions& options) {
+  Request request(CommandOf("key.rename", options, key),
+                  options.only_if_absent ? When::kIfAbsent : When::kAlways);
+  request.AddKey({new_key, options.database});
+  return request;
+}
+inline Request ExpireRequest(std::string_view key, absl::Duration ttl,
+                             absl::Time at, const ExpireOptions& options) {
+  return Request(CommandOf("key.expire", options, key), When::kAlways,
+                 options.if_version, options.when, Expiry(ttl, at));
+}
+inline Request PersistRequest(std::string_view key,
+                              const WriteOptions& options) {
+  return Request(CommandOf("key.persist", options, key));
+}
+
+inline Request PublishRequest(std::string_view channel,
+                              std::string_view message,
+                              const WriteOptions& options) {
+  return Request(CommandOf("publish", options, channel, message));
+}
+inline Request SwapRequest(int a, int b, const WriteOptions& options) {
+  return Request(CommandOf("database.swap", options), a, b);
+}
+inline Request FlushRequest(bool all, const WriteOptions& options) {
+  return Request(CommandOf("database.flush", options), all);
+}
+inline Request WaitRequest(const Receipt& receipt, Ack ack,
+                           absl::Duration timeout) {
+  return Request({.kind = Command::Kind::kWait,
+                  .ack = ack,
+                  .receipt = receipt,
+                  .timeout = timeout});
+}
+
+// The rules that a Batch can have all return the front of an OperationResult.
+template <>
+inline void Outcome::ReadInto(SetResult& result) const {
+  TupleReader in(tuple.view());
+  result.applied = in.Bool();
+  in.Read(result.previous);
+  result.receipt = receipt;
+}
+template <>
+inline void Outcome::ReadInto(DeleteResult& result) const {
+  result = {As<bool>(), receipt};
+}
+template <>
+inline void Outcome::ReadInto(DeleteManyResult& result) const {
+  result = {As<uint64_t>(), receipt};
+}
+template <>
+inline void Outcome::ReadInto(ChangeResult& result) const {
+  result = {As<bool>(), receipt};
+}
+template <>
+inline void Outcome::ReadInto(IncrementResult& result) const {
+  const auto all = As<OperationResult>();
+  result = {all.applied, all.integer, all.expires_at, receipt};
+}
+template <>
+inline void Outcome::ReadInto(IncrementFloatResult& result) const {
+  result = {As<OperationResult>().real, receipt};
+}
+template <>
+inline void Outcome::ReadInto(SizeResult& result) const {
+  result = {As<OperationResult>().size, receipt};
+}
+template <>
+inline void Outcome::ReadInto(BatchResult& result) const {
+  for (TupleReader in(tuple.view()); !in.done();)
+    TupleReader(in.String()).Read(result.results.emplace_back());
+  result.receipt = receipt;
+}
+template <>
+inline void Outcome::ReadInto(Receipt& result) const {
+  result = receipt;
+}
+
+}  // namespace vigil::internal
+#pragma GCC visibility pop
+
+#endif  // VIGIL_INTERNAL_REQUESTS_H_
