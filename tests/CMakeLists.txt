@@ -38,8 +38,8 @@ target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit crash model simulation tidy install cluster server seeded demo
-    package smoke slow)
+foreach(label IN ITEMS unit crash model simulation counts tidy install cluster server seeded
+    demo package smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -139,6 +139,9 @@ if(NOT VIGIL_SANITIZE)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_subdirectory(tidy)
   add_subdirectory(install)
+  if(VIGIL_BUILD_REDIS)
+    add_subdirectory(counts)
+  endif()
   if(TARGET chaos)
     add_subdirectory(seeded)
   endif()
