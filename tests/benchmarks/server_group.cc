@@ -172,11 +172,12 @@ void ServerGroup::Load() {
 }
 
 ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
-                                               int requests, int pipeline) {
+                                               int requests, int pipeline,
+                                               int clients) {
   AwaitReplicas();
   const bool whole = command.find(' ') != std::string::npos;
   const std::string words = absl::StrFormat(
-      "--csv -p %d -c %d -d %d -r %d -n %d -P %d %s", ports_[0], kConnections,
+      "--csv -p %d -c %d -d %d -r %d -n %d -P %d %s", ports_[0], clients,
       kValueBytes, whole ? 1'000'000'000 : options_.keys, requests, pipeline,
       whole ? command : "-t " + command);
   const auto client = Must(

@@ -42,7 +42,8 @@ class ServerGroup {
 
   // What redis-benchmark measures of `command`: "get" or "set" of the keys, or a
   // whole command, in which __rand_int__ hardly ever repeats.
-  Throughput Benchmark(const std::string& command, int requests, int pipeline);
+  Throughput Benchmark(const std::string& command, int requests, int pipeline,
+                       int clients = kConnections);
   // How many SETs `clients` connections get answered in `time`, one at a time each. With
   // replicas, one of them must acknowledge: by WAIT 1, sent with the SET, or else by
   // CLIENT ACK quorum. redis-benchmark can do neither.

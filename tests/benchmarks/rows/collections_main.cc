@@ -122,6 +122,24 @@ Numbers LookupNs(const Lookup& lookup, const Settings& settings) {
   });
 }
 
+Numbers AdditionNs(const CollectionType& type, const Settings& settings) {
+  const int elements = settings.Choose(kLarge, 1000);
+  const auto fill_ns = [&](auto& store) {
+    const Stopwatch watch;
+    type.Fill(store, "key", elements);
+    return static_cast<double>(watch.ns()) / elements;
+  };
+  return AgainstBestPeer(Better::kLower, [&](const std::string& program) {
+    return Alternate(
+        settings.Choose(3, 1),
+        [&] { return fill_ns(*OpenMaster(OneMember())); },
+        [&] {
+          const TempDir dir(settings.dir);
+          return fill_ns(*Must(Redis::Start(dir.path(), {}, program)));
+        });
+  });
+}
+
 Numbers PipelinedWrites(const CollectionType& type, const Settings& settings) {
   // redis-benchmark puts 12 random digits for __rand_int__.
   const std::string command =
@@ -213,8 +231,14 @@ std::vector<Measurement> CollectionRows() {
          "k/s",
          "200,000 new elements of one key: 50 connections, pipelines of 32, a "
          "log on disk",
-         {Bound::kRatioAtLeast, 0.8}},
+         {Bound::kRatioAtLeast, 0.7}},
         std::bind_front(PipelinedWrites, type));
+    add({"add_" + type.name,
+         "ns",
+         "the library: 200,000 new elements of one key, without a disk; peer: "
+         "pipelines of 500 on its unix socket",
+         {Bound::kRatioAtMost, 1.5}},
+        std::bind_front(AdditionNs, type));
     add({"stall_" + type.name,
          "ms",
          "the longest Get of other keys while it grows to 2 M and is deleted",

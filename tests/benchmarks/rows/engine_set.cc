@@ -1,10 +1,12 @@
-// Rows about Sets without pause for a minute, with the log on disk.
+// Rows about Sets: without pause for a minute, with the log on disk; and from two threads.
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_format.h"
+#include "absl/types/span.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/harness/resident_memory.h"
@@ -30,6 +32,8 @@ struct Names {
 const Names kUniform = {
     "set_memory_everysec_60s_vs_map", "set_memory_everysec_60s_rate",
     "set_memory_everysec_60s_memory_bounded", "set_memory_everysec_60s_p99.9"};
+const Names kTmpfs = {"set_tmpfs_60s_vs_map", "set_tmpfs_60s_rate",
+                      "set_tmpfs_60s_memory_bounded", "set_tmpfs_60s_p99.9"};
 const Names kZipfian = {"set_memory_everysec_zipf_60s_vs_map",
                         "set_memory_everysec_zipf_60s_rate",
                         "set_memory_everysec_zipf_60s_memory_bounded",
@@ -124,10 +128,43 @@ void UniformSets(const Settings& settings, Report& report) {
   Measure(settings, report, Keys::Uniform(keys, kSequence, 1), keys, kUniform);
 }
 
+void SetsOnTmpfs(const Settings& settings, Report& report) {
+  Settings in_memory = settings;
+  in_memory.dir = TempDir::FastParent();
+  const uint64_t keys = settings.Choose(1'000'000, 100'000);
+  Measure(in_memory, report, Keys::Uniform(keys, kSequence, 1), keys, kTmpfs);
+}
+
 void ZipfianSets(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(1'000'000, 100'000);
   Measure(settings, report, Keys::Zipfian(keys, 0.99, kSequence, 1), keys,
           kZipfian);
+}
+
+constexpr char kTwoThreads[] = "set_2threads_vs_1";
+
+void SetsOfTwoThreads(const Settings& settings, Report& report) {
+  const uint64_t count = settings.Choose(1'000'000, 100'000);
+  const std::unique_ptr<Node> node = OpenMaster(OneMember());
+  Ours ours(*node);
+  Fill(ours, count);
+  const Keys keys[] = {Keys::Uniform(count, count, 1),
+                       Keys::Uniform(count, count, 2)};
+  const Values values;
+  const auto rate = [&](size_t thread_count) {
+    const Stopwatch watch;
+    std::vector<std::jthread> threads;
+    for (const Keys& mine : absl::MakeSpan(keys, thread_count)) {
+      threads.emplace_back([&] {
+        for (size_t i = 0; i < count; ++i) ours.Set(mine[i], values[i]);
+      });
+    }
+    threads.clear();
+    return static_cast<double>(thread_count * count) / watch.seconds() / 1e6;
+  };
+  const Medians rates = Alternate(
+      settings.Choose(5, 1), [&] { return rate(2); }, [&] { return rate(1); });
+  report.Add(kTwoThreads, {.ours = rates.ours, .peer = rates.peer});
 }
 
 // Memory that may be in use although the data do not grow: the log in memory,
@@ -165,8 +202,16 @@ Measurement Of(const Names& rows, const std::string& distribution,
 }  // namespace
 
 std::vector<Measurement> SetRows() {
-  return {Of(kUniform, "uniform", {Bound::kRatioAtMost, 2}, 500, UniformSets),
-          Of(kZipfian, "Zipf 0.99", {}, 1000, ZipfianSets)};
+  // On a disk, sustained Sets wait for that: only tmpfs has a target against the map.
+  return {Of(kUniform, "uniform", {}, 500, UniformSets),
+          Of(kTmpfs, "uniform, on tmpfs", {Bound::kRatioAtMost, 1.5}, 500,
+             SetsOnTmpfs),
+          Of(kZipfian, "Zipf 0.99", {}, 1000, ZipfianSets),
+          {{{kTwoThreads,
+             "M Sets/s",
+             "two threads, without a disk; peer: one",
+             {Bound::kRatioAtLeast, 1.7}}},
+           SetsOfTwoThreads}};
 }
 
 }  // namespace vigil::bench

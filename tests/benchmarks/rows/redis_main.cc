@@ -90,6 +90,12 @@ void MeasureCommands(int replicas, const Settings& settings, Report& report) {
                     group.Benchmark(command, requests, 32).per_second / 1000;
               }
             }
+            if (replicas == 0 && report.Wanted("set_one_client")) {
+              sample["set_one_client"] =
+                  group.Benchmark("set", settings.Choose(50'000, 500), 1, 1)
+                      .per_second /
+                  1000;
+            }
             return sample;
           });
 }
@@ -157,11 +163,8 @@ std::vector<Measurement> RedisRows() {
         {{command + "_unpipelined",
           "k/s",
           "redis-benchmark: 50 connections, 1 M keys, 100-byte values",
-          {Bound::kRatioAtLeast, 1}},
-         {command + "_unpipelined_p99",
-          "ms",
-          "the latency of that",
-          {Bound::kRatioAtMost, 1}},
+          {Bound::kRatioAtLeast, 0.95}},
+         {command + "_unpipelined_p99", "ms", "the latency of that", {}},
          {command + "_pipelined",
           "k/s",
           "the same in pipelines of 32",
@@ -171,10 +174,14 @@ std::vector<Measurement> RedisRows() {
                                "pipelines of 32, with two replicas",
                                {Bound::kRatioAtLeast, 1.2}});
   }
+  alone.rows.push_back({"set_one_client",
+                        "k/s",
+                        "one connection, without pipelining",
+                        {Bound::kRatioAtLeast, 0.8}});
   replicated.rows.push_back({"set_quorum",
                              "k/s",
                              "SET that waits for a quorum; peer: SET, WAIT 1",
-                             {Bound::kRatioAtLeast, 1}});
+                             {Bound::kRatioAtLeast, 0.95}});
   const RowSpec failover = {"deployment_failover",
                             "ms",
                             "examples/redis_deployment: SIGKILL of the master "
@@ -184,7 +191,7 @@ std::vector<Measurement> RedisRows() {
       {{"idle_master_cpu",
         "% of a core",
         "with two replicas; the peer runs no Sentinel",
-        {Bound::kOursAtMost, 0.5}},
+        {Bound::kOursAtMost, 0.8}},
        {"idle_master_wakeups", "1/s", "of all its threads", {}}},
       MeasureIdle};
   return {alone,

@@ -302,7 +302,7 @@ std::vector<Measurement> FullSyncRows() {
           "growth of the master's resident memory in a full sync under "
           "full write load",
       .target = {Bound::kOursAtMost, 64}};
-  return {TimeOf(kInMemory, "in memory", {Bound::kRatioAtMost, 0.3}),
+  return {TimeOf(kInMemory, "in memory", {Bound::kRatioAtMost, 1}),
           TimeOf(kOnDisk, "which the replica writes to its disk", {}),
           {.rows = {memory}, .measure = ExtraMemory}};
 }

@@ -278,14 +278,14 @@ std::vector<Measurement> StreamRows() {
       .what =
           "likewise, nothing on disk; peer: Redis, pipelined, two replicas, "
           "nothing on disk",
-      .target = {Bound::kRatioAtLeast, 1.5}};
+      .target = {Bound::kRatioAtLeast, 2.5}};
   const RowSpec redis_disk = {
       .name = kRedisDisk,
       .unit = "k Sets/s",
       .what =
           "likewise, all on disk every second; peer: Redis, append-only "
           "files every second",
-      .target = {Bound::kRatioAtLeast, 1.5}};
+      .target = {Bound::kRatioAtLeast, 2.5}};
   return {{.rows = {alone, lag}, .measure = AgainstAlone},
           {.rows = {redis}, .measure = InMemory},
           {.rows = {redis_disk}, .measure = OnDisk}};
