@@ -335,11 +335,11 @@ struct Options {
   Duration checkpoint_period = absl::Seconds(30);
 
   // Operations that take at least this long are recorded in
-  // NodeStatus::slow_log. Timed are all writes (without the wait for their
-  // Ack), scans, reads of several keys, each Get of more than 16 KiB, and reads
-  // of one key that have to wait for another thread; of the other reads, one in
-  // 128. The copy that GetRange makes is not timed. Zero records all that are
-  // timed, infinite none. Not negative.
+  // NodeStatus::slow_log. Timed are batches, transactions, scans, reads of several keys,
+  // and calls that go through many bytes or wait for another thread; of the others, one in
+  // 128. With a threshold below 1 ms, all writes are timed. Neither the wait for an Ack nor
+  // the copy that GetRange makes counts. Zero records all that are timed, infinite none.
+  // Not negative.
   Duration slow_log_threshold = absl::Milliseconds(10);
 
   // How many slow operations are kept: the newest. Range: 0 to 100,000.

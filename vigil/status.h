@@ -256,7 +256,7 @@ struct LatencyBucket {
 struct OperationStatus {
   std::string name;
   uint64_t calls = 0;
-  // How many of the calls were timed: all, but of short reads only a sample.
+  // How many of the calls were timed: all, but of calls for one key only a sample.
   // The durations are of these. Percentiles are at most 3.2 % off.
   uint64_t timed = 0;
   absl::Duration mean;
