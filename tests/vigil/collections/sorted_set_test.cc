@@ -63,14 +63,14 @@ TEST(SortedSetLargerThanABatch, LosesAWholeRangeOrNothing) {
   options.value_bytes_max = 32 << 10;
   const auto node = Node::Open(options).value();
   const auto set = node->SortedSet("set");
-  for (int i = 0; i < 1500; ++i)
+  for (int i = 0; i < 3000; ++i)
     ASSERT_TRUE(
         set.Add(std::to_string(i) + std::string(150, static_cast<char>(i)), i)
             .ok());
-  EXPECT_EQ(ReasonOf(set.RemoveRange({.count = 750}).status()),
+  EXPECT_EQ(ReasonOf(set.RemoveRange({.count = 1500}).status()),
             Reason::kTooLarge);
   EXPECT_EQ(set.RemoveRange({.count = 3})->value, 3u);
-  EXPECT_EQ(set.RemoveRange({})->value, 1497u);
+  EXPECT_EQ(set.RemoveRange({})->value, 2997u);
   EXPECT_EQ(*node->KeyCount(), 0u);
 }
 
