@@ -141,7 +141,7 @@ void ZipfianSets(const Settings& settings, Report& report) {
           kZipfian);
 }
 
-constexpr char kTwoThreads[] = "set_2threads_vs_1";
+constexpr char kSetsOfTwoThreads[] = "set_2threads_vs_1";
 
 void SetsOfTwoThreads(const Settings& settings, Report& report) {
   const uint64_t count = settings.Choose(1'000'000, 100'000);
@@ -164,7 +164,7 @@ void SetsOfTwoThreads(const Settings& settings, Report& report) {
   };
   const Medians rates = Alternate(
       settings.Choose(5, 1), [&] { return rate(2); }, [&] { return rate(1); });
-  report.Add(kTwoThreads, {.ours = rates.ours, .peer = rates.peer});
+  report.Add(kSetsOfTwoThreads, {.ours = rates.ours, .peer = rates.peer});
 }
 
 // Memory that may be in use although the data do not grow: the log in memory,
@@ -207,7 +207,7 @@ std::vector<Measurement> SetRows() {
           Of(kTmpfs, "uniform, on tmpfs", {Bound::kRatioAtMost, 1.5}, 500,
              SetsOnTmpfs),
           Of(kZipfian, "Zipf 0.99", {}, 1000, ZipfianSets),
-          {{{kTwoThreads,
+          {{{kSetsOfTwoThreads,
              "M Sets/s",
              "two threads, without a disk; peer: one",
              {Bound::kRatioAtLeast, 1.7}}},
