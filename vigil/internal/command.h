@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <string_view>
 #include <tuple>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -36,6 +37,13 @@ struct RuleId {
 
   uint32_t number = 0;
 };
+
+// For absl::StatusOr. Older versions of Abseil have a tag of their own, which newer ones deprecate.
+#if defined(ABSL_LTS_RELEASE_VERSION) && ABSL_LTS_RELEASE_VERSION < 20250512
+inline constexpr auto kInPlace = absl::in_place;
+#else
+inline constexpr auto kInPlace = std::in_place;
+#endif
 
 // The `value` of a batch is its commands, one after the other. A check only has a condition.
 inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
@@ -138,7 +146,7 @@ struct Outcome {
   // Likewise, without moving it.
   template <typename Result>
   absl::StatusOr<Result> AsStatusOr() const {
-    absl::StatusOr<Result> result(absl::in_place);
+    absl::StatusOr<Result> result(kInPlace);
     ReadInto(*result);
     return result;
   }

@@ -109,9 +109,12 @@ TEST(RedisRun, AKeyThatALaterCommandNamesCanBeEvicted) {
   options.max_memory = 1 << 20;
   options.eviction = Eviction::kVolatileLru;
   const auto node = Node::Open(options).value();
-  ASSERT_TRUE(node->Set("old", std::string(900'000, 'v'), {.ttl = absl::Hours(1)}).ok());
-  EXPECT_THAT(Pipeline(Port(*node).client, {"setrange new 300000 v", "persist old"}),
-              ElementsAre(":300001\r\n", ":0\r\n"));
+  ASSERT_TRUE(
+      node->Set("old", std::string(900'000, 'v'), {.ttl = absl::Hours(1)})
+          .ok());
+  EXPECT_THAT(
+      Pipeline(Port(*node).client, {"setrange new 300000 v", "persist old"}),
+      ElementsAre(":300001\r\n", ":0\r\n"));
 }
 
 TEST(RedisRun, AReadBesideAWriteLeavesALoadAlone) {

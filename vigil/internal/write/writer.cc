@@ -75,7 +75,7 @@ template <typename Write>
 absl::StatusOr<Written> Writer::AdmitAndWrite(const Command& command,
                                               const WriteMode& mode,
                                               Write write) {
-  absl::StatusOr<Written> written(absl::in_place,
+  absl::StatusOr<Written> written(internal::kInPlace,
                                   Deadline(clock_, command.timeout));
   if (absl::Status s = AdmitAndWrite(command, mode, write, *written); !s.ok())
     written = std::move(s);
