@@ -41,7 +41,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   discovery_.OnPing(question);
   const auto& ping = std::get<Ping>(question.body);
   // A rival that has given way may be one that this node no longer monitors.
-  if (topology_.IsRival(question.takeover) && !ping.awaited) return;
+  if (topology_.IsRival(question.leap) && !ping.awaited) return;
   // Ignore an introduction from a group that does not name this node. It may be
   // the group that a backup was made of, still running next to the group that
   // was restored from it.
@@ -102,7 +102,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   peer->refusal.clear();
   peer->down_reason.clear();
   if (answered.round > log.opinion_outdated &&
-      !topology_.IsRival(pong.view.takeover) &&
+      !topology_.IsRival(pong.view.leap) &&
       IsMember(topology_.configuration(), peer->name, pong.view.id)) {
     LearnOpinion(*peer, pong.epoch, pong.opinion, now);
   }

@@ -77,7 +77,7 @@ std::string RequestFilter::Objection(const Question& question) const {
   if (TopicOf(question.body) != Topic::kPing && IsExpelled(question, topology_))
     return "is of the group as it was before a forced recovery";
   if (TopicOf(question.body) != Topic::kPing &&
-      topology_.IsRival(question.takeover))
+      topology_.IsRival(question.leap))
     return "held an unclean election while the group had a quorum without it";
   if (!IsForItsOwnEpoch(question))
     return "sent a request for an epoch that another node leads";

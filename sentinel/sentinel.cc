@@ -28,13 +28,13 @@ const MemberView* ViewIn(const Answer& answer) {
       answer);
 }
 
-// Among the nodes that this sentinel may promote. Its own member may not have copied a takeover
+// Among the nodes that this sentinel may promote. Its own member may not have copied a leap
 // yet, and a side with a quorum must refuse its requests all the same.
-Epoch NewestTakeoverOf(const Topology& topology) {
-  Epoch newest = topology.own().view->takeover;
+Epoch NewestLeapOf(const Topology& topology) {
+  Epoch newest = topology.own().view->leap;
   for (const Instance& node : topology.instances()) {
     if (node.reachable() && topology.IsNamed(node))
-      newest = std::max(newest, node.view->takeover);
+      newest = std::max(newest, node.view->leap);
   }
   return newest;
 }
@@ -59,7 +59,7 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
                                    MonoTime now) {
   NoticeStall(now);
   gossip_.LearnView(topology_.own(), own, now);
-  outbox_.SetTakeover(NewestTakeoverOf(topology_));
+  outbox_.SetLeap(NewestLeapOf(topology_));
   if (own.old_copy) {
     election_.Retire("its data_dir is an old copy");
     failover_.Cancel();

@@ -110,7 +110,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           !state_.formed && ChangesMembersAfter(state_.configurations, last),
       .possible_loss = master_ ? possible_loss_ : "",
       .listed = options_.listed,
-      .takeover = state_.history.last_takeover(),
+      .leap = state_.history.last_leap(),
       .witnessed = master_ && master_->witnessed()};
 }
 
@@ -329,7 +329,7 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
                          : 0;
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
-  state_.history.Append(request.epoch, first, request.takeover);
+  state_.history.Append(request.epoch, first, request.leap);
   master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
   actions_.push_back(Persist{state_});
   if (request.interim) master_->BeginInterim();

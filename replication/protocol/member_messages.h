@@ -61,7 +61,7 @@ struct MemberView {
   // Master: see PromoteRequest.
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
-  Epoch takeover = {};              // History::last_takeover
+  Epoch leap = {};                  // History::last_leap
   bool witnessed =
       false;  // a master: see PromoteRequest. Only its own sentinel learns it
 };
@@ -104,9 +104,9 @@ struct PromoteRequest {
   // Which acknowledged writes may be missing, and why. Empty: none that a quorum
   // held.
   std::string possible_loss = {};
-  // An unclean election whose participants cannot know whether they still are the
-  // members. The real ones may go on elsewhere (protocol.md, "A takeover").
-  bool takeover = false;
+  // The participants cannot know whether they still are the members. The real ones
+  // may go on elsewhere (protocol.md, "A leap").
+  bool leap = false;
   // Witnesses have replaced the vote of the other member, which is down. So the master does
   // not wait for a commit before it takes writes. Never sent: its own sentinel leads.
   bool witnessed = false;

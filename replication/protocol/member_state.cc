@@ -19,6 +19,7 @@ constexpr std::string_view kFormat = "vigil-member 1\n";
 bool ReadLine(const std::vector<std::string>& words, MemberState& state,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];
+  // "takeover" is the word of version 0.2 for a leap.
   if ((word == "epoch" || word == "takeover") && words.size() == 3) {
     const auto epoch = ParseEpoch(words[1]);
     const auto first = ParseNumber(words[2]);
@@ -65,7 +66,7 @@ std::string EncodeMemberState(const MemberState& state) {
   if (state.old_copy) text += "\nold_copy 1";
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
-    absl::StrAppend(&text, entry.takeover ? "takeover " : "epoch ",
+    absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",
                     ToString(entry.epoch), " ", entry.first_index, "\n");
   }
   // Last, because each configuration is a text of several lines.

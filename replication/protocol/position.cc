@@ -32,9 +32,9 @@ History::History(std::vector<Entry> entries) {
   }
 }
 
-void History::Append(const Epoch& epoch, uint64_t first_index, bool takeover) {
+void History::Append(const Epoch& epoch, uint64_t first_index, bool leap) {
   TrimTo(first_index - 1);
-  entries_.push_back({epoch, first_index, takeover});
+  entries_.push_back({epoch, first_index, leap});
 }
 
 void History::TrimTo(uint64_t last_index) {
@@ -50,10 +50,9 @@ Epoch History::EpochAt(uint64_t index) const {
   return after == entries_.begin() ? Epoch{} : std::prev(after)->epoch;
 }
 
-Epoch History::last_takeover() const {
-  const auto last =
-      std::find_if(entries_.rbegin(), entries_.rend(),
-                   [](const Entry& entry) { return entry.takeover; });
+Epoch History::last_leap() const {
+  const auto last = std::find_if(entries_.rbegin(), entries_.rend(),
+                                 [](const Entry& entry) { return entry.leap; });
   return last == entries_.rend() ? Epoch{} : last->epoch;
 }
 

@@ -61,7 +61,7 @@ class History {
   struct Entry {
     Epoch epoch;
     uint64_t first_index = 0;
-    bool takeover = false;  // see PromoteRequest::takeover
+    bool leap = false;  // see PromoteRequest::leap
     friend bool operator==(const Entry&, const Entry&) = default;
   };
 
@@ -73,7 +73,7 @@ class History {
   // REQUIRES: epoch and first_index above those of the last entry, except that
   // a last entry with the same first_index (an epoch without a record) is
   // replaced.
-  void Append(const Epoch& epoch, uint64_t first_index, bool takeover = false);
+  void Append(const Epoch& epoch, uint64_t first_index, bool leap = false);
 
   // Drops epochs without a record in a log that ends at `last_index`.
   void TrimTo(uint64_t last_index);
@@ -84,7 +84,7 @@ class History {
   // The highest epoch, with or without a record; {} when empty.
   Epoch last_epoch() const;
   // The highest that began with a takeover; {}: none did.
-  Epoch last_takeover() const;
+  Epoch last_leap() const;
 
   const std::vector<Entry>& entries() const { return entries_; }
   bool empty() const { return entries_.empty(); }

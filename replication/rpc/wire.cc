@@ -12,7 +12,7 @@ namespace vigil::replication {
 #define AS VIGIL_PROTO_FIELD_AS
 #define ONE_OF VIGIL_PROTO_ONE_OF
 
-VIGIL_PROTO_FIELDS(v1::HistoryEntry, F(epoch), F(first_index), F(takeover))
+VIGIL_PROTO_FIELDS(v1::HistoryEntry, F(epoch), F(first_index), F(leap))
 VIGIL_PROTO_FIELDS(v1::ConfigurationEntry, F(index), F(configuration))
 VIGIL_PROTO_FIELDS(v1::WalkPoint, F(shard), F(position))
 VIGIL_PROTO_FIELDS(v1::StagedSync, F(epoch), F(last), AS(begin, at.begin),

@@ -164,12 +164,11 @@ bool Topology::IsOurs(const MemberView& view) const {
          std::ranges::any_of(theirs.readers, is_known);
 }
 
-bool Topology::IsRival(const Epoch& takeover) const {
+bool Topology::IsRival(const Epoch& leap) const {
   if (!own().view.has_value()) return false;
   const MemberView& mine = *own().view;
   // Who has promised that very epoch has taken part.
-  if (takeover <= mine.takeover || takeover == mine.promise ||
-      takeover == accepted_takeover_)
+  if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_)
     return false;
   // Where a member may promote itself, its word alone is never enough.
   const bool doubts = !options_.initial_master.empty() && mine.lineage;
@@ -179,13 +178,13 @@ bool Topology::IsRival(const Epoch& takeover) const {
 bool Topology::IsRival(const MemberView& view) const {
   if (!own().view.has_value() ||
       view.configuration.recovery <= own().view->configuration.recovery)
-    return IsRival(view.takeover) && !Accepts(view);
+    return IsRival(view.leap) && !Accepts(view);
   // A recovery outranks a quorum, but not the master whom clients are sent to.
   return options_.allows_takeovers() && witnessed_master_ &&
          view.configuration.Find(witnessed_master_) == nullptr;
 }
 
-// Whether this node gives way to the master of a takeover that it had no part in.
+// Whether this node gives way to the master of a leap that it had no part in.
 bool Topology::Accepts(const MemberView& view) const {
   if (options_.initial_master.empty() || view.role != Role::kMaster)
     return false;
@@ -210,7 +209,7 @@ void Topology::FindRivals(MonoTime now) {
     if (!instance->view.has_value()) return !instance->sdown;
     const MemberView& view = *instance->view;
     return view.id == member.id && view.formed && view.healthy &&
-           !view.old_copy && view.takeover <= mine.takeover &&
+           !view.old_copy && view.leap <= mine.leap &&
            (!instance->sdown ||
             now - instance->heard_at <= options_.takeover_grace());
   };
@@ -220,7 +219,7 @@ void Topology::FindRivals(MonoTime now) {
     if (!instance.view.has_value()) continue;
     const MemberView& view = *instance.view;
     if (!instance.sdown && Accepts(view))
-      accepted_takeover_ = std::max(accepted_takeover_, view.takeover);
+      accepted_leap_ = std::max(accepted_leap_, view.leap);
     instance.rival = IsRival(view);
     has_seen_master_ |=
         !instance.rival && view.role == Role::kMaster && IsOurs(view);

@@ -16,7 +16,7 @@
 // a member: there is no standing master until a failover has begun a higher
 // epoch. The present master goes on until then.
 //
-// Which nodes are rivals. Those whose history has a takeover that this node's lacks,
+// Which nodes are rivals. Those whose history has a leap that this node's lacks,
 // while the members without it are a quorum. They count as absent, and their promises like
 // those of newcomers. So the group moves to a higher epoch, and the rivals follow it.
 // A node that has made itself the only member is a rival while the witnesses name another master.
@@ -56,7 +56,7 @@ bool Expels(const replication::Configuration& configuration,
 // A master that nobody has approved, and whom no quorum has followed yet.
 inline bool IsProvisional(const replication::MemberView& view) {
   return view.role == replication::Role::kMaster && view.commit == 0 &&
-         view.takeover == view.epoch;
+         view.leap == view.epoch;
 }
 
 // The pings to one peer, by number. All peers share one sequence of numbers.
@@ -176,8 +176,8 @@ class Topology {
   // epoch, but all its identities are new. To follow it would undo every write
   // since the backup. Nor is a configuration from before a forced recovery.
   bool IsOurs(const replication::MemberView& view) const;
-  // Whether a node with this MemberView::takeover is a rival.
-  bool IsRival(const Epoch& takeover) const;
+  // Whether a node with this MemberView::leap is a rival.
+  bool IsRival(const Epoch& leap) const;
   bool IsRival(const replication::MemberView& view) const;
   // The master that the witnesses agree on; zero: none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
@@ -243,7 +243,7 @@ class Topology {
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   bool keeps_quorum_ = false;                   // without any rival
   bool has_seen_master_ = false;
-  Epoch accepted_takeover_;
+  Epoch accepted_leap_;
   NodeId witnessed_master_;
   Epoch newcomers_promise_;
   MonoTime newcomer_until_;

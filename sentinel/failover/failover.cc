@@ -260,7 +260,7 @@ void Failover::Promote(MonoTime now) {
           .next_configuration =
               unclean_ ? unclean_->Next(epoch_) : std::nullopt,
           .possible_loss = loss,
-          .takeover = unclean_ && unclean_->takeover,
+          .leap = unclean_ && unclean_->leap,
           .witnessed =
               unclean_ && (unclean_->consent == Consent::kWitnesses ||
                            unclean_->consent == Consent::kProvisional)},
@@ -297,9 +297,8 @@ void Failover::Reconfigure(MonoTime now) {
     if (!view.has_value() ||
         (view->configuration.version > 0 && !topology_.IsOurs(*view)))
       continue;
-    // And one that has missed a takeover: it may have a quorum of its own.
-    if (view->takeover < master.view->takeover &&
-        !promised_.contains(instance.name))
+    // And one that has missed a leap: it may have a quorum of its own.
+    if (view->leap < master.view->leap && !promised_.contains(instance.name))
       continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,

@@ -25,7 +25,7 @@ class Outbox {
                 {},
                 options.shared_options} {}
 
-  void SetTakeover(const Epoch& takeover) { caller_.takeover = takeover; }
+  void SetLeap(const Epoch& leap) { caller_.leap = leap; }
 
   void AskFor(const Instance& to, uint64_t round, Question::Body body,
               absl::Duration timeout) {

@@ -157,7 +157,7 @@ std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
       !EnoughPromised(PromotionRule::kAllMembers, plan.participants, views)) {
     return std::nullopt;
   }
-  plan.takeover = consent == Consent::kOption && !attendance.KnowsTheMembers();
+  plan.leap = consent == Consent::kOption && !attendance.KnowsTheMembers();
   return plan;
 }
 
@@ -213,7 +213,7 @@ std::vector<std::string> UncleanPlan::StillCopying(
 // The time, because two leaps that know nothing of each other must still be in order.
 uint64_t UncleanPlan::EpochFloor(WallTime now) const {
   const uint64_t known = std::max(promise.number, recorded.recovery.number);
-  if (!takeover && !is_solo()) return known;
+  if (!leap && !is_solo()) return known;
   if (std::cmp_greater(now.ms, known)) return static_cast<uint64_t>(now.ms);
   return known + kEpochLeap;  // this clock is behind
 }

@@ -49,10 +49,10 @@ struct UncleanPlan {
   // The greatest of the participants.
   Position position;
   Epoch promise;
-  // See PromoteRequest::takeover. Absent members may have been in epochs that the
+  // See PromoteRequest::leap. Absent members may have been in epochs that the
   // participants know nothing of. With a greater position, one of them would win the next
   // election when it returns, and undo all that is written from now on. So the epoch leaps.
-  bool takeover = false;
+  bool leap = false;
 
   bool is_solo() const {
     return consent == Consent::kTakeover || consent == Consent::kProvisional;

@@ -102,8 +102,7 @@ struct Question {
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
   uint32_t protocol = replication::OwnProtocol();  // the caller's
-  Epoch takeover =
-      {};  // the newest among the nodes that the caller may promote
+  Epoch leap = {};  // the newest among the nodes that the caller may promote
 };
 
 // A Body is answered by the alternative with the same index.

@@ -81,7 +81,7 @@ void Takeover::Update(bool lost, MonoTime now) {
       .position = own().position,
       .promise = std::max(
           {own().promise, topology_.HighestPromise(), NewestRecovery()}),
-      .takeover = consent == Consent::kProvisional};
+      .leap = consent == Consent::kProvisional};
   // A master needs a new epoch, too, if a node has promised more and so cannot follow it.
   if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);

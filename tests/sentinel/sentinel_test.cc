@@ -92,10 +92,10 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
 TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
   own_.promise = kTwo;
   MemberView b = Master("b", kTwo);
-  b.takeover = kTwo;
+  b.leap = kTwo;
   Pass(0);
   ReceivePong(b, 1);
-  EXPECT_EQ(Only<Ask>(Pass(126)).at(0).question.takeover, kTwo);
+  EXPECT_EQ(Only<Ask>(Pass(126)).at(0).question.leap, kTwo);
 }
 
 // Regression test: one failed ping made a copy of b's directory pass for b.

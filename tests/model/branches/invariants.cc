@@ -50,7 +50,7 @@ void MoveLog(State& state, int node, uint8_t last) {
   // To an approved takeover, or to the group that its own unclean election has left.
   const bool may_yield =
       to.recovery == from.recovery
-          ? to.takeover < from.takeover
+          ? to.leap < from.leap
           : to.recovery > from.recovery && state.witnessed == 0;
   if (loses && !may_yield) state.violation = Violation::kQuorumOverwritten;
   if (to == from) return;

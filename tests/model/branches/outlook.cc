@@ -17,14 +17,13 @@ Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach,
                          [&](int i) { return state.nodes[i].steady; });
   const Nodes remain = state.Where(reach, [&](int i) {
     return state.nodes[i].formed &&
-           state.LastOf(i).branch.takeover <= own_.branch.takeover;
+           state.LastOf(i).branch.leap <= own_.branch.leap;
   });
   keeps_quorum_ = (own_.members & self_.identity) != 0 &&
                   IsCommitQuorum(own_.members, state.IdentitiesOf(remain));
   for (int i = 0; i < kNodes; ++i) {
     if (Has(reach, i) && Accepts(i))
-      accepted_takeover_ =
-          std::max(accepted_takeover_, state.LastOf(i).branch.takeover);
+      accepted_leap_ = std::max(accepted_leap_, state.LastOf(i).branch.leap);
   }
   reachable_ = state.Where(reach, [&](int i) { return !IsRival(i); });
   // "A node gives way to a greater recovery."
@@ -55,9 +54,9 @@ bool Outlook::Accepts(int node) const {
 
 // "A node whose history lacks the takeover ignores all nodes that have it, as long as C of its
 // own members lack it, too."
-bool Outlook::IsRivalTakeover(Epoch takeover) const {
-  if (takeover <= own_.branch.takeover || takeover == self_.promise ||
-      takeover == accepted_takeover_ || model_.flaw == Flaw::kNoRivals)
+bool Outlook::IsRivalLeap(Epoch leap) const {
+  if (leap <= own_.branch.leap || leap == self_.promise ||
+      leap == accepted_leap_ || model_.flaw == Flaw::kNoRivals)
     return false;
   return keeps_quorum_ ||
          (model_.scope.has_initial_master() && self_.last != 0);
@@ -66,7 +65,7 @@ bool Outlook::IsRivalTakeover(Epoch takeover) const {
 bool Outlook::IsRival(int node) const {
   const Record& theirs = state_.LastOf(node);
   if (theirs.branch.recovery <= own_.branch.recovery)
-    return IsRivalTakeover(theirs.branch.takeover) && !Accepts(node);
+    return IsRivalLeap(theirs.branch.leap) && !Accepts(node);
   // "It does not give way while the witnesses agree on another master."
   return self_.steady && state_.witnessed != 0 &&
          (theirs.members & state_.witnessed) == 0 &&
@@ -99,21 +98,21 @@ int Outlook::StandingMaster() const {
 }
 
 // "A leader that may promote a node of a takeover counts as one of them."
-Epoch Outlook::NewestTakeover() const {
-  Epoch newest = own_.branch.takeover;
+Epoch Outlook::NewestLeap() const {
+  Epoch newest = own_.branch.leap;
   if (model_.flaw == Flaw::kLeaderHidesTakeover) return newest;
   for (int i = 0; i < kNodes; ++i) {
     if (Has(reachable_ & NodesOf(configuration_->members), i))
-      newest = std::max(newest, state_.LastOf(i).branch.takeover);
+      newest = std::max(newest, state_.LastOf(i).branch.leap);
   }
   return newest;
 }
 
-bool Outlook::Obeys(int leader, Epoch takeover) const {
+bool Outlook::Obeys(int leader, Epoch leap) const {
   if (model_.flaw == Flaw::kRivalFences) return true;
   const Nodes members = NodesOf(configuration_->members);
   return Has(members, leader) && (members & NodesOf(self_.identity)) != 0 &&
-         !IsExpelled(leader) && !IsRivalTakeover(takeover);
+         !IsExpelled(leader) && !IsRivalLeap(leap);
 }
 
 }  // namespace vigil::model::branches

@@ -23,14 +23,14 @@ class Outlook {
   // -1: there is none.
   int StandingMaster() const;
   bool IsExpelled(int node) const;
-  // What its requests carry: Question::takeover.
-  Epoch NewestTakeover() const;
+  // What its requests carry: Question::leap.
+  Epoch NewestLeap() const;
   // Whether it would take the Fence of `leader`, which carries `takeover`.
-  bool Obeys(int leader, Epoch takeover) const;
+  bool Obeys(int leader, Epoch leap) const;
 
  private:
   bool Accepts(int node) const;
-  bool IsRivalTakeover(Epoch takeover) const;
+  bool IsRivalLeap(Epoch leap) const;
   bool IsRival(int node) const;
   bool IsOurs(const Record& theirs) const;
 
@@ -40,7 +40,7 @@ class Outlook {
   const Record& own_;
   const bool restarted_;
   bool keeps_quorum_ = false;
-  Epoch accepted_takeover_ = 0;
+  Epoch accepted_leap_ = 0;
   Nodes reachable_ = 0;
   Nodes counted_ = 0;
   const Record* configuration_ = &own_;

@@ -46,7 +46,7 @@ replication::MemberView RealView(const State& state, int node) {
           .commit = state.HasCommitted(node),
           .formed = self.formed,
           .configuration = RealConfiguration(last),
-          .takeover = RealEpoch(last.branch.takeover)};
+          .leap = RealEpoch(last.branch.leap)};
 }
 
 // The Topology of `node`, which monitors all nodes, has seen a master, and now reaches `side`.

@@ -201,7 +201,7 @@ class Rules {
     Nodes wiped = 0;
     Nodes replaced = 0;  // the members for which `wiped` answer
     bool unclean = false;
-    bool takeover = false;
+    bool leap = false;
   };
 
   void Elect(int leader, Nodes side) {
@@ -212,7 +212,7 @@ class Rules {
         state_.Where(outlook.reachable() & members, [&](int i) {
           return !outlook.IsExpelled(i) &&
                  (i == leader || Outlook(model_, state_, i, side)
-                                     .Obeys(leader, outlook.NewestTakeover()));
+                                     .Obeys(leader, outlook.NewestLeap()));
         });
     if (!Has(voters, leader)) return;
     const Nodes intact = voters & outlook.counted();
@@ -235,12 +235,11 @@ class Rules {
     // "A takeover is an unclean election without F members that kept their identities and
     // configurations."
     election.unclean = true;
-    election.takeover =
-        !IsFenceQuorum(members, state_.Where(intact, [&](int i) {
-          return !state_.nodes[i].lacks_configuration;
-        }));
+    election.leap = !IsFenceQuorum(members, state_.Where(intact, [&](int i) {
+      return !state_.nodes[i].lacks_configuration;
+    }));
     const Nodes present = intact | election.replaced;
-    if (scope_.strict ? present == members && !election.takeover
+    if (scope_.strict ? present == members && !election.leap
                       : IsCommitQuorum(members, present))
       PromoteGreatest(election, intact | election.wiped);
   }
@@ -277,10 +276,9 @@ class Rules {
             ? std::max(election.known, configuration.branch.recovery)
             : election.known;
     // The leader's identity only breaks ties. That of the winner does, too, with fewer states.
-    const Epoch epoch = election.takeover
-                            ? Leap(next, known, chosen)
-                            : EpochAfter(known / kLeaders, chosen);
-    if (election.takeover) record.branch.takeover = epoch;
+    const Epoch epoch = election.leap ? Leap(next, known, chosen)
+                                      : EpochAfter(known / kLeaders, chosen);
+    if (election.leap) record.branch.leap = epoch;
     for (int i = 0; i < scope_.nodes; ++i) {
       if (!Has(fenced, i)) continue;
       next.nodes[i].promise = epoch;
@@ -337,9 +335,9 @@ class Rules {
       return;
     State& next = Add(node, "restarts alone, and is a provisional master");
     --next.left.provisionals;
-    record.branch.takeover =
+    record.branch.leap =
         Leap(next, std::max(self.promise, record.branch.recovery), node);
-    next.nodes[node].promise = record.branch.takeover;
+    next.nodes[node].promise = record.branch.leap;
     Append(next, node, record);
   }
 

@@ -74,7 +74,7 @@ std::string ToString(const State& state) {
       absl::StrAppend(&text, Labelled(" at ", last.epoch), ":", last.index,
                       " of ", Letters(last.members),
                       Labelled(", recovery ", last.branch.recovery),
-                      Labelled(", takeover ", last.branch.takeover));
+                      Labelled(", leap ", last.branch.leap));
     }
     absl::StrAppend(&text, Labelled(" | promise ", node.promise),
                     node.master ? " | master" : "",

@@ -47,7 +47,7 @@ enum class Violation : uint8_t {
 
 struct Branch {
   Epoch recovery = 0;  // Configuration::recovery
-  Epoch takeover = 0;  // History::last_takeover
+  Epoch leap = 0;      // History::last_leap
   friend bool operator==(const Branch&, const Branch&) = default;
 };
 

@@ -31,7 +31,7 @@ class ConsentGiven {
   std::string OnPromoted(const replication::PromoteRequest& request,
                          const FaultProfile& profile) const {
     const auto& next = request.next_configuration;
-    if (request.witnessed && request.takeover)
+    if (request.witnessed && request.leap)
       return profile.initial_master ? "" : "3: a member has promoted itself";
     if (next && next->recovery == request.epoch)
       return recovery_asked_ || profile.takeovers()

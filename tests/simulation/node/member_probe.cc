@@ -105,7 +105,7 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
   checks.Fail(checks.consent.OnPromoted(request_, world_.profile));
   checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
   promotion_.recovery = core_.configuration().recovery;
-  promotion_.provisional = request_.witnessed && request_.takeover;
+  promotion_.provisional = request_.witnessed && request_.leap;
   if (world_.profile.takeovers() &&
       promotion_.recovery == core_.master_epoch()) {
     world_.Fault("takeover", host_.name());

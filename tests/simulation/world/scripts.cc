@@ -102,11 +102,11 @@ void Scripts::TakeOverStale(Process& master) {
         (links % 2 == 0 ? stale : other).machine(),
         static_cast<int>(world_.random.Uniform(processes_.size())));
     RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
-    if (!stale.member().view().takeover) break;
+    if (!stale.member().view().leap) break;
   }
   Isolate({});
   Await("3: a takeover does not yield to a group with a quorum", [&] {
-    return !stale.member().view().takeover && !other.member().view().takeover;
+    return !stale.member().view().leap && !other.member().view().leap;
   });
   world_.checks.OnGivenUp(0);
 }

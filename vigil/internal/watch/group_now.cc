@@ -64,7 +64,7 @@ std::optional<Position> GroupNow::Find(const Answer& answer,
   const uint64_t fence = replicator_.last_fence();
   if (fence == fence_before) return now;
   const History history = replicator_.log_facts().history;
-  for (const auto& [epoch, first_index, takeover] : history.entries()) {
+  for (const auto& [epoch, first_index, leap] : history.entries()) {
     if (epoch.number != fence) continue;
     const Position before = history.PositionAt(first_index - 1);
     return now ? std::min(*now, before) : before;
