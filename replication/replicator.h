@@ -72,7 +72,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
     loop_.Start(std::move(on_tick), std::move(is_watched));
   }
   void Stop();  // idempotent
-  // Does not wait. One caller at a time. REQUIRES: only priority, the two
+  // Does not wait. One caller at a time. REQUIRES: only priority, policy, the two
   // min_replicas_ options, heartbeat, link_timeout and isolation_timeout have changed.
   void SetOptions(const Options& options);
 

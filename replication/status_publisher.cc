@@ -115,6 +115,7 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
     status.change_waits_for = core.change_waits_for();
   }
   status.replicas_needed = core.options().min_replicas_to_write;
+  status.strict = core.is_strict();
   reported_settled_ = status.settled_master;
   const StatusSnapshot::Changes changes =
       snapshot_.SetStatus(std::move(status), role_reason_, core.state().history,

@@ -65,7 +65,8 @@ void StatusSnapshot::StoreTerms() {
        .replicas_needed = replicas_needed_,
        .lacks_replicas = status_.replicas_needed == replicas_needed_
                              ? lacks_replicas_
-                             : status_.good_replicas < replicas_needed_});
+                             : status_.good_replicas < replicas_needed_,
+       .strict = status_.strict});
 }
 
 void StatusSnapshot::SetReplicasNeeded(int replicas) {

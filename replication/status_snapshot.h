@@ -46,6 +46,7 @@ struct ReplicatorStatus {
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   std::string change_waits_for;  // why a change of members has not begun yet
   int replicas_needed = 0;       // the min_replicas_to_write that the core has
+  bool strict = true;            // see ReplicationCore::is_strict
 };
 
 // What a write must know before it begins, read together so that the values are
@@ -56,6 +57,7 @@ struct WriteTerms {
   int good_replicas = 0;
   int replicas_needed = 0;      // min_replicas_to_write
   bool lacks_replicas = false;  // and the time to get them is over
+  bool strict = true;           // quorum writes are kept
 };
 
 class StatusSnapshot {

@@ -17,7 +17,7 @@ std::set<std::string> Discovery::Seeds() const {
   // After a takeover there may be another side, which knows none of these members.
   const replication::Configuration& members = topology_.configuration();
   const bool is_remnant =
-      options_.allows_takeovers() && members.recovery && members.size() < 3;
+      topology_.allows_takeovers() && members.recovery && members.size() < 3;
   const bool searches = options_.members_move &&
                         (topology_.StandingMaster() == nullptr || is_remnant);
   if (!searches && !KnowsNobody()) return {};

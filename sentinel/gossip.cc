@@ -145,7 +145,8 @@ std::string Gossip::RefusalOf(const Instance& peer) const {
   if (peer.rival) {
     return absl::StrCat("this node does not count ", peer.address,
                         " until it has dropped the writes of an unclean "
-                        "election that it held while it was cut off");
+                        "election or a takeover that it made while it was "
+                        "cut off");
   }
   if (peer.view->old_copy) {
     return absl::StrCat("this node does not count ", peer.address,

@@ -49,11 +49,6 @@ void Monitor::SetOptions(const Options& options) {
   queue_->Put(OptionsChanged{options});
 }
 
-void Monitor::PublishMemoryLimit(std::string text) {
-  MutexLock lock(mu_);
-  memory_limit_ = std::move(text);
-}
-
 void Monitor::Answer(
     Question question,
     std::function<void(absl::StatusOr<sentinel::Answer>)> reply) {
@@ -184,10 +179,6 @@ void Monitor::Execute(Ask& action) {
 }
 
 void Monitor::Execute(SendReply& action) {
-  if (action.answer.ok() && std::holds_alternative<Pong>(*action.answer)) {
-    MutexLock lock(mu_);
-    std::get<Pong>(*action.answer).profile.memory_limit = memory_limit_;
-  }
   pending_->Answer(action.token, std::move(action.answer));
 }
 

@@ -54,8 +54,6 @@ class Monitor final : public Answerer {
   // Does not wait. REQUIRES: only quorum, down_after, failover_timeout and profile
   // have changed, and are in their ranges.
   void SetOptions(const Options& options);
-  // For Profile::memory_limit, from the next answer on. Does not wait.
-  void PublishMemoryLimit(std::string text);
 
   // The own member has changed: makes the monitor look at it now.
   void MemberChanged() { queue_->Nudge(); }
@@ -76,7 +74,7 @@ class Monitor final : public Answerer {
   absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
   absl::StatusOr<std::string> Recover(const RecoveryPlan& plan,
                                       MonoTime deadline);
-  // As NodeAdmin::TakeOver. REQUIRES: Options::allows_takeovers().
+  // As NodeAdmin::TakeOver. REQUIRES: the group is available, and this node asks for that.
   absl::Status TakeOver(MonoTime deadline);
   // From now on these three return kCancelled, also where they wait.
   void CancelRecovery();
@@ -116,7 +114,6 @@ class Monitor final : public Answerer {
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);
   MonoTime status_at_ ABSL_GUARDED_BY(mu_);
-  std::string memory_limit_ ABSL_GUARDED_BY(mu_);
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   CondVar status_changed_;
 

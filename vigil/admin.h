@@ -205,7 +205,7 @@ class NodeAdmin : public Admin {
   // Makes this node master and the only member, as Redis' REPLICAOF NO ONE does. The other
   // nodes follow when they learn of it, drop the writes that it lacks, and get their votes back.
   // But a master that the witnesses still reach prevails. OK means that this node takes writes.
-  //   kFailedPrecondition  it lacks Options::autopilot or unclean_election_after
+  //   kFailedPrecondition  it lacks SentinelOptions::takeover_after, or its group is strict
   //   kDeadlineExceeded    it has no usable data, or was not master in time
   //   kCancelled           the node is being destroyed; the outcome is unknown
   [[nodiscard]] virtual absl::Status TakeOver(
@@ -217,10 +217,10 @@ class NodeAdmin : public Admin {
   // Writes that begin afterwards obey the new values, and the other
   // nodes learn of a new priority or new labels within a second.
   //
-  // A master whose new max_memory or eviction keeps more keys waits until the other
-  // members have saved it. That takes up to two ping periods, of a second at most.
+  // On a master, a new max_memory or eviction is a record in the log, and the call waits until a
+  // quorum holds it.
   //   kInvalidArgument   an option would be out of range; nothing was changed
-  //   kDeadlineExceeded  the options are changed, but no majority has saved the limit
+  //   kDeadlineExceeded  the options are changed, but no quorum has recorded the limit
   //                      within ten seconds, so a failover may forget it; call again
   [[nodiscard]] virtual absl::Status SetOptions(
       const OptionChanges& changes) = 0;

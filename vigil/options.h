@@ -67,8 +67,16 @@ struct SentinelOptions {
   // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
   std::optional<Duration> unclean_election_after = {};
 
+  // Asks for the available mode, in which the group has a master as long as one node lives, as
+  // with Redis Sentinel. After so long without a quorum, witnesses let one node take over, and
+  // unclean elections are allowed. That can lose any write, so such a group refuses Ack::kQuorum,
+  // kQuorumDurable and locks. The mode is the group's: its first master sets it, and it changes
+  // when all members ask for the other one (NodeStatus::failover_mode). Needs
+  // Options::autopilot. Range: 0 to 24 h. Default: the strict mode.
+  std::optional<Duration> takeover_after = {};
+
   // The address of the member that is to be master if the group restarts and no majority
-  // appears, as in a redis.conf. After unclean_election_after that member takes the writes
+  // appears, as in a redis.conf. After takeover_after that member takes the writes
   // that need no quorum. They stay if the others start later and name it, too, or if witnesses
   // support it. Otherwise they are dropped. Needs that option and Options::autopilot.
   std::string initial_master = {};

@@ -442,6 +442,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<BigKey> big_keys;         // largest first
   // The protocol that the group uses; 0: not known yet. It rises at the end of an upgrade.
   uint64_t protocol = 0;
+  // The group's: "strict", or "available", which refuses quorum writes
+  // (SentinelOptions::takeover_after). The warning says that this node asks for the other one.
+  std::string failover_mode = {};
+  std::string failover_mode_warning = {};
 };
 
 }  // namespace vigil

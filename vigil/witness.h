@@ -7,9 +7,9 @@
 // - A group of two fails over. The survivor has every quorum write, and takes writes with
 //   weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
 // - A master that only the witnesses have lost hands over.
-// - With SentinelOptions::unclean_election_after, a silent master is replaced only if the
-//   witnesses have lost it, too.
-// - With that option and Options::autopilot, one node is enough: the witnesses let it take
+// - With SentinelOptions::unclean_election_after or takeover_after, a silent master is replaced
+//   only if the witnesses have lost it, too.
+// - With SentinelOptions::takeover_after, one node is enough: the witnesses let it take
 //   over without a majority. That can lose any write (docs/guarantees.md).
 //
 // Thread-safety: thread-safe. Lifetime: it works until it is destroyed, on a thread of its own.

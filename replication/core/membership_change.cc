@@ -40,7 +40,7 @@ bool MembershipChange::MasterIsRemoved() const {
 void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   if (state_.appending) return;
   if (const Epoch recovery = std::exchange(recovery_, {});
-      recovery > current().recovery) {
+      recovery > current().recovery && current().Is(Mode::kAvailable)) {
     if (pending_)
       Answer(absl::UnavailableError("a takeover has replaced the members"),
              actions);
@@ -161,6 +161,21 @@ std::string MembershipChange::Uninformed(const Configuration& joint,
       "or open another member of that list with join");
 }
 
+Policy MembershipChange::DuePolicy() const {
+  std::vector<std::optional<Policy>> others;
+  bool all_hold = true;
+  for (const Member& voter : current().members) {
+    if (voter.id == state_.id) continue;
+    std::optional<Policy>& asked = others.emplace_back();
+    for (const auto& [link, replica] : links_) {
+      if (replica.id == voter.id) asked = replica.opened.policy;
+    }
+    all_hold &=
+        master_.HeldBy(voter.id) >= state_.configurations.newest_index();
+  }
+  return NextPolicy(*current().policy, options_.policy, others, all_hold);
+}
+
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   if (pending_ || !IsStable()) return;
   if (auto next = Upgraded(current(), state_.id, options_.protocol, links_)) {
@@ -169,6 +184,11 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
                    "all nodes are upgraded: the group now uses protocol ",
                    next->protocol)});
     return Append(*std::move(next), last, actions);
+  }
+  if (const Policy policy = DuePolicy(); policy != current().policy) {
+    Configuration next = current();
+    next.policy = policy;
+    return Append(std::move(next), last, actions);
   }
   for (ConfigurationChange& change : autopilot_.Propose(current(), now)) {
     const uint64_t catch_up_to =
@@ -185,10 +205,13 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
 void MembershipChange::Append(Configuration configuration, uint64_t last,
                               Actions& actions) {
   std::string record = EncodeConfiguration(configuration);
-  actions.push_back(Report{
-      .line = absl::StrCat(
-          configuration.joint() ? "changing the members to " : "members: ",
-          ToString(configuration), " (version ", configuration.version, ")")});
+  if (configuration.version != current().version) {
+    actions.push_back(Report{
+        .line = absl::StrCat(
+            configuration.joint() ? "changing the members to " : "members: ",
+            ToString(configuration), " (version ", configuration.version,
+            ")")});
+  }
   state_.appending = {last, std::move(configuration)};
   actions.push_back(Persist{state_});
   actions.push_back(AppendConfiguration{std::move(record)});
@@ -203,6 +226,7 @@ void MembershipChange::OnAppended(uint64_t index, MonoTime now,
     // A power cut must not take back a takeover that anybody has learned of.
     if (configuration.recovery != current().recovery)
       actions.push_back(SyncLog{});
+    if (!current().Is(configuration.policy->mode)) mode_index_ = index;
     state_.configurations.Append(index, configuration);
     state_.configurations.Compact(
         options_.memory_only ? index : master_.local_durable());

@@ -39,7 +39,7 @@ class MembershipChange {
   void OnAppended(uint64_t index, MonoTime now, Actions& actions);
   // Takes the next step of the change, if one is possible.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
-  // Begins an upgrade, or a change that the autopilot proposes, unless one is under way.
+  // Begins an upgrade, or a change of the policy or by the autopilot, unless one is under way.
   void OnTick(uint64_t last, MonoTime now, Actions& actions);
   // The next Advance makes the master the only member, whatever change is under way.
   void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
@@ -47,6 +47,8 @@ class MembershipChange {
     return !state_.appending && recovery_ > current().recovery;
   }
   Autopilot& autopilot() { return autopilot_; }
+  // The record of a new mode is not committed yet.
+  bool changes_mode() const { return master_.commit() < mode_index_; }
   // The master steps down.
   void Abandon(Actions& actions);
 
@@ -69,6 +71,7 @@ class MembershipChange {
   }
   bool IsCommitted() const;
   bool IsStable() const;
+  Policy DuePolicy() const;
   absl::Status CheckRequest(const ChangeRequest& request) const;
   void Begin(uint64_t last, Actions& actions);
   std::string WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
@@ -83,7 +86,8 @@ class MembershipChange {
   const std::map<LinkId, Follower>& links_;
   Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
-  Epoch recovery_;  // of the last TakeOver
+  Epoch recovery_;           // of the last TakeOver
+  uint64_t mode_index_ = 0;  // of the last record that has changed the mode
 };
 
 }  // namespace vigil::replication

@@ -11,35 +11,32 @@
 namespace vigil::replication {
 namespace {
 
-// Whether the only node of a group has a new name, address or protocol. No quorum changes
-// with them, so one record is enough, and the version stays.
-bool HasChangedAlone(NodeId id, const Configuration& from,
-                     const Configuration& to, uint32_t protocol) {
+// The configuration that a promotion appends after its epoch record, if any. A new
+// group has the protocol and the policy of its first master. Otherwise only this node knows
+// what its log has of them.
+std::optional<Configuration> ToRecord(NodeId id, const Options& options,
+                                      const Configuration& recorded,
+                                      const PromoteRequest& request) {
   const auto is_alone_in = [id](const Configuration& configuration) {
     return configuration.everybody().size() == 1 &&
            configuration.Find(id) != nullptr;
   };
-  return is_alone_in(from) && is_alone_in(to) &&
-         (from.members != to.members || from.protocol != protocol);
-}
-
-// The configuration that a promotion appends after its epoch record, if any. A new
-// group has the `protocol` of its first master.
-std::optional<Configuration> ToRecord(NodeId id, uint32_t protocol,
-                                      const Configuration& recorded,
-                                      const PromoteRequest& request) {
-  if (std::optional<Configuration> next = request.next_configuration) {
-    // Only this node knows what its log needs.
-    next->protocol = recorded.version > 0 ? recorded.protocol : protocol;
-    return next;
+  const bool is_new = recorded.version == 0;
+  Configuration next = request.next_configuration.value_or(recorded);
+  next.protocol = is_new ? options.protocol : recorded.protocol;
+  next.policy = recorded.policy.value_or(options.policy);
+  // The only node of a group may have a new name, address, protocol or policy. No quorum
+  // changes with them, so the version stays.
+  if (!request.next_configuration &&
+      (is_new ||
+       (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
+    next.version = std::max<uint64_t>(recorded.version, 1);
+    next.members = request.configuration.members;
+    next.protocol = options.protocol;
+    next.policy = NextPolicy(*next.policy, options.policy, {}, true);
   }
-  if (recorded.version > 0 &&
-      !HasChangedAlone(id, recorded, request.configuration, protocol))
-    return std::nullopt;
-  return Configuration{.version = std::max<uint64_t>(recorded.version, 1),
-                       .members = request.configuration.members,
-                       .recovery = recorded.recovery,
-                       .protocol = protocol};
+  if (next == recorded) return std::nullopt;
+  return next;
 }
 
 bool ChangesMembersAfter(const ConfigurationLog& log, uint64_t last) {
@@ -119,6 +116,12 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
 const Configuration& ReplicationCore::configuration() const {
   return master_ ? state_.configurations.newest()
                  : state_.configurations.At(log_.last);
+}
+
+bool ReplicationCore::is_strict() const {
+  return configuration().policy.value_or(options_.policy).mode ==
+             Mode::kStrict &&
+         !(master_ && master_->membership().changes_mode());
 }
 
 const Epoch& ReplicationCore::epoch() const {
@@ -317,8 +320,7 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (auto members =
-          ToRecord(state_.id, options_.protocol, configuration(), request)) {
+  if (auto members = ToRecord(state_.id, options_, configuration(), request)) {
     configuration_record = EncodeConfiguration(*members);
     state_.configurations.Append(first + 1, *std::move(members));
   }

@@ -79,6 +79,8 @@ class ReplicationCore {
   // writes.
   int good_replicas() const { return master_ ? master_->good_replicas() : 0; }
   bool lacks_replicas() const { return master_ && master_->lacks_replicas(); }
+  // Whether the group keeps what a quorum has acknowledged (policy.h).
+  bool is_strict() const;
   uint64_t commit() const;
   const MasterCore* master() const {
     return master_ ? &master_->core() : nullptr;

@@ -194,6 +194,14 @@ absl::StatusOr<ConfigurationChange> Move(const std::string& name,
       absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
+// The members stay, and so does the version.
+ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
+  Policy& policy = *next.policy;
+  policy.max_memory = request.max_memory.value_or(policy.max_memory);
+  policy.spared = request.spared.value_or(policy.spared);
+  return {.target = std::move(next), .newcomer = {}};
+}
+
 // As MustBeInformed, for the nodes that were opened with `list`.
 const Member* MustBeInformedOf(const Configuration& list,
                                const Configuration& joint,
@@ -231,6 +239,8 @@ absl::StatusOr<ConfigurationChange> Decide(
       return Replace(request.name, request.newcomer, from, replicas);
     case ChangeRequest::Kind::kMove:
       return Move(request.name, request.address, from);
+    case ChangeRequest::Kind::kRetain:
+      return Retain(request, from);
   }
   return absl::InvalidArgumentError("no change of a known kind");
 }
@@ -268,6 +278,8 @@ std::string ToString(const ChangeRequest& request) {
                           "'");
     case ChangeRequest::Kind::kMove:
       return absl::StrCat("move '", request.name, "' to ", request.address);
+    case ChangeRequest::Kind::kRetain:
+      return "record the memory limit";
   }
   return "";
 }

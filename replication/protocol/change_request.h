@@ -3,6 +3,7 @@
 #ifndef VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
 #define VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,11 +20,14 @@ struct ChangeRequest {
     kRemove,     // removes `name`, a member or a read replica
     kReplace,    // `newcomer` takes the place of `name`, and may have its name
     kMove,       // `name`, a member or a read replica, gets `address`
+    kRetain,  // the policy gets `max_memory` and `spared`, where they are set
   };
   Kind kind = Kind::kAddMember;
   std::string name;
   std::string newcomer;
   std::string address = {};
+  std::optional<Retention> max_memory = {};
+  std::optional<Retention> spared = {};
 };
 
 struct ConfigurationChange {
@@ -32,8 +36,8 @@ struct ConfigurationChange {
   NodeId newcomer;
 };
 
-// `replicas` are the nodes that follow the master now. REQUIRES: `from` is not
-// joint.
+// `replicas` are the nodes that follow the master now. REQUIRES: `from` is a
+// master's, and not joint.
 //   kInvalidArgument     too many members, or none would be left
 //   kAlreadyExists       the node has this role already; the address is taken
 //   kNotFound            no member or read replica has this name

@@ -60,6 +60,22 @@ Members* ListOf(std::string_view word, Configuration& configuration) {
   return nullptr;
 }
 
+std::optional<Policy> ParsePolicy(const std::vector<std::string>& words) {
+  Policy policy;
+  uint64_t mode = 0;
+  size_t i = 0;
+  for (uint64_t* to :
+       {&mode, &policy.max_memory.value, &policy.max_memory.opened,
+        &policy.spared.value, &policy.spared.opened, &policy.founded_ms}) {
+    const auto number = ParseNumber(words[++i]);
+    if (!number) return std::nullopt;
+    *to = *number;
+  }
+  if (mode > static_cast<uint64_t>(Mode::kAvailable)) return std::nullopt;
+  policy.mode = static_cast<Mode>(mode);
+  return policy;
+}
+
 }  // namespace
 
 const Member* Configuration::Find(std::string_view name) const {
@@ -123,6 +139,7 @@ Configuration TakenOver(Configuration from, const Member& node,
   from.members = {node};
   from.before.clear();
   from.recovery = recovery;
+  from.taken_over = true;
   return from;
 }
 
@@ -147,6 +164,13 @@ std::string EncodeConfiguration(const Configuration& configuration) {
   if (configuration.recovery)
     absl::StrAppend(&text, "recovery ", ToString(configuration.recovery), "\n");
   absl::StrAppend(&text, "protocol ", configuration.protocol, "\n");
+  if (const std::optional<Policy>& policy = configuration.policy) {
+    absl::StrAppend(&text, "policy ", static_cast<int>(policy->mode), " ",
+                    policy->max_memory.value, " ", policy->max_memory.opened,
+                    " ", policy->spared.value, " ", policy->spared.opened, " ",
+                    policy->founded_ms, "\n");
+  }
+  if (configuration.taken_over) text += "taken_over\n";
   AppendLines("member", configuration.members, text);
   AppendLines("before", configuration.before, text);
   AppendLines("reader", configuration.readers, text);
@@ -171,6 +195,11 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       if (!protocol || *protocol > UINT32_MAX)
         return absl::DataLossError("configuration: bad protocol");
       configuration.protocol = static_cast<uint32_t>(*protocol);
+    } else if (words.size() == 7 && words[0] == "policy") {
+      if (!(configuration.policy = ParsePolicy(words)))
+        return absl::DataLossError("configuration: bad policy");
+    } else if (words.size() == 1 && words[0] == "taken_over") {
+      configuration.taken_over = true;
     } else if (words.size() == 4 && list != nullptr) {
       const auto id = ParseHex(words[3]);
       if (!id) return absl::DataLossError("configuration: bad member id");

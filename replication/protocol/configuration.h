@@ -18,12 +18,14 @@
 #define VIGIL_REPLICATION_PROTOCOL_CONFIGURATION_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "replication/protocol/policy.h"
 #include "replication/protocol/position.h"
 #include "replication/protocol/version.h"
 
@@ -52,7 +54,11 @@ struct Configuration {
   Epoch recovery = {};
   // The newest protocol that the group may use: all nodes know it (core/upgrade.h).
   uint32_t protocol = kProtocol;
+  // nullopt: it is not recorded yet. The next promotion records it.
+  std::optional<Policy> policy = {};
+  bool taken_over = false;  // `recovery` was a takeover
 
+  bool Is(Mode mode) const { return policy && policy->mode == mode; }
   bool joint() const { return !before.empty(); }
   int size() const { return static_cast<int>(members.size()); }
   int commit_quorum() const { return size() / 2 + 1; }

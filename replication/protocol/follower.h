@@ -13,6 +13,7 @@ struct OpenedWith {
   std::vector<Member> listed = {};  // see Options::listed
   bool memory_only = false;
   bool autopilot = false;  // it wants a vote, and may have moved
+  Policy policy = {};      // that it asks for
 };
 
 struct Follower : Member {

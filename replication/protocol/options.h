@@ -31,6 +31,7 @@ struct Options {
   // was opened with `join`.
   std::vector<Member> listed;
   std::optional<AutopilotOptions> autopilot = {};
+  Policy policy = {};  // that this node asks for
   // The interval of heartbeats on a quiet stream, in both directions. If the two
   // ends differ, the slower one answers the heartbeats of the other.
   absl::Duration heartbeat = absl::Milliseconds(100);
@@ -60,7 +61,7 @@ struct Options {
   uint32_t protocol = OwnProtocol();  // the newest that this node knows
 
   OpenedWith opened_with() const {
-    return {listed, memory_only, autopilot.has_value()};
+    return {listed, memory_only, autopilot.has_value(), policy};
   }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {

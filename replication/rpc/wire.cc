@@ -24,7 +24,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord),
                    F(no_rewind), F(chained), F(staged),
                    F(options, ReadSharedOptions), AS(listed, opened.listed),
                    AS(memory_only, opened.memory_only),
-                   AS(autopilot, opened.autopilot))
+                   AS(autopilot, opened.autopilot), AS(policy, opened.policy))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round),
                    F(read), F(seen))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
@@ -120,6 +120,12 @@ SharedOptions ReadSharedOptions(
 
 Role ReadRole(v1::Role from) {
   return from == v1::ROLE_MASTER ? Role::kMaster : Role::kReplica;
+}
+
+// A mode of a later version promises nothing, and allows nothing.
+Mode ReadMode(uint32_t from) {
+  return from > WriteMode(Mode::kAvailable) ? Mode::kChanging
+                                            : static_cast<Mode>(from);
 }
 
 v1::Role WriteRole(Role from) {

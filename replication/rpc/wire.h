@@ -37,6 +37,8 @@ SharedOptions ReadSharedOptions(
     const google::protobuf::RepeatedPtrField<v1::SharedOption>& from);
 Role ReadRole(v1::Role from);
 v1::Role WriteRole(Role from);
+Mode ReadMode(uint32_t from);
+inline uint32_t WriteMode(Mode from) { return static_cast<uint32_t>(from); }
 
 #define F VIGIL_PROTO_FIELD
 #define AS VIGIL_PROTO_FIELD_AS
@@ -45,8 +47,12 @@ VIGIL_PROTO_FIELDS(v1::Epoch, F(number), F(leader))
 VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
 VIGIL_PROTO_FIELDS(v1::SharedOption, AS(name, first), AS(value, second))
 VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
+VIGIL_PROTO_FIELDS(v1::Policy::Retention, F(value), F(opened))
+VIGIL_PROTO_FIELDS(v1::Policy, F(mode, ReadMode, WriteMode), F(max_memory),
+                   F(spared), F(founded_ms))
 VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before),
-                   F(readers), F(recovery), F(protocol))
+                   F(readers), F(recovery), F(protocol), F(policy),
+                   F(taken_over))
 VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord),
                    F(id), F(lineage), F(role, ReadRole, WriteRole), F(epoch),
                    F(master, ReadWord), F(linked), F(promise), F(position),

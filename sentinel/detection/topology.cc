@@ -10,6 +10,7 @@ namespace vigil::sentinel {
 using replication::Configuration;
 using replication::Member;
 using replication::MemberView;
+using replication::Mode;
 using replication::Role;
 
 namespace {
@@ -99,9 +100,25 @@ std::vector<Member> Topology::ToMonitor() const {
   return all;
 }
 
+bool Topology::allows_takeovers() const {
+  // A newcomer passes through configurations from before its time.
+  const auto& mine = own().view;
+  const Configuration& group = mine && mine->configuration.Names(mine->id)
+                                   ? mine->configuration
+                                   : configuration_;
+  return group.policy ? !group.Is(Mode::kStrict)
+                      : options_.asks_for_takeovers();
+}
+
+absl::Duration Topology::unclean_election_after() const {
+  return allows_takeovers() ? std::min(options_.unclean_election_after,
+                                       options_.takeover_after)
+                            : options_.unclean_election_after;
+}
+
 bool Topology::IsOtherSide(const MemberView& view) const {
-  return options_.allows_takeovers() && view.role == Role::kMaster &&
-         own().view && view.lineage == own().view->lineage &&
+  return allows_takeovers() && view.role == Role::kMaster && own().view &&
+         view.lineage == own().view->lineage &&
          view.configuration.recovery != own().view->configuration.recovery;
 }
 
@@ -152,7 +169,7 @@ bool Topology::IsOurs(const MemberView& view) const {
   if (!mine.configuration.Names(mine.id)) return true;
   if (view.configuration.recovery < mine.configuration.recovery) return false;
   // Two nodes that took over in turn have no member in common.
-  if (options_.allows_takeovers() &&
+  if (allows_takeovers() &&
       view.configuration.recovery > mine.configuration.recovery)
     return true;
   const auto is_known = [&](const Member& member) {
@@ -171,29 +188,35 @@ bool Topology::IsRival(const Epoch& leap) const {
   if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_)
     return false;
   // Where a member may promote itself, its word alone is never enough.
-  const bool doubts = !options_.initial_master.empty() && mine.lineage;
-  return keeps_quorum_ || doubts;
+  if (has_initial_master()) return keeps_quorum_ || mine.lineage;
+  // Nor has a voter of a strict group agreed to any loss, unless by its option.
+  return keeps_quorum_ ||
+         (mine.configuration.Is(Mode::kStrict) &&
+          mine.configuration.Find(mine.id) && !prefers_availability());
 }
 
 bool Topology::IsRival(const MemberView& view) const {
   if (!own().view.has_value() ||
       view.configuration.recovery <= own().view->configuration.recovery)
     return IsRival(view.leap) && !Accepts(view);
+  if (!allows_takeovers()) {
+    return view.configuration.taken_over &&
+           own().view->configuration.Names(options_.id);
+  }
   // A recovery outranks a quorum, but not the master whom clients are sent to.
-  return options_.allows_takeovers() && witnessed_master_ &&
+  return witnessed_master_ &&
          view.configuration.Find(witnessed_master_) == nullptr;
 }
 
 // Whether this node gives way to the master of a leap that it had no part in.
 bool Topology::Accepts(const MemberView& view) const {
-  if (options_.initial_master.empty() || view.role != Role::kMaster)
-    return false;
+  if (!has_initial_master() || view.role != Role::kMaster) return false;
   return (view.commit > 0 && !keeps_quorum_) ||
          (view.address == options_.initial_master && !has_seen_master_);
 }
 
 bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {
-  if (options_.allows_takeovers() &&
+  if (allows_takeovers() &&
       a.configuration.recovery != b.configuration.recovery)
     return a.configuration.recovery > b.configuration.recovery;
   return a.position > b.position;
@@ -202,6 +225,11 @@ bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {
 void Topology::FindRivals(MonoTime now) {
   if (!own().view.has_value()) return;
   const MemberView& mine = *own().view;
+  // For so long, a group that has lost its quorum does not yield to a leap.
+  const absl::Duration grace =
+      prefers_availability()
+          ? std::max(options_.down_after, unclean_election_after())
+          : options_.down_after;
   const auto remains = [&](const Member& member) {
     const Instance* const instance = Find(member.name);
     if (instance == nullptr) return false;
@@ -210,8 +238,7 @@ void Topology::FindRivals(MonoTime now) {
     const MemberView& view = *instance->view;
     return view.id == member.id && view.formed && view.healthy &&
            !view.old_copy && view.leap <= mine.leap &&
-           (!instance->sdown ||
-            now - instance->heard_at <= options_.takeover_grace());
+           (!instance->sdown || now - instance->heard_at <= grace);
   };
   keeps_quorum_ = mine.configuration.Names(mine.id) &&
                   mine.configuration.IsCommitQuorum(remains);
@@ -377,7 +404,7 @@ void Topology::ChooseConfiguration() {
     if (instance.own || (view.healthy && !view.configuration.IsReader(view.id)))
       consider(view);
   }
-  if (!options_.allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
+  if (!allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
   // The group has begun: any recorded configuration is better than the options.
   if (best == nullptr) {
     for (const Instance& instance : instances_) {
@@ -447,7 +474,7 @@ const Instance* Topology::StandingMaster() const {
 }
 
 const Instance* Topology::ExpellingMaster() const {
-  if (options_.allows_takeovers()) return nullptr;  // it follows as a newcomer
+  if (allows_takeovers()) return nullptr;  // it follows as a newcomer
   for (const Instance& instance : instances_) {
     if (instance.reachable() && instance.view->role == Role::kMaster &&
         Expels(instance.view->configuration, *own().view) &&

@@ -20,6 +20,7 @@
 // while the members without it are a quorum. They count as absent, and their promises like
 // those of newcomers. So the group moves to a higher epoch, and the rivals follow it.
 // A node that has made itself the only member is a rival while the witnesses name another master.
+// To a node of a strict group, whoever has taken over is a rival for good.
 //
 // Which nodes are monitored. All that the configuration names, read replicas too,
 // and this node, which may be a newcomer. A newcomer asks the addresses in
@@ -182,6 +183,14 @@ class Topology {
   // The master that the witnesses agree on; zero: none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
   bool has_seen_master() const { return has_seen_master_; }  // since the start
+  // The group is not strict, so this node gives way to takeovers (policy.h).
+  bool allows_takeovers() const;
+  // The grace period before an unclean election; infinite: there are none.
+  absl::Duration unclean_election_after() const;
+  // Having a master counts for more than keeping every write.
+  bool prefers_availability() const {
+    return unclean_election_after() != absl::InfiniteDuration();
+  }
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
@@ -224,6 +233,9 @@ class Topology {
   void Advance(const Epoch& epoch, const std::string& master);
   std::vector<replication::Member> ToMonitor() const;
   void FindRivals(MonoTime now);
+  bool has_initial_master() const {
+    return !options_.initial_master.empty() && allows_takeovers();
+  }
   bool Accepts(const replication::MemberView& view) const;
   bool IsAhead(const replication::MemberView& a,
                const replication::MemberView& b) const;

@@ -71,16 +71,16 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   if (WitnessesConsent())
     plan_ = PlanUnclean(members, views, Consent::kWitnesses);
   if (plan_) return;
-  if (!options_.prefers_availability()) return;
+  if (!topology_.prefers_availability()) return;
   // Witnesses who agree see more than a majority of wiped members does.
-  if (options_.allows_takeovers() &&
+  if (topology_.allows_takeovers() &&
       witness_votes_.Agree(
           [](const WitnessVote& each) { return bool{each.supported}; }))
     return;
   plan_ = PlanUnclean(members, views, Consent::kOption);
   if (!plan_) return;
   grace_since_ = since.value_or(now);
-  const MonoTime due = *grace_since_ + options_.unclean_election_after;
+  const MonoTime due = *grace_since_ + topology_.unclean_election_after();
   if (now >= due) return;
   plan_.reset();
   deadline_ = due;
@@ -122,7 +122,7 @@ std::string QuorumLoss::WaitsFor() const {
   if (whom.empty()) return {};
   if (grace_since_) {
     absl::StrAppend(&whom, " (for ",
-                    absl::FormatDuration(options_.unclean_election_after),
+                    absl::FormatDuration(topology_.unclean_election_after()),
                     ", then an unclean election follows)");
   }
   return absl::StrCat("waiting for ", whom, ": ");

@@ -169,6 +169,7 @@ std::optional<Configuration> UncleanPlan::Next(const Epoch& epoch) const {
     next.members = participants.members;
     next.before.clear();
     next.recovery = epoch;
+    next.taken_over = false;
   }
   for (std::vector<Member>* list : {&next.members, &next.before}) {
     for (Member& member : *list) {

@@ -71,6 +71,10 @@ struct Options {
   // unclean election.
   absl::Duration unclean_election_after = absl::InfiniteDuration();
 
+  // How long the group may be without a quorum before this node takes over. If that is finite,
+  // the node asks for the available mode. REQUIRES: then members_move.
+  absl::Duration takeover_after = absl::InfiniteDuration();
+
   // The address of the member that may be a provisional master (takeover.h); empty: none.
   std::string initial_master = {};
 
@@ -84,13 +88,8 @@ struct Options {
   // Sent with every answer to a ping.
   Profile profile = {};
 
-  // Having a master counts for more than keeping every write.
-  bool prefers_availability() const {
-    return unclean_election_after != absl::InfiniteDuration();
-  }
-  // Only the autopilot can give the others their votes back.
-  bool allows_takeovers() const {
-    return prefers_availability() && members_move;
+  bool asks_for_takeovers() const {
+    return takeover_after != absl::InfiniteDuration();
   }
 
   absl::Duration ping_period() const {
@@ -125,13 +124,6 @@ struct Options {
   // One of them may hold writes that were acknowledged without a quorum.
   absl::Duration straggler_grace() const {
     return std::min(absl::Seconds(1), down_after / 5);
-  }
-
-  // How long a group that has lost its quorum does not yield to a takeover.
-  absl::Duration takeover_grace() const {
-    return unclean_election_after == absl::InfiniteDuration()
-               ? down_after
-               : std::max(down_after, unclean_election_after);
   }
 };
 

@@ -1,4 +1,4 @@
-// What sentinels pass on for people, clients and the layer above. None of their
+// What sentinels pass on for people and clients. None of their
 // decisions depends on it.
 #ifndef VIGIL_SENTINEL_PROTOCOL_REPORTS_H_
 #define VIGIL_SENTINEL_PROTOCOL_REPORTS_H_
@@ -15,8 +15,6 @@ namespace vigil::sentinel {
 struct Profile {
   std::string version = {};  // of its library
   std::map<std::string, std::string> labels = {};
-  std::string memory_limit =
-      {};  // vigil/internal/control/group_limit.h reads it
 };
 
 // Nodes share no clock, so `report.ended` is not set.

@@ -225,7 +225,7 @@ VIGIL_PROTO_FIELDS(v1::FailoverExplanation, AS(epoch, report.epoch),
 VIGIL_PROTO_FIELDS(v1::Pong, F(view), F(epoch), F(opinion),
                    AS(version, profile.version, Printable),
                    AS(labels, profile.labels, ReadLabels),
-                   AS(memory_limit, profile.memory_limit, Printable),
+
                    F(failover),
                    AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>))
 VIGIL_PROTO_FIELDS(v1::VoteReply, F(granted), F(epoch), F(voter), F(refusal))

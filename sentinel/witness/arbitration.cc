@@ -30,7 +30,7 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
 // Whether the group of `member` would have a master if this node gave up its own role for it.
 bool Arbitration::CanGoOn(const MemberView& member) const {
   return member.role == Role::kMaster || member.linked ||
-         member.configuration.size() <= 2 || !options_.prefers_availability();
+         member.configuration.size() <= 2 || !topology_.prefers_availability();
 }
 
 void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
@@ -51,7 +51,7 @@ void Arbitration::LearnMaster(const MemberView& master) {
     return;
   const Epoch& recovery = own().configuration.recovery;
   const bool outranks =
-      options_.allows_takeovers() && master.configuration.recovery > recovery;
+      topology_.allows_takeovers() && master.configuration.recovery > recovery;
   if (!outranks && own().lineage && master.configuration.recovery != recovery)
     return;
   // This node may know none of the present members.
@@ -93,7 +93,7 @@ void Arbitration::NoticeDeath(MonoTime now) {
 // nothing, and a silent master is missed only after repl-timeout.
 std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
   constexpr absl::Duration kReplTimeout = absl::Minutes(1);
-  if (!options_.prefers_availability()) return std::nullopt;
+  if (!topology_.prefers_availability()) return std::nullopt;
   return std::max(absl::ZeroDuration(),
                   now - linked_at_.value_or(now) - kReplTimeout);
 }
@@ -129,7 +129,7 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
 // A master that this node saw die has taken no writes behind its back. But while
 // the witnesses reach it, it has not died.
 bool Arbitration::VetoesFailover() const {
-  if (!options_.prefers_availability() || !witness_votes_.watched())
+  if (!topology_.prefers_availability() || !witness_votes_.watched())
     return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
   if (master == nullptr) {  // this node has just started

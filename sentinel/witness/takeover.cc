@@ -60,14 +60,17 @@ bool Takeover::IsAsked(MonoTime now) const {
 
 void Takeover::Update(bool lost, MonoTime now) {
   plan_.reset();
-  if (!options_.allows_takeovers()) return;
+  if (!options_.asks_for_takeovers() ||
+      own().configuration.Is(replication::Mode::kStrict) ||
+      own().configuration.Is(replication::Mode::kChanging))
+    return;
   const bool able = own().healthy && own().exact && !own().old_copy &&
                     own().configuration.version > 0;
   const Consent approval = able ? Approval(lost) : Consent::kNone;
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
   // It outlasts what witnesses said before they lost this node.
   const absl::Duration grace =
-      std::max(options_.unclean_election_after, witness_votes_.validity());
+      std::max(options_.takeover_after, witness_votes_.validity());
   const bool asked = able && IsAsked(now);
   if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace))
     return;

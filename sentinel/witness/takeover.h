@@ -1,4 +1,4 @@
-// Takeover: decides when this node goes on alone, in a group that prefers having a master.
+// Takeover: decides when this node goes on alone, if its log and its options both allow that.
 //
 //   who approves            when                                  the members are
 //   the witnesses           no master has had a quorum for the    this node

@@ -1,15 +1,11 @@
 // Options as text, "name value": what is taken as a value is written as a text that
-// means the same. Likewise for the memory limit that nodes tell each other.
+// means the same.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/internal/control/group_limit.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil::fuzz::option_text_fuzz {
 
 void TryOne(std::string_view bytes) {
-  const std::string limit = GroupLimit({}, bytes).Text();
-  Require(GroupLimit({}, limit).Text() == limit,
-          "a limit comes back as it was");
   const size_t space = bytes.find(' ');
   if (space == std::string_view::npos) return;
   const std::string name(bytes.substr(0, space));
@@ -26,9 +22,8 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  return {"max_memory 17179869183gb", "priority 1k",
-          "down_after 1.5s",          "eviction s3-fifo",
-          "labels a=1,zone=x=y",      "3 8388608 2 2097152 0 2097152 0"};
+  return {"max_memory 17179869183gb", "priority 1k", "down_after 1.5s",
+          "eviction s3-fifo", "labels a=1,zone=x=y"};
 }
 
 const bool kAdded = Add({"option_text", TryOne, Seeds});

@@ -142,6 +142,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("sentinel.fast_fail", s.fast_fail));
   visit(OptionRow("sentinel.unclean_election_after", s.unclean_election_after)
       .In(ZeroDuration(), Hours(24)));
+  visit(OptionRow("sentinel.takeover_after", s.takeover_after)
+      .In(ZeroDuration(), Hours(24)));
   visit(OptionRow("sentinel.initial_master", s.initial_master));
   visit(OptionRow("isolation_timeout", o.isolation_timeout)
       .Where(!o.isolation_timeout ||

@@ -97,6 +97,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   if (access_
           .has_open_master()) {  // it takes no calls, so it must not get a vote
     options.autopilot.reset();
+    options.sentinel.takeover_after.reset();
     options.sentinel.initial_master.clear();
   }
   wants_reopen_ = false;

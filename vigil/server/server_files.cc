@@ -77,7 +77,7 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   if (!placement_state.seed().empty()) options.join = {placement_state.seed()};
   options.autopilot = AutopilotOptions{.await_witness = available};
   if (available) {
-    options.sentinel.unclean_election_after = kGracePeriod;
+    options.sentinel.takeover_after = kGracePeriod;
     options.sentinel.initial_master = placement_state.initial_master();
   }
   if (monitor_) {

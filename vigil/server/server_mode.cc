@@ -100,7 +100,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   };
   host.set_access = [&](const Config& config) {
     if (config.Text("write-ack").starts_with("quorum") &&
-        node.admin().GetOptions().sentinel.unclean_election_after) {
+        node.admin().GetOptions().sentinel.takeover_after) {
       return absl::FailedPreconditionError(
           "this server may fail over without a majority, and lose quorum "
           "writes. Put write-ack into the files of all servers, and restart "

@@ -41,8 +41,9 @@ OptionTexts FormatOptions(const Options& options) {
   Options shown = options;  // with the defaults that hold
   shown.eviction = options.eviction_policy();
   shown.isolation_timeout = MakeReplicationOptions(options).isolation_timeout;
-  if (!shown.sentinel.unclean_election_after)
-    shown.sentinel.unclean_election_after = absl::InfiniteDuration();
+  for (auto* never :
+       {&shown.sentinel.unclean_election_after, &shown.sentinel.takeover_after})
+    *never = never->value_or(absl::InfiniteDuration());
   OptionChanges unused;
   OptionTexts texts;
   ForEachOption(shown, unused, [&](const auto& row) {

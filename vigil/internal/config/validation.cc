@@ -281,10 +281,16 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   }
   CheckLabels(options.labels, check);
   CheckSecurity(options.security, check);
+  if (options.sentinel.takeover_after) {
+    check.That(options.autopilot && options.default_ack != Ack::kQuorum &&
+                   options.default_ack != Ack::kQuorumDurable,
+               "sentinel.takeover_after", "set",
+               "only with autopilot, and a default_ack that is no quorum");
+  }
   if (const auto& master = options.sentinel.initial_master; !master.empty()) {
-    check.That(options.autopilot && options.sentinel.unclean_election_after,
+    check.That(options.sentinel.takeover_after.has_value(),
                "sentinel.initial_master", "set",
-               "only with autopilot and unclean_election_after");
+               "only with sentinel.takeover_after");
     check.Address("sentinel.initial_master", master);
   }
   OptionChanges unused;

@@ -8,8 +8,7 @@
 
 namespace vigil {
 
-absl::StatusOr<bool> LiveOptions::Set(const OptionChanges& changes,
-                                      int members) {
+absl::Status LiveOptions::Set(const OptionChanges& changes, int members) {
   const MutexLock turn(turn_);
   const std::shared_ptr<const Options> before = get();
   const auto after =
@@ -26,7 +25,7 @@ absl::StatusOr<bool> LiveOptions::Set(const OptionChanges& changes,
     return absl::InvalidArgumentError(
         absl::StrCat(s.message(), "; nothing was changed"));
   }
-  const bool must_save = apply_(*after, changes);
+  apply_(*after);
   {
     const MutexLock lock(mu_);
     options_ = after;
@@ -38,7 +37,7 @@ absl::StatusOr<bool> LiveOptions::Set(const OptionChanges& changes,
                absl::StrCat("option ", name, " is '", text, "'; it was '",
                             old.at(name), "'"));
   }
-  return must_save;
+  return absl::OkStatus();
 }
 
 std::shared_ptr<const Options> LiveOptions::get() const {

@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
 #include "vigil/options.h"
@@ -20,17 +20,16 @@ namespace vigil {
 class LiveOptions {
  public:
   // Hands valid options to the parts of the node. It cannot fail, and waits for
-  // neither the disk nor the network. Returns whether the group must save the change.
-  using Apply = std::function<bool(const Options&, const OptionChanges&)>;
+  // neither the disk nor the network.
+  using Apply = std::function<void(const Options&)>;
 
   LiveOptions(const Options& opened, Apply apply, Logger logger)
       : apply_(std::move(apply)),
         logger_(std::move(logger)),
         options_(std::make_shared<const Options>(opened)) {}
 
-  // As NodeAdmin::SetOptions. `members`: how many the group has now. Returns what `apply`
-  // has returned.
-  absl::StatusOr<bool> Set(const OptionChanges& changes, int members);
+  // As NodeAdmin::SetOptions. `members`: how many the group has now.
+  absl::Status Set(const OptionChanges& changes, int members);
   std::shared_ptr<const Options> get() const;
 
  private:

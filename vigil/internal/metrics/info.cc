@@ -201,6 +201,8 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kReplication);
   lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
+  lines.AddWords("failover_mode", s.failover_mode);
+  lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("failover_obstacle", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
   lines.AddWords("master_refusal", s.refusal);

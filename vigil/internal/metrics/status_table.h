@@ -270,6 +270,8 @@ void VisitGroup(auto& s, auto&& row) {
   row("candidates", s.candidates);
   row("unavailable_reason", s.unavailable_reason);
   row("possible_loss", s.possible_loss);
+  row("failover_mode", s.failover_mode);
+  row("failover_mode_warning", s.failover_mode_warning);
 }
 
 void VisitFields(MaybeConst<NodeStatus> auto& s, auto&& row) {

@@ -6,6 +6,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "vigil/internal/config/validation.h"
 #include "vigil/internal/tasks/deadline_timer.h"
 #include "vigil/internal/tasks/one_shot.h"
@@ -19,7 +20,7 @@ absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request,
   if (closing.stop_requested())
     return absl::CancelledError(
         "the node is being destroyed; nothing was changed");
-  if (parts_.options.is_private()) {
+  if (parts_.options.is_private() && request.kind != Kind::kRetain) {
     return absl::FailedPreconditionError(
         "a private store has no address and no other members; nothing was "
         "changed. Open its data_dir with a group, a node_id and itself in "
@@ -100,21 +101,35 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
 
 absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
-  const Options options = GetOptions();
-  if (!options.autopilot || !options.sentinel.unclean_election_after) {
+  const replication::Configuration group =
+      parts_.replicator->view().configuration;
+  if (!parts_.options.sentinel.takeover_after ||
+      (group.policy && !group.Is(replication::Mode::kAvailable))) {
     return absl::FailedPreconditionError(
-        "a takeover needs the options autopilot and unclean_election_after; "
-        "use Failover or Recover");
+        "a takeover needs the available mode, for which all members must have "
+        "sentinel.takeover_after; use Failover or Recover");
   }
   return parts_.monitor->TakeOver(DeadlineIn(timeout));
 }
 
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (guard_.refuses()) return guard_.Refusal();
-  const absl::StatusOr<bool> must_save = parts_.live_options->Set(
-      changes, parts_.replicator->view().configuration.size());
-  if (!must_save.ok() || !*must_save) return must_save.status();
-  return parts_.memory_limit->AwaitSaved();
+  const replication::MemberView own = parts_.replicator->view();
+  const absl::Status set =
+      parts_.live_options->Set(changes, own.configuration.size());
+  if (!set.ok() || own.role != replication::Role::kMaster ||
+      !(changes.max_memory || changes.eviction))
+    return set;
+  const replication::Policy asked = PolicyOf(GetOptions(), parts_.options);
+  replication::ChangeRequest request{.kind = Kind::kRetain};
+  if (changes.max_memory) request.max_memory = asked.max_memory;
+  if (changes.eviction) request.spared = asked.spared;
+  const absl::Status recorded = Change(request, absl::Seconds(10));
+  if (recorded.ok()) return recorded;
+  return absl::DeadlineExceededError(absl::StrCat(
+      "this node has the new options, but the group may keep its former "
+      "max_memory and eviction; set them again: ",
+      recorded.message()));
 }
 
 absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,

@@ -137,10 +137,8 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
-  memory_limit.emplace(options, LiveLimit::Ports{*engine, *replicator,
-                                                 monitor ? &*monitor : nullptr,
-                                                 clock, callbacks.logger});
-  if (absl::Status s = memory_limit->Save(); !s.ok()) return s;
+  policy.emplace(PolicyOf(options, options), *engine, *replicator,
+                 callbacks.logger);
   live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
                        callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
@@ -184,7 +182,6 @@ void NodeParts::EndCallbacks() {
   if (security) security->Stop();
   closing.request_stop();
   if (monitor) monitor->CancelRecovery();
-  if (memory_limit) memory_limit->EndWaits();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
   admin_server.Stop();  // last: it waits for the calls that were just cancelled
@@ -250,7 +247,6 @@ absl::Status NodeParts::StopOnce() {
   if (changes) changes->Stop();
   // 7. The disk: everything is synced, and the state is marked as clean.
   if (!started_) return absl::OkStatus();
-  memory_limit->Stop();
   const absl::Status clean =
       SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
   if (!clean.ok()) {
@@ -322,10 +318,10 @@ absl::Status NodeParts::OpenReplicator() {
         "members. To have it join another group, give it an empty data_dir");
   }
   replicator.emplace(
-      MakeReplicationOptions(options), *std::move(state), *engine,
+      ReplicationOptionsOf(options), *std::move(state), *engine,
       network ? network->streams() : no_network, clock, callbacks.logger,
       [this] {
-        memory_limit->Advance();
+        policy->Update();
         PublishRole();
         if (monitor) return monitor->MemberChanged();
         promotion->Advance(replicator->status().view);
@@ -376,6 +372,14 @@ void NodeParts::OpenOperations() {
           [this](const Command& each) { return commands->Execute(each); },
           std::bind_front(&CommandExecutor::Send, &*commands)});
   async.emplace(*commands, reader, *transactions, loads);
+}
+
+replication::Options NodeParts::ReplicationOptionsOf(
+    const Options& from) const {
+  replication::Options to = MakeReplicationOptions(from);
+  to.policy = PolicyOf(from, options);
+  to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
+  return to;
 }
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
@@ -468,19 +472,17 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
                                           : unavailable_reason));
 }
 
-bool NodeParts::ApplyOptions(const Options& changed,
-                             const OptionChanges& asked) {
+void NodeParts::ApplyOptions(const Options& changed) {
   engine->SetOptions(MakeEngineOptions(changed));
-  const bool must_save = memory_limit->Change(changed, asked);
+  policy->SetOwn(PolicyOf(changed, options));
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.
-  replicator->SetOptions(MakeReplicationOptions(changed));
+  replicator->SetOptions(ReplicationOptionsOf(changed));
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
-  return must_save;
 }
 
 void NodeParts::Tick() {
-  memory_limit->Tick();
+  policy->Tick();
   ReportReads();
   // These start the threads whose work is due, and those that the system has
   // refused.

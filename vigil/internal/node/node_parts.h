@@ -32,8 +32,8 @@
 #include "sentinel/monitor.h"
 #include "vigil/internal/control/exclusive_task.h"
 #include "vigil/internal/control/handovers.h"
-#include "vigil/internal/control/live_limit.h"
 #include "vigil/internal/control/live_options.h"
+#include "vigil/internal/control/live_policy.h"
 #include "vigil/internal/control/live_security.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
@@ -115,7 +115,7 @@ class NodeParts {
       closing;  // ends the waits for handovers and changes of members
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
-  std::optional<LiveLimit> memory_limit;
+  std::optional<LivePolicy> policy;
   std::optional<LiveOptions> live_options;
   std::optional<Handovers> handovers;  // once the monitor runs
 
@@ -126,10 +126,11 @@ class NodeParts {
   absl::Status OpenReplicator();
   void OpenOperations();
   absl::Status OpenMonitor();
+  replication::Options ReplicationOptionsOf(const Options& from) const;
   sentinel::Options SentinelOptionsOf(const Options& from) const;
   absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
-  bool ApplyOptions(const Options& changed, const OptionChanges& asked);
+  void ApplyOptions(const Options& changed);
   void Tick();
   void ReportReads();
   void PublishRole();

@@ -194,7 +194,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   to.memory.policy = NameOf(options->eviction_policy());
-  parts.memory_limit->Report(to.memory);
+  to.failover_mode = from.strict ? "strict" : "available";
+  parts.policy->Report(to);
   to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();
   to.callback_exceptions = parts.callbacks.executor.exceptions().caught();
   to.watchers = parts.changes->status();

@@ -210,11 +210,6 @@ void ReplicationSection(Facts& facts, Fields& fields) {
   if (facts.service.refusal() == Reason::kNotMaster)
     fields.Add("replicaof_pending", 1);
   if (facts.service.established()) fields.Add("master_established", 1);
-  const Options options = facts.service.node()->admin().GetOptions();
-  fields.Add("failover_mode",
-             options.autopilot && options.sentinel.unclean_election_after
-                 ? "available"
-                 : "strict");
   fields.Add("connected_slaves",
              std::ranges::count_if(status.replicas, &ReplicaStatus::linked));
   int number = 0;

@@ -101,6 +101,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
     had_master_at_ = now;
     state_.successor.clear();
   }
+  strict_ = settings_.strict || own.strict;
   if (!own.is_master() || !own.has_keys) keys_since_ = now;
   state_.established |= now - keys_since_ >= kEstablishedAfter;
   if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
@@ -142,7 +143,7 @@ bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
 
 // While this server was down, its master has lost its disk and has begun anew.
 bool Placement::IsSuperseded(const ServerFacts& own, Look look) const {
-  if (seed_.empty() || settings_.strict) return false;
+  if (seed_.empty() || strict_) return false;
   const std::optional<ServerFacts> master = look(seed_);
   return master && master->is_master() && !master->pending &&
          master->established && !master->lineage.empty() &&
@@ -214,11 +215,11 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
   state_.ordered = false;
   if (own.is_master()) return {};
   // Once the sentinels are gone, this is how an operator gets a copy to play with.
-  const bool detaches = !watched_ && !settings_.strict && own.has_master();
+  const bool detaches = !watched_ && !strict_ && own.has_master();
   const bool stays = own.SharesVotes() && !detaches;
   if (stays) {
     if (own.has_master()) return {Step::kHandOver, own.name};
-    if (settings_.strict) {
+    if (strict_) {
       return Refuse(
           "this server does not reach its master. The others may only be cut "
           "off from it, and would lose their writes. If they are gone for "
@@ -234,7 +235,7 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
     state_.voted = false;
     return {Step::kFork};
   }
-  if (!own.has_master() && !settings_.strict) return {Step::kTakeOver};
+  if (!own.has_master() && !strict_) return {Step::kTakeOver};
   return Refuse("a replica needs a writable dir to leave its master");
 }
 
@@ -311,7 +312,7 @@ Placement::Step Placement::Approach(const ServerFacts& own,
   const bool was_left_out = is_kin && !own.has_master() &&
                             !master.Lists(own.name) &&
                             master.members_version > own.members_version;
-  if (settings_.strict && own.SharesVotes() && !was_left_out)
+  if (strict_ && own.SharesVotes() && !was_left_out)
     return Refuse(
         "this server votes in another group; remove it there first, with "
         "vigil-cli member remove");
@@ -320,8 +321,7 @@ Placement::Step Placement::Approach(const ServerFacts& own,
 
 Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
                                     MonoTime now) {
-  if (state_.master.empty() || (settings_.strict && own.HasVoter(own.name)))
-    return {};
+  if (state_.master.empty() || (strict_ && own.HasVoter(own.name))) return {};
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience = own.HasVoter(own.name)
                                       ? settings_.down_after + 2 * kGracePeriod

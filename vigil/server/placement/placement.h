@@ -45,7 +45,7 @@ inline constexpr absl::Duration kEstablishedAfter = absl::Minutes(1);
 class Placement {
  public:
   struct Settings {
-    bool strict = false;  // it prefers keeping every write to having a master
+    bool strict = false;  // it asks for that mode
     bool stores = true;   // its data outlast its node
     std::string replicaof = {};
     // The servers that its files name as its group, the master first. They may be stale.
@@ -122,7 +122,8 @@ class Placement {
   Settings settings_;
   std::string seed_;  // when the node was opened
   std::string claimed_by_;
-  std::string last_master_;  // its name
+  std::string last_master_;         // its name
+  bool strict_ = settings_.strict;  // this server, or its group
   bool starting_ = true;
   bool watched_ = true;              // at the last order
   bool order_is_from_start_ = true;  // or continues one that is

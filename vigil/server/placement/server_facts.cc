@@ -19,7 +19,8 @@ ServerFacts ServerFacts::Of(const NodeStatus& status,
           .members = status.members,
           .members_version = status.members_version,
           .source = followed,
-          .has_keys = status.keys != 0};
+          .has_keys = status.keys != 0,
+          .strict = status.failover_mode == "strict"};
 }
 
 bool ServerFacts::Lists(const std::string& node) const {

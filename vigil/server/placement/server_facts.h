@@ -23,9 +23,10 @@ struct ServerFacts {
   uint64_t members_version = 0;
   bool pending = false;   // it is about to follow another server
   bool is_redis = false;  // a real one; only its address is known
-  // Known only of this server: the real Redis that its group follows, and whether it has keys.
+  // Known only of this server: the real Redis that its group follows, and more.
   std::string source = {};
   bool has_keys = false;
+  bool strict = false;  // the mode of its group
   // Known only of the others.
   bool established = false;  // see PlacementState
   absl::Duration uptime = {};

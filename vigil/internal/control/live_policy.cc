@@ -1,0 +1,130 @@
+#include "vigil/internal/control/live_policy.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/keyspace/eviction.h"
+#include "vigil/internal/option_table.h"
+
+namespace vigil {
+namespace {
+
+using replication::Mode;
+using replication::Policy;
+
+constexpr uint64_t kUnlimitedBytes = UINT64_MAX;
+
+// Which keys a policy never evicts. The numbers are on disk and on the wire.
+constexpr uint64_t kSparesNone = 0;
+constexpr uint64_t kSparesPersistent = 1;
+constexpr uint64_t kSparesAll = 2;
+
+uint64_t BytesIn(const Options& options) {
+  return options.max_memory == 0 ? kUnlimitedBytes : options.max_memory;
+}
+
+uint64_t SparedIn(const Options& options) {
+  const Eviction policy = options.eviction_policy();
+  if (policy == Eviction::kNoEviction) return kSparesAll;
+  return engine::IsVolatile(policy) ? kSparesPersistent : kSparesNone;
+}
+
+// As RelaxMemoryLimit takes them.
+std::pair<size_t, bool> InForce(const Policy& own, const Policy& group) {
+  const uint64_t bytes = std::max(own.max_memory.value, group.max_memory.value);
+  return {bytes == kUnlimitedBytes ? 0 : bytes,
+          own.spared.value >= group.spared.value};
+}
+
+}  // namespace
+
+Policy PolicyOf(const Options& options, const Options& opened) {
+  return {.mode = options.sentinel.takeover_after ? Mode::kAvailable
+                                                  : Mode::kStrict,
+          .max_memory = {BytesIn(options), BytesIn(opened)},
+          .spared = {SparedIn(options), SparedIn(opened)}};
+}
+
+LivePolicy::LivePolicy(const Policy& own, engine::Engine& engine,
+                       const replication::MemberPort& member, Logger logger)
+    : engine_(engine), member_(member), logger_(std::move(logger)) {
+  SetOwn(own);
+  Update();
+}
+
+// The engine is told under the lock, so that the newest values arrive last.
+void LivePolicy::Update() {
+  const auto recorded = member_.view().configuration.policy;
+  const MutexLock lock(mu_);
+  const auto before = InForce(own_, group_);
+  group_ = recorded.value_or(Policy{.mode = own_.mode});
+  if (const auto after = InForce(own_, group_); after != before)
+    engine_.RelaxMemoryLimit(after.first, after.second);
+}
+
+void LivePolicy::SetOwn(const Policy& own) {
+  const MutexLock lock(mu_);
+  own_ = own;
+  const auto [max_memory, evicts] = InForce(own_, group_);
+  engine_.RelaxMemoryLimit(max_memory, evicts);
+}
+
+void LivePolicy::Tick() {
+  std::string warning;
+  {
+    const MutexLock lock(mu_);
+    warning = MemoryWarning();
+    if (const std::string mode = ModeWarning(); !mode.empty())
+      absl::StrAppend(&warning, warning.empty() ? "" : ". ", mode);
+  }
+  // The next master may settle it at once.
+  if (warning == logged_ || member_.view().master.empty()) return;
+  logged_ = warning;
+  if (!warning.empty()) LogMessage(logger_, LogSeverity::kWarning, warning);
+}
+
+void LivePolicy::Report(NodeStatus& status) const {
+  const MutexLock lock(mu_);
+  if (own_.spared.value < group_.spared.value)
+    status.memory.policy = NameOf(Eviction::kNoEviction);
+  status.memory.warning = MemoryWarning();
+  status.failover_mode_warning = ModeWarning();
+}
+
+std::string LivePolicy::MemoryWarning() const {
+  std::vector<std::string> lines;
+  const auto [max_memory, evicts] = InForce(own_, group_);
+  if (own_.max_memory.value < group_.max_memory.value) {
+    lines.push_back(absl::StrCat("max_memory is ", own_.max_memory.value,
+                                 " in this node's options, but ", max_memory,
+                                 max_memory == 0 ? " (no limit)" : "",
+                                 " in its group, and that stays in force"));
+  }
+  if (!evicts) {
+    lines.push_back(absl::StrCat(
+        "this node's eviction policy takes keys that its group spares (",
+        group_.spared.value == kSparesAll ? "noeviction" : "a volatile policy",
+        "), so as master it would refuse writes at the limit"));
+  }
+  if (lines.empty()) return {};
+  return absl::StrCat(absl::StrJoin(lines, "; "),
+                      ". Correct the options, or change the group's value with "
+                      "`vigil-cli config set`");
+}
+
+std::string LivePolicy::ModeWarning() const {
+  if (own_.mode == group_.mode) return {};
+  return absl::StrCat(
+      "this node asks for the ",
+      own_.mode == Mode::kStrict ? "strict" : "available",
+      " mode, which begins when all members ask for it (write-ack in "
+      "vigil-server, else sentinel.takeover_after). Until then the group ",
+      own_.mode == Mode::kStrict ? "refuses quorum writes"
+                                 : "needs a majority for a failover");
+}
+
+}  // namespace vigil
