@@ -86,6 +86,10 @@ struct Ack {
   }
 };
 
+inline bool IsQuorum(const Ack& ack) {
+  return ack == Ack::kQuorum || ack == Ack::kQuorumDurable;
+}
+
 // Identifies a write by its place in the log. It means something only while
 // NodeStatus::lineage is the same, and the group was not restored from a backup:
 // a group that begins again gives the same places to other writes.

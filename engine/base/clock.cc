@@ -14,4 +14,11 @@ WallTime SystemClock::Wall() const {
   return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
 }
 
+absl::Time SteadyNow() {
+  const SystemClock clock;
+  static const absl::Time origin =
+      absl::FromUnixMillis(clock.Wall().ms) - (clock.Mono() - MonoTime{});
+  return origin + (clock.Mono() - MonoTime{});
+}
+
 }  // namespace vigil

@@ -63,6 +63,10 @@ class SystemClock final : public Clock {
   WallTime Wall() const override;
 };
 
+// The monotonic clock, for code that keeps its deadlines as absl::Time. It begins at the wall
+// clock's time, and ignores that clock's steps. So it is good for durations only.
+absl::Time SteadyNow();
+
 // The end of a time-out. Most calls never wait, so the clock is read only when one is about
 // to, and the time-out counts from then. Thread-compatible.
 class Deadline {

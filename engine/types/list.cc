@@ -236,7 +236,7 @@ constexpr Rule kListRules[] = {
     {"list.find", Rule::kReads, ListFind},
     {"list.push", Rule::kWrites, ListPush},
     {"list.pop", Rule::kPops, ListPop, OperationKind::kCollection, "list"},
-    {"list.move", Rule::kPops | Rule::kAwaitsFirstKey, ListMove,
+    {"list.move", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove,
      OperationKind::kCollection, "list"},
     {"list.insert", Rule::kWrites, ListInsert},
     {"list.set", Rule::kWrites, ListSet},

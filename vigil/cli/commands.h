@@ -45,7 +45,7 @@ struct Arguments {
   std::optional<std::string> value;
   int database = 0;
   Freshness::Level freshness = Freshness::kLinearizable;
-  Ack::Level ack = Ack::kQuorum;
+  std::optional<Ack> ack;
   absl::Duration ttl = absl::InfiniteDuration();
   bool raw = false;
   bool details = false;
@@ -84,6 +84,9 @@ Answer ReplaceMember(Client& client, const Arguments& arguments);
 Answer MoveMember(Client& client, const Arguments& arguments);
 Answer Failover(Client& client, const Arguments& arguments);
 Answer Recover(Client& client, const Arguments& arguments);
+
+// That of --ack; else kQuorum, or kMemory if the group refuses quorum writes.
+Ack AckOf(Client& client, const Arguments& arguments);
 
 // config_commands.cc
 Answer GetConfig(Client& client, const Arguments& arguments);

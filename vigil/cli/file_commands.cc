@@ -172,6 +172,7 @@ Answer Restore(const Arguments& arguments) {
 
 Answer Import(Client& client, const Arguments& arguments) {
   ImportOptions options{arguments.dry_run, arguments.skip_unsupported};
+  options.ack = AckOf(client, arguments);
   if (arguments.timeout) options.timeout = *arguments.timeout;
   options.on_unsupported = [](const RdbUnsupported& part) {
     std::cout << "unsupported: " << part.ToString() << std::endl;

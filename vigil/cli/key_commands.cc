@@ -165,12 +165,19 @@ Answer SetKey(Client& client, const Arguments& arguments) {
       client.Set(arguments.key, arguments.value.value_or(input.str()),
                  {.ttl = arguments.ttl,
                   .when = arguments.if_absent ? When::kIfAbsent : When::kAlways,
-                  .ack = arguments.ack,
+                  .ack = AckOf(client, arguments),
                   .timeout = arguments.client.timeout,
                   .database = arguments.database});
   if (!set.ok()) return set.status();
   std::cout << (set->applied ? "OK\n" : "not set: the key exists\n");
   return set->applied;
+}
+
+Ack AckOf(Client& client, const Arguments& arguments) {
+  if (arguments.ack) return *arguments.ack;
+  const absl::StatusOr<NodeStatus> master = client.admin().GetStatus();
+  return master.ok() && master->failover_mode == "available" ? Ack::kMemory
+                                                             : Ack::kQuorum;
 }
 
 Answer DeleteKeys(Client& client, const Arguments& arguments) {
@@ -180,7 +187,7 @@ Answer DeleteKeys(Client& client, const Arguments& arguments) {
   const absl::StatusOr<DeleteManyResult> deleted =
       client.DeleteMany(std::vector<std::string_view>(arguments.words.begin(),
                                                       arguments.words.end()),
-                        {.ack = arguments.ack,
+                        {.ack = AckOf(client, arguments),
                          .timeout = arguments.client.timeout,
                          .database = arguments.database});
   if (!deleted.ok()) return deleted.status();

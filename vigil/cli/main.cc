@@ -294,7 +294,8 @@ class CommandLine {
       each->add_option_function<std::string>(
               "--ack",
               [this](const std::string& name) { a_.ack = acks.at(name); },
-              "What to wait for; default: quorum")
+              "What to wait for; default: quorum, or memory in the available "
+              "mode")
           ->check(CLI::IsMember(&acks));
     }
   }

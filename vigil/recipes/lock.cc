@@ -65,7 +65,7 @@ absl::StatusOr<Lock> Lock::Acquire(Store& store, std::string_view name,
     return recipes::InvalidOption("ttl", absl::FormatDuration(options.ttl),
                                   "100ms to 24h");
   }
-  if (options.ack != Ack::kQuorum && options.ack != Ack::kQuorumDurable) {
+  if (!IsQuorum(options.ack)) {
     return recipes::InvalidOption("ack", "one that a failover can lose",
                                   "kQuorum, kQuorumDurable");
   }

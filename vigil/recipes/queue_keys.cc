@@ -71,11 +71,6 @@ absl::StatusOr<Queue::Job> QueueKeys::Take() const {
   }
   if (!read.ok()) return read.status();
   if (read->value.empty()) return NoJob();
-  // A failover could give the same attempt to another worker.
-  if (options_.ack != Ack::kMemory && read->receipt.reached != options_.ack) {
-    return absl::DeadlineExceededError(
-        "a job was taken, but that missed its Ack; the job will come back");
-  }
   return JobOf(read->value.front());
 }
 

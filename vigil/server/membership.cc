@@ -169,7 +169,7 @@ void Membership::Show(Service& service) {
                   : placement_->awaits_replicas() || access_.is_shut_out()
                       ? Reason::kNoReplicas
                       : Reason::kNone,
-       .lacks_quorum = placement_->lacks_quorum(),
+
        .established = placement_->state().established});
 }
 

@@ -42,10 +42,6 @@ class ServerFiles {
   std::optional<Endpoint> master_;  // likewise
 };
 
-inline bool IsQuorum(Ack ack) {
-  return ack.level == Ack::kQuorum || ack.level == Ack::kQuorumDurable;
-}
-
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_SERVER_FILES_H_

@@ -282,8 +282,7 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   CheckLabels(options.labels, check);
   CheckSecurity(options.security, check);
   if (options.sentinel.takeover_after) {
-    check.That(options.autopilot && options.default_ack != Ack::kQuorum &&
-                   options.default_ack != Ack::kQuorumDurable,
+    check.That(options.autopilot && !IsQuorum(options.default_ack),
                "sentinel.takeover_after", "set",
                "only with autopilot, and a default_ack that is no quorum");
   }

@@ -53,10 +53,6 @@ struct PendingAck {
   bool reached() const { return !to_disk && to_group == Ack::kMemory; }
 };
 
-inline bool IsQuorum(const Ack& ack) {
-  return ack == Ack::kQuorum || ack == Ack::kQuorumDurable;
-}
-
 // The weakest Ack that promises all that both do. kInvalidArgument: there is none.
 absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b);
 

@@ -52,7 +52,8 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
     return absl::CancelledError(
         "the node is being destroyed; nothing was applied");
   }
-  const replication::WriteTerms terms = port_.write_terms();
+  replication::WriteTerms terms = port_.write_terms();
+  terms.strict |= from_source;
   absl::StatusOr<Epoch> epoch = CheckAck(command.ack, terms, /*applied=*/0);
   if (!epoch.ok()) {
     Count(epoch.status(), command);
@@ -112,6 +113,12 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
           absl::StrCat("ack is '", ToString(ack), "'; the master has ",
                        replicas, " replicas in its group"));
     }
+  }
+  if (IsQuorum(ack) && !terms.strict) {
+    return absl::InvalidArgumentError(
+        "this group lets one node take over, so it cannot keep a quorum Ack; "
+        "nothing was applied. Restart all members without "
+        "sentinel.takeover_after (vigil-server: with write-ack quorum)");
   }
   if (!IsQuorum(ack) || !port_.isolated()) return terms.epoch;
   const replication::CommitPoint group = port_.commit_point();

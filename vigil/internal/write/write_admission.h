@@ -1,7 +1,7 @@
 // WriteAdmission: decides whether this node may begin a write now, and counts
 // the writes that it refuses. It checks, in this order:
 //
-//   closed? ─▶ master? ─▶ can the Ack be reached? ─▶ min_replicas_to_write
+//   closed? ─▶ master? ─▶ can the Ack be kept? ─▶ min_replicas_to_write
 //           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
 //
 // Thread-safety: as that of the port; it has no thread, and takes its lock only
@@ -52,7 +52,8 @@ class WriteAdmission {
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
 
   // Returns the epoch to write in, or the error that refuses the write.
-  // min_replicas_to_write does not hold for a write that is `from_source`: its source has it, too.
+  // Neither min_replicas_to_write nor the mode refuses a write that is `from_source`: its source
+  // has it, too.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
                               const Deadline& deadline, bool from_source);
   // Checks only the role and the Ack, for a write that is in the log already.

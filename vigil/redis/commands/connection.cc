@@ -311,6 +311,14 @@ void ClientAck(Call& call) {
         "of replicas");
   }
   if (!call.Check(call.service().CheckAck(ack))) return;
+  // Write admission would refuse each write.
+  if (const Node* const node = call.service().node();
+      node != nullptr && IsQuorum(ack) &&
+      node->status().failover_mode != "strict")
+    return call.reply.Error(
+        "ERR this group may fail over without a majority, and lose quorum "
+        "writes. Use WAIT, or put write-ack quorum into the files of all "
+        "servers");
   call.session().state().ack = ack;
   call.reply.Ok();
 }

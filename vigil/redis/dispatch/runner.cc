@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/clock.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
@@ -49,6 +50,17 @@ class TransactionBody {
   const absl::FunctionRef<void()> commands_;
   mutable bool has_run_ = false;
 };
+
+// A server that takes no writes runs a script until it tries one, as in Redis. But a client that
+// asks for a quorum may act on the answer. So it gets none from a master without its quorum, nor
+// from a former master that still has its unconfirmed writes.
+bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
+  if (refusal == Reason::kExternalReplica) return true;
+  if (refusal == Reason::kNotMaster)
+    return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
+  return !IsQuorum(ack) &&
+         (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);
+}
 
 // Unlike those of a pipeline, the replies of a transaction are all in memory before
 // the first is sent. There is always room for the largest value.
@@ -125,7 +137,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
   if (!options.read_only) options.ack = mode.ack;
   const int database = context.database;
   const Reason standby =
-      options.read_only ? Reason::kNone : context.service.refusal(mode.ack);
+      options.read_only ? Reason::kNone : context.service.refusal();
   absl::StatusOr<TransactResult> result =
       standby == Reason::kNone
           ? Hooks(node).TransactInLoop(plan.keys, run, options,
@@ -142,9 +154,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
     context.database = database;
     return std::nullopt;
   }
-  if ((plan.flags & kWrite) == 0 &&
-      (reason == Reason::kNotMaster || reason == Reason::kNoReplicas ||
-       reason == Reason::kNoQuorum || reason == Reason::kExternalReplica)) {
+  if ((plan.flags & kWrite) == 0 && MayRunAsRead(reason, mode.ack, context)) {
     context.refusal = result.status();
     options.read_only = true;
     options.ack = Ack::kMemory;

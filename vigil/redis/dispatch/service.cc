@@ -66,16 +66,7 @@ void Service::SetStandby(Standby standby) {
   const MutexLock lock(options_mutex_);
   replicaof_ = std::move(standby.master);
   refusal_ = standby.refusal;
-  lacks_quorum_ = standby.lacks_quorum;
   established_ = standby.established;
-}
-
-Reason Service::refusal(Ack ack) const {
-  const Reason of_all = refusal_;
-  const bool misses_quorum =
-      lacks_quorum_ && (ack == Ack::kQuorum || ack == Ack::kQuorumDurable);
-  return of_all == Reason::kNone && misses_quorum ? Reason::kNoReplicas
-                                                  : of_all;
 }
 
 NodeStatus Service::ShownStatus() const {

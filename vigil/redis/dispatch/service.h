@@ -88,12 +88,10 @@ class Service {
     std::string master = {};  // the address of its `replicaof`
     // Of all writes. kNotMaster: the server is about to follow `master`, whatever its node is.
     Reason refusal = Reason::kNone;
-    bool lacks_quorum =
-        false;  // no other server has voted yet, so quorum writes are refused
     bool established = false;  // for INFO; see PlacementState
   };
   void SetStandby(Standby standby);
-  Reason refusal(Ack ack = Ack::kMemory) const;
+  Reason refusal() const { return refusal_; }
   bool established() const { return established_; }
   // The node's, with the role that clients are to see.
   NodeStatus ShownStatus() const;
@@ -124,7 +122,6 @@ class Service {
       ABSL_GUARDED_BY(options_mutex_);
   std::string replicaof_ ABSL_GUARDED_BY(options_mutex_);
   std::atomic<Reason> refusal_ = Reason::kNone;
-  std::atomic<bool> lacks_quorum_ = false;
   std::atomic<bool> established_ = false;
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;

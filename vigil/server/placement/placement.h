@@ -96,10 +96,11 @@ class Placement {
   const Settings& settings() const { return settings_; }
   // It is to follow a server that it does not follow yet, and takes no writes.
   bool pending() const;
-  // A founder beside which nobody has voted yet may be a member without its disk. So it takes no
-  // quorum writes, and in strict mode none at all.
-  bool lacks_quorum() const { return state_.master.empty() && !state_.voted; }
-  bool awaits_replicas() const { return settings_.strict && lacks_quorum(); }
+  // A founder beside which nobody has voted yet may be a member without its disk. So in strict
+  // mode it takes no writes.
+  bool awaits_replicas() const {
+    return settings_.strict && state_.master.empty() && !state_.voted;
+  }
 
  private:
   bool IsHintedGroup(const std::string& hint, const ServerFacts& other) const;
