@@ -214,7 +214,17 @@ void Sentinel::EvaluatePeers(MonoTime now) {
 
 void Sentinel::EvaluateMaster(MonoTime now) {
   const bool was_odown = health_.odown();
-  health_.Update(topology_, !tilt_.active(), now);
+  const bool was_waiting = health_.awaits_return();
+  const Instance* const last = topology_.Find(topology_.newest_master());
+  health_.Update(topology_, !tilt_.active(), now,
+                 last != nullptr && last->view &&
+                     arbitration_.witness_votes().Oust(last->view->id));
+  if (health_.awaits_return() && !was_waiting) {
+    topology_.PingNow(now);  // another replica may have them
+    outbox_.Announce(
+        event_names::kWaitMaster,
+        topology_.Describe(*last) + " has records that this node lacks");
+  }
   if (health_.odown() != was_odown) {
     const std::string& name = topology_.newest_master();
     const std::string master = absl::StrCat(
@@ -257,8 +267,9 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 
 Election::Situation Sentinel::situation() const {
   // A master that can never commit again is as good as down.
-  const UncleanPlan* const unclean =
-      takeover_.plan() ? takeover_.plan() : quorum_loss_.plan();
+  const UncleanPlan* unclean = takeover_.plan();
+  if (unclean == nullptr && !health_.awaits_return())
+    unclean = quorum_loss_.plan();
   return {.master_down = health_.down() || unclean != nullptr,
           .odown = (health_.odown() && !arbitration_.VetoesFailover()) ||
                    unclean != nullptr,

@@ -76,7 +76,7 @@ struct SentinelOptions {
   std::optional<Duration> takeover_after = {};
 
   // The address of the member that is to be master if the group restarts and no majority
-  // appears, as in a redis.conf. After takeover_after that member takes the writes
+  // appears, as in a redis.conf. After takeover_after and down_after that member takes the writes
   // that need no quorum. They stay if the others start later and name it, too, or if witnesses
   // support it. Otherwise they are dropped. Needs that option and Options::autopilot.
   std::string initial_master = {};

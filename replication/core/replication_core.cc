@@ -108,6 +108,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .possible_loss = master_ ? possible_loss_ : "",
       .listed = options_.listed,
       .leap = state_.history.last_leap(),
+      .announced = announced_end_,
       .witnessed = master_ && master_->witnessed()};
 }
 

@@ -62,6 +62,8 @@ struct MemberView {
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
   Epoch leap = {};                  // History::last_leap
+  Position announced =
+      {};  // the furthest end of the log that a master has told it of
   bool witnessed =
       false;  // a master: see PromoteRequest. Only its own sentinel learns it
 };

@@ -61,7 +61,8 @@ VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord),
                    AS(application_unhealthy, application_healthy,
                       std::logical_not<bool>(), std::logical_not<bool>()),
                    F(interim), F(memory_only), F(lacks_configuration),
-                   F(possible_loss, ReadSentence), F(listed), F(leap))
+                   F(possible_loss, ReadSentence), F(listed), F(leap),
+                   F(announced))
 
 VIGIL_PROTO_FIELDS(v1::FenceRequest, F(epoch), F(wiped))
 VIGIL_PROTO_FIELDS(v1::FenceReply, F(promised), F(view))

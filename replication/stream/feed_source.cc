@@ -108,6 +108,9 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice,
                                            uint64_t last, const Wanted& wanted,
                                            Send send) {
   Records records = Heartbeat(wanted.read);
+  // Not what was written since the slice was read: a replica that keeps up lacks nothing.
+  records.end = std::max<uint64_t>(
+      {last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
   const bool awaited = records.sync > reported_.sync ||
                        records.round > reported_.round ||
                        records.read > reported_.read ||

@@ -3,9 +3,24 @@
 #include <algorithm>
 
 namespace vigil::sentinel {
+namespace {
 
-void MasterHealth::Update(const Topology& topology, bool trusted,
-                          MonoTime now) {
+// Whether `master` has announced records that only its directory has.
+bool HasMoreOnDisk(const Instance& master, const Topology& topology) {
+  Position held, announced;
+  for (const Instance& node : topology.instances()) {
+    if (!node.reachable()) continue;
+    if (topology.Counts(node)) held = std::max(held, node.view->position);
+    if (node.view->announced.epoch == topology.newest_epoch())
+      announced = std::max(announced, node.view->announced);
+  }
+  return master.view && !master.view->memory_only && held < announced;
+}
+
+}  // namespace
+
+void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now,
+                          bool ousted) {
   deadline_ = MonoTime::InfiniteFuture();
   const bool same = about_ == topology.newest_epoch();
   about_ = topology.newest_epoch();
@@ -14,7 +29,13 @@ void MasterHealth::Update(const Topology& topology, bool trusted,
   } else if (!absent_since_.has_value() || !trusted || !same) {
     absent_since_ = now;
   }
-  if (!absent_since_.has_value() || !trusted) {
+  const Instance* const last = topology.Find(topology.newest_master());
+  awaits_return_ = absent_since_ && !down_ && !ousted && last != nullptr &&
+                   last->sdown && now < last->detector.deadline() &&
+                   last->detector.refused_twice() &&
+                   HasMoreOnDisk(*last, topology);
+  if (awaits_return_) deadline_ = last->detector.deadline();
+  if (!absent_since_.has_value() || !trusted || awaits_return_) {
     why_.clear();
   } else if (!down_ || !same) {
     why_ = WhyDown(topology, now);

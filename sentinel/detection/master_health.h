@@ -5,7 +5,9 @@
 // The master is absent when the group has no standing master (topology.h). An
 // absent master counts as down
 //
-//   at once      if the last master is subjectively down;
+//   at once      if the last master is subjectively down. But if its process has
+//                died with records on its disk that no replica has, it gets
+//                down_after to return, as a silent one does;
 //   as soon as   every member has answered since then or is down, if no promise
 //                is unused. The master restarted as a replica, its disk failed,
 //                or the group is new; no failover can be under way;
@@ -33,10 +35,14 @@ class MasterHealth {
   void SetOptions(const Options& options) { options_ = options; }
 
   // Evaluates the master again. `trusted` is false in TILT: then nothing is down.
-  void Update(const Topology& topology, bool trusted, MonoTime now);
+  // `ousted`: an operator wants the last master replaced.
+  void Update(const Topology& topology, bool trusted, MonoTime now,
+              bool ousted = false);
 
   bool down() const { return down_; }
   bool odown() const { return odown_; }
+  // The last master is dead, and has the time to return.
+  bool awaits_return() const { return awaits_return_; }
   // How many sentinels see the master down, this one included.
   int agreeing() const { return agreeing_; }
   // Why the master is down, in words; empty if it is not.
@@ -55,6 +61,7 @@ class MasterHealth {
   std::optional<MonoTime> absent_since_;
   bool down_ = false;
   bool odown_ = false;
+  bool awaits_return_ = false;
   int agreeing_ = 0;
   std::string why_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();

@@ -27,6 +27,9 @@ inline constexpr char kSwitchMaster[] = "+switch-master";
 inline constexpr char kConvertToReplica[] = "+convert-to-replica";
 inline constexpr char kFixReplicaConfig[] = "+fix-replica-config";
 
+// Not in Redis: the dead master gets down_after to return, unless another replica has its records.
+inline constexpr char kWaitMaster[] = "+wait-master";
+
 // Who may take part (not in Redis).
 inline constexpr char kIdentityLost[] = "-identity-lost";
 inline constexpr char kStranger[] = "-stranger";

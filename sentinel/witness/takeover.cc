@@ -69,8 +69,11 @@ void Takeover::Update(bool lost, MonoTime now) {
   const Consent approval = able ? Approval(lost) : Consent::kNone;
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
   // It outlasts what witnesses said before they lost this node.
-  const absl::Duration grace =
+  absl::Duration grace =
       std::max(options_.takeover_after, witness_votes_.validity());
+  // The others may have gone on without it, and get the time that a silent master has.
+  if (approval == Consent::kProvisional)
+    grace = std::max(grace, options_.down_after);
   const bool asked = able && IsAsked(now);
   if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace))
     return;

@@ -6,8 +6,8 @@
 //   the witnesses           they have supported it for that long  this node
 //                           in spite of a newer takeover
 //   the operator            at once                               this node
-//   Options::initial_master no master for the grace period since  as before
-//                           the start
+//   Options::initial_master no master since the start, for the    as before
+//                           grace period and for down_after
 //
 // In the first three the configuration records a recovery, numbered by the time. Every node
 // gives way to the newest, so two sides never give way to each other. A master records it

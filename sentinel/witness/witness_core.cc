@@ -172,7 +172,10 @@ bool WitnessCore::IsPromotable(const Watched& node) const {
 
 NodeId WitnessCore::ChooseSuccessor() const {
   const MemberView* best = nullptr;
+  Position end = last_master_.position;
   for (const auto& [address, node] : list_.nodes()) {
+    if (node.ours && node.view->announced.epoch == last_master_.epoch)
+      end = std::max(end, node.view->announced);
     // It may be the master.
     if (!node.view && !node.detector.Down(now_) && !last_master_.id) return {};
     if (IsPromotable(node) && (best == nullptr || RankOfSuccessor(*node.view) >
@@ -184,8 +187,7 @@ NodeId WitnessCore::ChooseSuccessor() const {
   // a silent one has.
   const bool may_return =
       now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
-  return may_return && best->position < last_master_.position ? NodeId{}
-                                                              : best->id;
+  return may_return && best->position < end ? NodeId{} : best->id;
 }
 
 void WitnessCore::Judge() {

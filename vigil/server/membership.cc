@@ -114,26 +114,11 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
 void Membership::BeforeClose(Node& node) {
   if (!is_private()) access_.BeforeClose(node);
   const MutexLock lock(mutex_);
-  if (!move_ && process_.stopping().stop_requested()) return Leave(node);
   if (!move_ || move_->old != OldData::kSetAside) return;
   if (node.status().keys == 0) {
     move_->old = OldData::kNone;
   } else if (move_->unless_empty) {  // a write was under way
     placement_ = std::exchange(move_, std::nullopt)->unless_empty;
-  }
-}
-
-void Membership::Leave(Node& node) {
-  const NodeStatus status = node.status();
-  node.Close().IgnoreError();  // it is logged
-  for (const ReplicaStatus& replica : status.replicas) {
-    const std::optional<Endpoint> at = Endpoint::Parse(replica.address);
-    if (!at || !replica.linked || !Votes(replica.kind) ||
-        !access_.Ask(*at).ok())
-      continue;
-    placement_->OnLeft(replica.address);
-    return WarnOnce("Cannot remember the successor",
-                    folder_.Save(placement_->state()));
   }
 }
 

@@ -64,7 +64,6 @@ class Membership {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<ServerFacts> Look(const std::string& address);
   std::string TakeClaim();
-  void Leave(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Show(Service& service) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   NodeStatus ShowAndLook(Service& service)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

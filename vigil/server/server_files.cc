@@ -80,8 +80,12 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
     options.sentinel.takeover_after = kGracePeriod;
     options.sentinel.initial_master = placement_state.initial_master();
   }
-  if (monitor_) {
-    const OptionChanges times = TimesOf(*monitor_);
+  // Until a sentinel calls, which a server that starts alone cannot wait for.
+  if (monitor_ || placement_state.down_after != absl::ZeroDuration()) {
+    MonitorConfig remembered;
+    remembered.failover_timeout = options.sentinel.failover_timeout;
+    remembered.down_after = placement_state.down_after;
+    const OptionChanges times = TimesOf(monitor_.value_or(remembered));
     options.sentinel.down_after = *times.down_after;
     options.sentinel.failover_timeout = *times.failover_timeout;
   }

@@ -83,24 +83,13 @@ bool Placement::pending() const {
          (state_.ordered && !state_.master.empty() && !follows_target_);
 }
 
-// Redis would have refused writes for down_after. This group has taken them, and so spends that
-// time at the next start instead, if this server is the only one to return.
-void Placement::OnLeft(const std::string& voter) {
-  if (settings_.strict || settings_.down_after <= kGracePeriod) return;
-  state_.successor = voter;
-  state_.successor_wait = settings_.down_after - kGracePeriod;
-}
-
 Placement::Step Placement::Decide(const ServerFacts& own, Look look,
                                   MonoTime now) {
   const std::string claimed_by = std::exchange(claimed_by_, "");
   // Charts write a new file for each start. To a voter it names only a seed.
   if (std::exchange(starting_, false) && own.SharesVotes())
     state_.ordered = false;
-  if (own.has_master()) {
-    had_master_at_ = now;
-    state_.successor.clear();
-  }
+  if (own.has_master()) had_master_at_ = now;
   strict_ = settings_.strict || own.strict;
   if (!own.is_master() || !own.has_keys) keys_since_ = now;
   state_.established |= now - keys_since_ >= kEstablishedAfter;
@@ -116,11 +105,6 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   }
   if (now - opened_at_ < kGracePeriod && IsSuperseded(own, look))
     return Join(seed_);
-  if (!state_.successor.empty() && state_.master.empty() &&
-      now - opened_at_ >= state_.successor_wait) {
-    state_.successor.clear();
-    return {Step::kReopen};
-  }
   if (!own.has_master()) return ObeyLine(own, look, now);
   // The operator's spelling stays until the master changes.
   if (last_master_.empty()) last_master_ = own.master;
@@ -194,7 +178,6 @@ Placement::Step Placement::Join(const std::string& master) {
   state_.master = master;
   state_.voted = state_.undecided = state_.follows_redis = false;
   state_.established = false;
-  state_.successor.clear();
   last_master_.clear();
   return {Step::kReplace};
 }
@@ -324,7 +307,7 @@ Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
   if (state_.master.empty() || (strict_ && own.HasVoter(own.name))) return {};
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience = own.HasVoter(own.name)
-                                      ? settings_.down_after + 2 * kGracePeriod
+                                      ? state_.down_after + 2 * kGracePeriod
                                       : kGracePeriod;
   const auto master = now - had_master_at_ < patience
                           ? std::nullopt

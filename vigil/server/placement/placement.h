@@ -50,7 +50,6 @@ class Placement {
     std::string replicaof = {};
     // The servers that its files name as its group, the master first. They may be stale.
     std::vector<std::string> hints = {};
-    absl::Duration down_after = {};
   };
 
   struct Step {
@@ -84,10 +83,8 @@ class Placement {
   void OnOrder(const std::string& master, MonoTime now, bool watched = true);
   // The node's event +claimed.
   void OnClaim(const std::string& by);
-  // The process ends, and its node has closed as master. `voter`: the address of one that runs on.
-  void OnLeft(const std::string& voter);
   void OnFileRewritten() { state_.file_master = state_.master; }
-  void SetDownAfter(absl::Duration time) { settings_.down_after = time; }
+  void SetDownAfter(absl::Duration time) { state_.down_after = time; }
 
   // Call it several times a second. REQUIRES: other servers can see pending().
   Step Decide(const ServerFacts& own, Look look, MonoTime now);

@@ -15,11 +15,8 @@ std::string PlacementState::Encode() const {
       Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
       voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no",
       follows_redis ? "\nfollows-redis yes\n" : "\n",
-      established ? "established yes\n" : "",
-      successor.empty()
-          ? ""
-          : absl::StrCat("successor ", Quoted(successor), "\nsuccessor-wait ",
-                         absl::FormatDuration(successor_wait), "\n"));
+      established ? "established yes\n" : "", "down-after ",
+      absl::FormatDuration(down_after), "\n");
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
@@ -45,14 +42,12 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
       state.follows_redis = value == "yes";
     } else if (line.name == "established") {
       state.established = value == "yes";
-    } else if (line.name == "successor") {
-      state.successor = value;
-    } else if (line.name == "successor-wait") {
-      if (!absl::ParseDuration(value, &state.successor_wait))
+    } else if (line.name == "down-after") {
+      if (!absl::ParseDuration(value, &state.down_after))
         return line.Error("no time");
     } else if (line.name == "voted") {
       state.voted = value == "yes";
-    } else {
+    } else if (!line.name.starts_with("successor")) {  // of version 0.2
       return line.Error("unknown; was it written by a newer version?");
     }
   }

@@ -31,10 +31,8 @@ struct PlacementState {
   // It has served keys for long, as master of this group. If it is a wiped member, the
   // application has gone on without the old data.
   bool established = false;
-  // It was master when it was stopped, and this voter ran on. So that one may have newer data,
-  // and gets this long to return.
-  std::string successor = {};
-  absl::Duration successor_wait = {};
+  // Of its node, as the sentinels last told it. Zero: not known.
+  absl::Duration down_after = {};
 
   // Through which its node joins a group; its own address makes it wait. Empty: it founds one.
   std::string seed() const {
@@ -43,8 +41,7 @@ struct PlacementState {
 
   // Who may be master without an election: SentinelOptions::initial_master.
   std::string initial_master() const {
-    if (!master.empty() && !follows_redis) return master;
-    return successor.empty() ? address : successor;
+    return master.empty() || follows_redis ? address : master;
   }
 
   std::string Encode() const;
