@@ -167,6 +167,11 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     if (state.boot != kAllSynced && state.boot != identity.boot) {
       state.formed = false;
     }
+    // To its group it is a wiped member now.
+    if (state.old_copy && !state.expelled) {
+      state.id = NodeId{RandomFromSystem()};
+      state.old_copy = false;
+    }
     DropLostConfigurations(engine.last_index(), state);
     const Configuration& group = state.configurations.At(engine.last_index());
     if (const std::string why =

@@ -109,7 +109,10 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   const bool newest = answered.round > std::max(log.answered, log.outdated);
   log.answered = std::max(log.answered, answered.round);
   if (newest) LearnView(*peer, pong.view, now);
-  if (answered.round == log.answered) peer->profile = pong.profile;
+  if (answered.round == log.answered) {
+    peer->profile = pong.profile;
+    peer->doubts = pong.doubts;
+  }
   // The epochs of another lineage mean nothing here.
   if (pong.failover && topology_.Counts(*peer) && topology_.IsOurs(pong.view))
     LearnFailover(*pong.failover, now);
@@ -170,7 +173,7 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
         event_names::kIdentityLost,
         absl::StrCat(instance.name,
                      " has an old copy of its data_dir, and counts for nothing "
-                     "until it has an empty one"));
+                     "until it has a new identity"));
   } else if (news.identity_lost) {
     outbox_.Announce(
         event_names::kIdentityLost,

@@ -34,21 +34,6 @@ bool IsExpelled(const Question& question, const Topology& topology) {
              : !IsMember(members, question.from, question.id);
 }
 
-// Whether the caller's identity answers at another address. A copy of a member's directory
-// whose pings are refused finds no master to acknowledge to, and no quorum to stand before. A
-// member that has moved waits until its old address is down: one failed ping proves nothing.
-bool IsCopy(const Question& question, const Topology& topology) {
-  const auto* const ping = std::get_if<Ping>(&question.body);
-  const Instance* const original = topology.Find(question.from);
-  if (ping == nullptr || ping->address.empty() || original == nullptr ||
-      original->sdown)
-    return false;
-  const auto& view = original->view;
-  return view ? view->id == question.id && view->address != ping->address
-              : topology.IsRecorded(question.id) &&
-                    original->address != ping->address;
-}
-
 }  // namespace
 
 std::string RequestFilter::Objection(const Question& question) const {
@@ -72,8 +57,6 @@ std::string RequestFilter::Objection(const Question& question) const {
        topology_.Find(question.from) == nullptr)) {
     return "is not another member of this group";
   }
-  if (IsCopy(question, topology_))
-    return "is known at another address (was its data_dir copied?)";
   if (TopicOf(question.body) != Topic::kPing && IsExpelled(question, topology_))
     return "is of the group as it was before a forced recovery";
   if (TopicOf(question.body) != Topic::kPing &&
@@ -84,15 +67,37 @@ std::string RequestFilter::Objection(const Question& question) const {
   return {};
 }
 
+void RequestFilter::Announce(const Question& question,
+                             const std::string& text) {
+  if (announced_.size() < kAnnouncedMax &&
+      announced_.insert(question.from).second)
+    outbox_.Announce(event_names::kStranger, text);
+}
+
 absl::Status RequestFilter::Check(const Question& question) {
   const std::string objection = Objection(question);
   if (objection.empty()) return absl::OkStatus();
   const std::string text = absl::StrCat(question.from, " ", objection);
-  if (announced_.size() < kAnnouncedMax &&
-      announced_.insert(question.from).second) {
-    outbox_.Announce(event_names::kStranger, text);
-  }
+  Announce(question, text);
   return absl::PermissionDeniedError(text);
+}
+
+// A member that has moved is in doubt until its old address is down: one failed ping proves
+// nothing.
+bool RequestFilter::Doubts(const Question& ping) {
+  const std::string& address = std::get<Ping>(ping.body).address;
+  const Instance* const original = topology_.Find(ping.from);
+  if (address.empty() || original == nullptr || original->sdown) return false;
+  const auto& view = original->view;
+  const bool doubts =
+      view ? view->id == ping.id && view->address != address
+           : topology_.IsRecorded(ping.id) && original->address != address;
+  if (doubts) {
+    Announce(ping, absl::StrCat(ping.from, " calls from ", address,
+                                ", and has no vote until ", original->address,
+                                " is down (was its data_dir copied?)"));
+  }
+  return doubts;
 }
 
 }  // namespace vigil::sentinel

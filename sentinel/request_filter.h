@@ -25,8 +25,11 @@ class RequestFilter {
 
   // kPermissionDenied says why the question is refused.
   absl::Status Check(const Question& question);
+  // Whether the caller may be a copy of a member's directory: see Pong::doubts.
+  bool Doubts(const Question& ping);
 
  private:
+  void Announce(const Question& question, const std::string& text);
   std::string Objection(const Question& question) const;
 
   const Options& options_;

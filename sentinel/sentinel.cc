@@ -110,16 +110,7 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
     return outbox_.Add(SendReply{asked.token, std::move(allowed)});
   switch (TopicOf(asked.question.body)) {
     case Topic::kPing:
-      gossip_.OnPing(asked.question, now);
-      HearHandoverRequest(asked.question, now);
-      HearWitness(asked.question, now);
-      return outbox_.Add(SendReply{
-          asked.token,
-          Answer(Pong{*topology_.own().view, election_.voter().epoch(),
-                      health_.opinion(topology_), options_.profile,
-                      gossip_.FailoverAfter(
-                          std::get<Ping>(asked.question.body).reported, now),
-                      arbitration_.LinkDown(now)})});
+      return AnswerPing(asked, now);
     case Topic::kVote:
       return election_.Vote(asked, situation(), now);
     case Topic::kFence:
@@ -127,6 +118,22 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
     case Topic::kReplicaOf:
       return outbox_.Add(PassToMember{asked.token, asked.question});
   }
+}
+
+void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
+  const Question& ping = asked.question;
+  const bool doubts = filter_.Doubts(ping);
+  if (!doubts) {
+    gossip_.OnPing(ping, now);
+    HearHandoverRequest(ping, now);
+    HearWitness(ping, now);
+  }
+  outbox_.Add(SendReply{
+      asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),
+                               health_.opinion(topology_), options_.profile,
+                               gossip_.FailoverAfter(
+                                   std::get<Ping>(ping.body).reported, now),
+                               arbitration_.LinkDown(now), doubts})});
 }
 
 void Sentinel::HearWitness(const Question& ping, MonoTime now) {
@@ -317,10 +324,11 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   const MemberView& own = *topology_.own().view;
   const Epoch& epoch = master->view->epoch;
   const bool follows = own.role == Role::kReplica && own.epoch == epoch &&
-                       own.master == master->name;
+                       own.master == master->name &&
+                       (!own.observer || master->doubts);
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
   const bool refuses =
-      own.old_copy || (own.role == Role::kReplica && !own.healthy);
+      own.expelled || (own.role == Role::kReplica && !own.healthy);
   if (follows || refuses || epoch < own.promise) {
     misdirected_since_.reset();
     return;
@@ -343,13 +351,14 @@ void Sentinel::RepointOwnMember(MonoTime now) {
                  ReplicaOfRequest{.epoch = epoch,
                                   .master_name = master->name,
                                   .master_address = master->view->address,
-                                  .master_id = master->view->id},
+                                  .master_id = master->view->id,
+                                  .observer = master->doubts},
                  options_.failover_timeout);
 }
 
 // For good, so only on the word of a master that has committed the recovery.
 void Sentinel::RetireOwnMember(const Instance& master, MonoTime now) {
-  if (topology_.own().view->old_copy || master.view->commit == 0 ||
+  if (topology_.own().view->expelled || master.view->commit == 0 ||
       now < repoint_due_) {
     return;
   }
@@ -387,7 +396,11 @@ std::string Sentinel::UnavailableReason() const {
         gossip_.seed_failure().empty() ? "" : ": ", gossip_.seed_failure());
   }
   const std::optional<MemberView>& own = topology_.own().view;
-  if (own.has_value() && own->old_copy) return replication::kOldCopyAdvice;
+  if (own.has_value() && own->old_copy)
+    return replication::OldCopyAdvice(own->expelled);
+  if (topology_.in_doubt())
+    return "this node has no vote until its former address is down, because it "
+           "may be a copy";
   if (!topology_.joins() && !IsMember(members, options_.name, options_.id)) {
     return absl::StrCat(quorum_loss_.WaitsFor(), "the group knows '",
                         options_.name,

@@ -85,6 +85,7 @@ class Sentinel {
   void Handle(const FailoverAsked& asked, MonoTime now) {
     calls_.Add(asked, now);
   }
+  void AnswerPing(const QuestionAsked& asked, MonoTime now);
   void HearWitness(const Question& ping, MonoTime now);
   void HearHandoverRequest(const Question& ping, MonoTime now);
 

@@ -154,7 +154,7 @@ struct Options {
   // This node gets a vote when it has joined. It may be opened with its data_dir at
   // another address, and finds the others through `join`, where a host name stands for all
   // its addresses. The price: a copy of a data_dir is recognized only while the original
-  // answers, so never run one. Leave it out on a read replica.
+  // answers, and only follows until then. Leave it out on a read replica.
   std::optional<AutopilotOptions> autopilot = {};
 
   // What this node publishes about itself, such as its zone or its other
@@ -181,7 +181,7 @@ struct Options {
   //
   // Never put back an older copy of a node's directory: the node would pretend
   // to have the writes that it has acknowledged since. Give it an empty one.
-  // (If the master notices, the node counts for nothing until you do.)
+  // (If the master notices, the node follows without a vote until it is opened again.)
   std::string data_dir = {};
 
   // Certificates and a shared secret. Without them, anyone who reaches the port

@@ -446,6 +446,12 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // (SentinelOptions::takeover_after). The warning says that this node asks for the other one.
   std::string failover_mode = {};
   std::string failover_mode_warning = {};
+  // It has all that it has acknowledged, and its identity is not in doubt. After a power cut a
+  // member counts for a failover only when this is true again.
+  bool formed = false;
+  // Its identity counts no more: its data_dir is an old copy, or its group was recovered without
+  // it. `unavailable_reason` says what to do.
+  bool retired = false;
 };
 
 }  // namespace vigil

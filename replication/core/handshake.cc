@@ -91,8 +91,7 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
         .promise = mine.promise,
         .why = absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
                             " and had acknowledged ", facts.acknowledged,
-                            ": an old copy of its data_dir was put back; give "
-                            "it an empty one"),
+                            ": an old copy of its data_dir was put back"),
         .old_copy = true};
   }
   const uint64_t common = CommonIndex(hello.history, hello.position.index,

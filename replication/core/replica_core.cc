@@ -34,7 +34,7 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
       nonce_(nonce),
       state_(state),
       upstream_(options_, nonce),
-      refusal_(state.old_copy ? kOldCopyAdvice : "") {}
+      refusal_(state.expelled ? OldCopyAdvice(true) : "") {}
 
 // --- The connection
 
@@ -77,13 +77,14 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .group = state_.group,
               .name = state_.name,
               .address = options_.address,
-              .id = state_.id,
+              .id = observer() ? NodeId{nonce_} : state_.id,
               .lineage = state_.lineage,
               .epoch = epoch(),
               .position = state_.history.PositionAt(last),
               .history = state_.history,
               .nonce = nonce_,
-              .formed = state_.formed,
+              // Under its new identity an observer has acknowledged nothing.
+              .formed = state_.formed || observer(),
               .no_rewind = rewind_failed_,
               // Only the master can resume its full sync.
               .chained = !resync_ && MayChain(last, now),
@@ -163,7 +164,7 @@ void ReplicaCore::OnMessage(MessageReceived& event,
     OnWelcome(*welcome, progress, now, actions);
   } else if (auto* refused = std::get_if<Refused>(message)) {
     OnLinkClosed(absl::StrCat("refused: ", refused->why), now, actions);
-    if (refused->old_copy) RetireAsOldCopy(actions);
+    if (refused->old_copy) Retire(/*expelled=*/false, actions);
     refusal_ = std::move(refused->why);
   } else if (auto* entries = std::get_if<Entries>(message)) {
     if (!awaits_entries) return Abort("entries out of order", now, actions);
@@ -179,14 +180,15 @@ void ReplicaCore::OnMessage(MessageReceived& event,
 
 // For good: the next master could not tell, because it has not seen this member's
 // acknowledgements.
-void ReplicaCore::RetireAsOldCopy(Actions& actions) {
-  Stop("an old copy", actions);
-  refusal_ = kOldCopyAdvice;
+void ReplicaCore::Retire(bool expelled, Actions& actions) {
+  if (expelled) Stop("expelled", actions);
+  refusal_ = OldCopyAdvice(expelled);
+  state_.expelled = expelled;
   state_.old_copy = true;
   state_.formed = false;
   actions.push_back(Persist{state_});
   actions.push_back(
-      Report{.warning = true, .about_role = true, .line = kOldCopyAdvice});
+      Report{.warning = true, .about_role = true, .line = refusal_});
 }
 
 bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
@@ -274,6 +276,7 @@ void ReplicaCore::OnApplyFailed(std::string_view why, MonoTime now,
 }
 
 void ReplicaCore::CommitResync(Actions& actions) {
+  state_.formed |= !observer();
   resync_->Commit(state_, actions);
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", upstream_.master().name,
@@ -355,7 +358,8 @@ void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
 
 void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now,
                               Actions& actions) {
-  if (linked() && !state_.formed && progress.held >= stream_.formed_at) {
+  const bool counts = linked() && !observer();
+  if (counts && !state_.formed && progress.held >= stream_.formed_at) {
     state_.formed = true;
     actions.push_back(Persist{state_});
   }
@@ -364,7 +368,7 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now,
                             {.epoch = epoch(),
                              .held = progress.held,
                              .durable = progress.durable,
-                             .formed = state_.formed && linked(),
+                             .formed = state_.formed && counts,
                              .round = stream_.round,
                              .read = stream_.read,
                              .seen = stream_.seen}});

@@ -63,8 +63,8 @@ class ReplicaCore {
               Actions& actions, bool handed_over = false);
   // Follows nobody. Drops an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
-  // Follows nobody ever again (MemberState::old_copy).
-  void RetireAsOldCopy(Actions& actions);
+  // See MemberState::old_copy and MemberState::expelled.
+  void Retire(bool expelled, Actions& actions);
 
   // `progress` is the state of the log before the message.
   void OnMessage(MessageReceived& event, const LogProgressed& progress,
@@ -92,6 +92,8 @@ class ReplicaCore {
 
   const MasterInfo& master() const { return upstream_.master(); }
   bool following() const { return static_cast<bool>(epoch()); }
+  // It follows under an identity that lasts for this start only, and that nobody counts.
+  bool observer() const { return master().observer || state_.old_copy; }
   // The stream is up, and this node acknowledges what it holds.
   bool linked() const { return phase_ == Phase::kStreaming; }
   // A full sync or a rewind is under way.

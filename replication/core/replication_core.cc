@@ -109,7 +109,10 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .listed = options_.listed,
       .leap = state_.history.last_leap(),
       .announced = announced_end_,
-      .witnessed = master_ && master_->witnessed()};
+      .witnessed = master_ && master_->witnessed(),
+      .expelled = state_.expelled,
+      .observer = replica_.master().observer,
+      .master_address = replica_.master().address};
 }
 
 // The newest configuration of a master is in its log, or will be before the
@@ -229,13 +232,13 @@ void ReplicationCore::On(const PromoteAsked& event, MonoTime now) {
 
 void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   const ReplicaOfRequest& request = event.request;
-  if (request.expelled && healthy_ && !state_.old_copy) {
+  if (request.expelled && healthy_ && !state_.expelled) {
     StepDown("the group was recovered without it");
-    replica_.RetireAsOldCopy(actions_);
+    replica_.Retire(/*expelled=*/true, actions_);
   }
   const bool own_epoch = master_ && epoch() == request.epoch;
   if (!request.epoch || request.epoch < state_.promise || own_epoch ||
-      !healthy_ || state_.old_copy || request.master_id == state_.id) {
+      !healthy_ || state_.expelled || request.master_id == state_.id) {
     actions_.push_back(AnswerReplicaOf{event.token, false});
     return;
   }
@@ -243,7 +246,8 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   replica_.Follow({.epoch = request.epoch,
                    .name = request.master_name,
                    .address = request.master_address,
-                   .id = request.master_id},
+                   .id = request.master_id,
+                   .observer = request.observer},
                   log_.last, now, actions_, std::exchange(handed_over_, false));
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }

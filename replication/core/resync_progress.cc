@@ -99,7 +99,6 @@ void ResyncProgress::Commit(MemberState& state, Actions& actions) const {
   } else {
     state.configurations = welcome_.configurations;
   }
-  state.formed = true;
   actions.push_back(CommitStaging{link_, state});
 }
 

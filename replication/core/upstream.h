@@ -27,6 +27,7 @@ struct MasterInfo {
   std::string name;
   std::string address;
   NodeId id;
+  bool observer = false;  // see ReplicaOfRequest
   friend bool operator==(const MasterInfo&, const MasterInfo&) = default;
 };
 

@@ -64,15 +64,24 @@ struct MemberView {
   Epoch leap = {};                  // History::last_leap
   Position announced =
       {};  // the furthest end of the log that a master has told it of
-  bool witnessed =
-      false;  // a master: see PromoteRequest. Only its own sentinel learns it
+
+  // Only its own sentinel learns these.
+  bool witnessed = false;  // a master: see PromoteRequest
+  bool expelled = false;   // see MemberState
+  // A replica: as in the ReplicaOfRequest that it obeys.
+  bool observer = false;
+  std::string master_address = {};
 };
 
 // What a node with MemberView::old_copy says of itself.
-inline constexpr char kOldCopyAdvice[] =
-    "either an old copy of this node's data_dir was put back, or its group was "
-    "recovered without it. It counts for nothing until it is opened with an "
-    "empty data_dir";
+inline const char* OldCopyAdvice(bool expelled) {
+  return expelled
+             ? "the group was recovered without this node, which may have "
+               "writes that the group lacks. It keeps its data, and stays out. "
+               "To have it join again, rename its data_dir"
+             : "an old copy of this node's data_dir was put back. It follows "
+               "the master, but has no vote until it is opened again";
+}
 
 struct FenceRequest {
   Epoch epoch;
@@ -141,9 +150,12 @@ struct ReplicaOfRequest {
   std::string master_name;
   std::string master_address;
   NodeId master_id;
-  // That master's group was recovered without this member, which retires like an
-  // old copy instead of following. Never sent: only its own sentinel says so.
+
+  // Never sent: only its own sentinel says these.
+  // That master's group was recovered without this member, which retires instead of following.
   bool expelled = false;
+  // Its identity is in doubt. So it follows under another one, and acknowledges nothing.
+  bool observer = false;
 };
 
 struct ReplicaOfReply {

@@ -39,6 +39,8 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
     state.formed = value == "1";
   } else if (word == "old_copy") {
     state.old_copy = value == "1";
+  } else if (word == "expelled") {
+    state.expelled = value == "1";
   } else if (word == "promise") {
     const auto epoch = ParseEpoch(value);
     if (!epoch) return false;
@@ -64,6 +66,7 @@ std::string EncodeMemberState(const MemberState& state) {
   absl::StrAppend(&text, "\npromise ", ToString(state.promise));
   absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
   if (state.old_copy) text += "\nold_copy 1";
+  if (state.expelled) text += "\nexpelled 1";
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
     absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",

@@ -37,8 +37,12 @@ struct MemberState {
   bool formed = false;
   // A master has found that the member lacks records which it has acknowledged,
   // although it took itself for formed. It may have forgotten promises and votes
-  // as well, so its identity counts for nothing from then on (protocol.md).
+  // as well, so its identity counts for nothing from then on (protocol.md). It follows
+  // as an observer, and gets a new identity at its next start.
   bool old_copy = false;
+  // Its group was recovered without it. It is an old copy, but does not follow: its data may
+  // be the only ones with writes of a quorum.
+  bool expelled = false;
   // The boot of the machine during which unsynced data may have been written;
   // "-" if everything is synced (after a clean close, or because every write
   // is).

@@ -31,6 +31,7 @@
 #ifndef VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
 #define VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -97,6 +98,7 @@ struct Instance {
   Profile profile = {};
 
   bool rival = false;
+  bool doubts = false;  // as in its last pong
 
   bool reachable() const {
     return view.has_value() && (own || !sdown) && !rival;
@@ -138,6 +140,13 @@ class Topology {
   bool seeking() const {
     return configuration_.version == 0 && configuration_.members.empty() &&
            !options_.join.empty();
+  }
+  // A peer takes this node for a copy of a member that still runs. It must not stand then: it
+  // would vouch for writes that only the original has.
+  bool in_doubt() const {
+    return std::ranges::any_of(instances_, [](const Instance& peer) {
+      return peer.reachable() && peer.doubts;
+    });
   }
   // This node is a newcomer: the configuration does not name it.
   bool joins() const;

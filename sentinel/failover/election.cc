@@ -91,6 +91,7 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
   MonoTime from = not_before_;
   const bool has_waited =
       situation.unclean != nullptr && situation.unclean->is_solo();
+  if (topology_.in_doubt() && !has_waited) return false;
   if (topology_.PromiseIsUnused() && promise_.leader != options_.id &&
       !has_waited) {
     from = std::max(from, promise_since_ + options_.down_after);

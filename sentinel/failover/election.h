@@ -12,7 +12,7 @@
 //                                                 won       (Failover begins)
 //
 // An attempt is not allowed
-//   - in TILT, and during the back-off;
+//   - in TILT, during the back-off, and while this node may be a copy;
 //   - just after a vote or pre-vote for another candidate, which must get its
 //     chance;
 //   - for down_after after a promise that no master has used yet, because the

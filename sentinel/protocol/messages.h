@@ -75,6 +75,8 @@ struct Pong {
   std::optional<PastFailover> failover = {};  // if newer than the caller's
   // Redis' master_link_down_since_seconds. nullopt: a witness goes by what it has seen itself.
   std::optional<absl::Duration> link_down = {};
+  // The caller's identity may still answer at another address. Its ping was ignored.
+  bool doubts = false;
 };
 
 struct VoteRequest {

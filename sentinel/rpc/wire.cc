@@ -227,7 +227,8 @@ VIGIL_PROTO_FIELDS(v1::Pong, F(view), F(epoch), F(opinion),
                    AS(labels, profile.labels, ReadLabels),
 
                    F(failover),
-                   AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>))
+                   AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>),
+                   F(doubts))
 VIGIL_PROTO_FIELDS(v1::VoteReply, F(granted), F(epoch), F(voter), F(refusal))
 VIGIL_PROTO_FIELDS(v1::Answer, ONE_OF(pong, value, Pong),
                    ONE_OF(vote, value, VoteReply),

@@ -26,7 +26,7 @@ Epoch Takeover::NewestRecovery() const {
 bool Takeover::IsInitialMaster() const {
   const auto may_have_more = [&](const Instance& node) {
     // One that refuses this node, because of its secret perhaps, is alive.
-    if (!node.refusal.empty()) return true;
+    if (!node.refusal.empty() || (node.reachable() && node.doubts)) return true;
     return node.reachable() && node.view->position > own().position &&
            topology_.IsOurs(*node.view);
   };

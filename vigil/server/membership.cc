@@ -1,5 +1,6 @@
 #include "vigil/server/membership.h"
 
+#include <cstdio>
 #include <functional>
 #include <utility>
 
@@ -35,8 +36,15 @@ absl::Status Membership::Place(const Config& config) {
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
   const PlacementState placement_state =
       files_.PlacementStateNow(saved.value_or(PlacementState{}));
-  placement_.emplace(placement_state,
-                     files_.SettingsFor(placement_state, stores));
+  Placement::Settings settings = files_.SettingsFor(placement_state, stores);
+  if (saved.ok() && saved->address != placement_state.address) {
+    settings.moved_from = saved->address;
+    settings.new_name =
+        NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address));
+    // It may be a copy, which must not log in with a password that its file lacks.
+    std::remove(folder_.secret_file().c_str());
+  }
+  placement_.emplace(placement_state, std::move(settings));
 
   if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
   if (placement_->state().undecided)

@@ -256,6 +256,8 @@ void VisitGroup(auto& s, auto&& row) {
   row("role", s.role);
   row("loading", s.loading);
   row("chained", s.chained);
+  row("formed", s.formed);
+  row("retired", s.retired);
   row("refusal", s.refusal);
   row("replicas", s.replicas);
   row("lineage", s.lineage);

@@ -305,9 +305,9 @@ absl::Status NodeParts::OpenReplicator() {
        .members = ToConfiguration(options),
        .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
   if (!state.ok()) return state.status();
-  if (state->old_copy) {
+  if (state->expelled) {
     LogMessage(callbacks.logger, LogSeverity::kWarning,
-               replication::kOldCopyAdvice);
+               replication::OldCopyAdvice(true));
   }
   restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());

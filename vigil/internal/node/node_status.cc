@@ -194,6 +194,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   to.memory.policy = NameOf(options->eviction_policy());
+  to.formed = from.view.formed && !from.view.observer;
+  to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";
   parts.policy->Report(to);
   to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();

@@ -94,6 +94,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (!own.is_master() || !own.has_keys) keys_since_ = now;
   state_.established |= now - keys_since_ >= kEstablishedAfter;
   if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
+  if (const auto step = DecideAboutCopy(own, look)) return *step;
   if (const auto step = DecideAboutRedis(own, look)) return *step;
   if (state_.ordered && state_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
@@ -111,6 +112,28 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (own.master != last_master_ || own.is_master() != state_.master.empty())
     NoteMaster(own);
   return {};
+}
+
+// nullopt: its node may keep its identity.
+std::optional<Placement::Step> Placement::DecideAboutCopy(
+    const ServerFacts& own, Look look) {
+  if (own.retired && !state_.ordered) {
+    for (const MemberStatus& member : own.members) {
+      const auto master = MasterBehind(look(member.address), look);
+      if (master && master->lineage == own.lineage)
+        return Join(master->address);
+    }
+  }
+  if (settings_.moved_from.empty()) return std::nullopt;
+  const auto original = look(std::exchange(settings_.moved_from, ""));
+  if (!original || original->name != own.name ||
+      original->lineage != own.lineage)
+    return std::nullopt;
+  // The directory never overrules the file.
+  state_.name = settings_.new_name;
+  state_.ordered = false;
+  const Step join = Join(settings_.replicaof);
+  return settings_.replicaof.empty() ? Step{Step::kFork} : join;
 }
 
 bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,

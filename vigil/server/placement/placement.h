@@ -10,7 +10,8 @@
 //     └─────────────────────────────────▶ │ another group │ ◀─▶ join
 //                                         └───────────────┘
 //
-// A server with data leaves its group for three reasons only:
+// A server with data leaves its group for four reasons only:
+//   a copy      its directory is a copy of that of a server which runs, or its node has retired
 //   an order    REPLICAOF, or an edit of that line in its file
 //   a claim     it has lost its disk or has forked, and its former group has found it
 //   its line    it has long been without a master, and the server of its replicaof has one;
@@ -50,6 +51,9 @@ class Placement {
     std::string replicaof = {};
     // The servers that its files name as its group, the master first. They may be stale.
     std::vector<std::string> hints = {};
+    // Its address at the last start, if that was another; and the name of a new node here.
+    std::string moved_from = {};
+    std::string new_name = {};
   };
 
   struct Step {
@@ -105,6 +109,7 @@ class Placement {
   Step Refuse(std::string why);
   void NoteMaster(const ServerFacts& own);
   std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
+  std::optional<Step> DecideAboutCopy(const ServerFacts& own, Look look);
   bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
                 MonoTime now) const;
   bool IsSuperseded(const ServerFacts& own, Look look) const;

@@ -20,6 +20,7 @@ ServerFacts ServerFacts::Of(const NodeStatus& status,
           .members_version = status.members_version,
           .source = followed,
           .has_keys = status.keys != 0,
+          .retired = status.retired,
           .strict = status.failover_mode == "strict"};
 }
 

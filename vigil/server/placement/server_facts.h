@@ -26,7 +26,8 @@ struct ServerFacts {
   // Known only of this server: the real Redis that its group follows, and more.
   std::string source = {};
   bool has_keys = false;
-  bool strict = false;  // the mode of its group
+  bool retired = false;  // see NodeStatus
+  bool strict = false;   // the mode of its group
   // Known only of the others.
   bool established = false;  // see PlacementState
   absl::Duration uptime = {};
