@@ -13,7 +13,7 @@ using replication::Role;
 
 void Gossip::SendPings(const Opinion& opinion,
                        const std::optional<HandoverRequest>& handover,
-                       MonoTime now) {
+                       const std::string& claimed_by, MonoTime now) {
   if (std::exchange(last_sent_, opinion) != opinion) topology_.PingNow(now);
   const std::string address = options_.members_move ? options_.address : "";
   for (Instance& peer : topology_.instances()) {
@@ -28,7 +28,8 @@ void Gossip::SendPings(const Opinion& opinion,
                         .handover = handover,
                         .reported = last_failover_.report.epoch,
                         .founders = topology_.founders(),
-                        .address = address},
+                        .address = address,
+                        .claimed_by = claimed_by},
                    options_.ping_timeout());
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),

@@ -34,7 +34,8 @@ class Gossip {
 
   // Sends the pings that are due; all, if `opinion` has changed.
   void SendPings(const Opinion& opinion,
-                 const std::optional<HandoverRequest>& handover, MonoTime now);
+                 const std::optional<HandoverRequest>& handover,
+                 const std::string& claimed_by, MonoTime now);
   // Learns from a question whose body is a Ping. The caller answers it.
   void OnPing(const Question& question, MonoTime now);
   // The outcomes of this sentinel's pings.

@@ -71,7 +71,8 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
   Act(now);
   gossip_.SendPings(
       health_.opinion(topology_),
-      calls_.request() ? calls_.request() : arbitration_.Handover(now), now);
+      calls_.request() ? calls_.request() : arbitration_.Handover(now),
+      arbitration_.ClaimedBy(now), now);
   wake_ = NextWake(now);
   tilt_.Arm(wake_);
   return outbox_.Take();

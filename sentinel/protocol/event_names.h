@@ -36,7 +36,7 @@ inline constexpr char kStranger[] = "-stranger";
 inline constexpr char kUnwelcome[] = "-unwelcome";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
 inline constexpr char kExpelled[] = "-expelled";
-// This node was wiped or forked, and founded a group. The text is an address in its former group.
+// A node of this group was wiped or forked, and founded it. The text is an address in the older group.
 inline constexpr char kClaimed[] = "+claimed";
 // This master has made itself the only member.
 inline constexpr char kTakeover[] = "+takeover";

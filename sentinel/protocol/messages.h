@@ -65,6 +65,8 @@ struct Ping {
   std::vector<replication::Member> founders = {};
   std::string address = {};  // the caller's, if it may have moved
   std::optional<WitnessVote> witness_vote = {};  // if the caller is a witness
+  // An address in an older group that has a node of the callee's group among its members.
+  std::string claimed_by = {};
 };
 
 struct Pong {

@@ -13,13 +13,21 @@ using replication::Role;
 void Arbitration::OnPing(const Question& question, MonoTime now) {
   const Ping& ping = std::get<Ping>(question.body);
   // Only a node that has always been alone believes a single caller. It calls nobody
-  // itself, so two groups cannot claim each other.
+  // itself, so two groups cannot claim each other. Among strict groups their age decides.
   const replication::Configuration& members = own().configuration;
-  if (ping.introduction && question.to == options_.name &&
-      members.version == 1 && members.size() == 1 &&
-      CanGoOn(*ping.introduction))
-    NoticeClaim(*ping.introduction, now);
-  if (!ping.witness_vote || ping.witness_vote->addressee != options_.id) return;
+  const bool is_strict = members.Is(replication::Mode::kStrict);
+  if (const auto& by = ping.introduction;
+      by && question.to == options_.name &&
+      (members.version == 1 && members.size() == 1
+           ? CanGoOn(*by)
+           : is_strict && IsOlder(by->configuration, members)))
+    NoticeClaim(*by, now);
+  const bool is_witness =
+      ping.witness_vote && ping.witness_vote->addressee == options_.id;
+  if (is_strict && !ping.claimed_by.empty() &&
+      (is_witness || members.Names(question.id)))
+    Announce(ping.claimed_by, /*passes_on=*/is_witness, now);
+  if (!is_witness) return;
   witness_votes_.Hear(question.id, *ping.witness_vote, now);
   Update(now);
   if (const MemberView* named = witness_votes_.Master())
@@ -38,11 +46,16 @@ void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
   const bool is_fork =
       !topology_.IsOurs(by) && own().configuration.size() == 1 &&
       by.configuration.recovery == own().configuration.recovery;
-  if (!own().lineage || !by.lineage ||
-      (by.lineage == own().lineage && !is_fork) || now < claim_again_at_)
-    return;
+  if (own().lineage && by.lineage && (by.lineage != own().lineage || is_fork))
+    Announce(by.address, /*passes_on=*/true, now);
+}
+
+void Arbitration::Announce(const std::string& by, bool passes_on,
+                           MonoTime now) {
+  if (now < claim_again_at_) return;
   claim_again_at_ = now + absl::Seconds(5);
-  outbox_.Announce(event_names::kClaimed, by.address);
+  claimed_by_ = passes_on ? by : "";
+  outbox_.Announce(event_names::kClaimed, by);
 }
 
 void Arbitration::LearnMaster(const MemberView& master) {

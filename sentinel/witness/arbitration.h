@@ -39,6 +39,10 @@ class Arbitration {
   std::optional<absl::Duration> LinkDown(MonoTime now) const;
   // For the pings to the master.
   std::optional<HandoverRequest> Handover(MonoTime now) const;
+  // For Ping::claimed_by: the other members must not go on without this one.
+  std::string ClaimedBy(MonoTime now) const {
+    return now < claim_again_at_ ? claimed_by_ : "";
+  }
 
  private:
   const replication::MemberView& own() const { return *topology_.own().view; }
@@ -47,6 +51,7 @@ class Arbitration {
   bool IsNamedMaster(const Instance& node) const;
   bool CanGoOn(const replication::MemberView& member) const;
   void NoticeClaim(const replication::MemberView& by, MonoTime now);
+  void Announce(const std::string& by, bool passes_on, MonoTime now);
 
   const Options& options_;
   Topology& topology_;
@@ -59,6 +64,7 @@ class Arbitration {
   std::optional<bool> died_in_reach_;
   std::optional<MonoTime> linked_at_;  // the last time, since the start
   Epoch told_watched_;                 // in which the own member was
+  std::string claimed_by_;
   MonoTime claim_again_at_{INT64_MIN};
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace vigil::sentinel {
 
@@ -45,14 +46,33 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   if (alone && node.view->address == group_.address) return true;
   const bool has_master =
       node.view->role == replication::Role::kMaster || node.view->linked;
-  if (alone && has_master &&
-      std::ranges::count(theirs.everybody(), group_.name, &Member::name) > 0)
+  const auto is_theirs = [&](const Member& member) {
+    return std::ranges::count(theirs.everybody(), member.name, &Member::name) >
+           0;
+  };
+  const bool is_strict = configuration().Is(replication::Mode::kStrict);
+  if (has_master &&
+      (alone || (is_strict && IsOlder(theirs, configuration()))) &&
+      std::ranges::any_of(configuration().members, is_theirs))
     return true;
   const bool all_have_left = std::ranges::none_of(
       nodes_, [](const auto& each) { return each.second.ours; });
-  return (&node == &first || node.IsKnown()) &&
-         (all_have_left ||
-          now - group_heard_at_ > std::max(kGrace, options_.down_after));
+  // A strict group that is silent may only be cut off.
+  const bool is_gone = !is_strict && now - group_heard_at_ >
+                                         std::max(kGrace, options_.down_after);
+  return (&node == &first || node.IsKnown()) && (all_have_left || is_gone);
+}
+
+std::string WatchList::ClaimOn(const Watched& node) const {
+  if (node.ours || !node.IsKnown() ||
+      !configuration().Is(replication::Mode::kStrict) ||
+      !IsOlder(configuration(), node.view->configuration))
+    return {};
+  const auto newest =
+      std::ranges::max_element(nodes_, {}, [](const auto& each) {
+        return std::pair(each.second.ours, each.second.answered);
+      });
+  return newest->second.ours ? newest->first : "";
 }
 
 bool WatchList::OnAnswer(const std::string& address, MonoTime now) {

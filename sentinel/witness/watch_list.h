@@ -43,6 +43,9 @@ class WatchList {
   // The view of the node at `address` is new. Returns whether the group is another from now on.
   bool OnAnswer(const std::string& address, MonoTime now);
 
+  // For Ping::claimed_by, if `node` has left a strict group for a younger one. Else empty.
+  std::string ClaimOn(const Watched& node) const;
+
   std::map<std::string, Watched>& nodes() { return nodes_; }
   const std::map<std::string, Watched>& nodes() const { return nodes_; }
   // The newest that the group has shown.

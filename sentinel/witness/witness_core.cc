@@ -226,7 +226,8 @@ std::vector<Ask> WitnessCore::SendPings() {
     if (now_ >= node.due) {
       node.sent_at = now_;
       node.due = now_ + options_.ping_period();
-      Ping ping{.opinion = {}, .reported = epoch_};
+      Ping ping{
+          .opinion = {}, .reported = epoch_, .claimed_by = list_.ClaimOn(node)};
       if (node.IsKnown()) ping.witness_vote = witness_vote_;
       if (node.ours) {
         ping.epoch = epoch_;

@@ -49,8 +49,12 @@ absl::Status Membership::Place(const Config& config) {
   if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
   if (placement_->state().undecided)
     process_.Notice(
-        "This server has no data. It waits up to five seconds for the other "
-        "servers that its files name");
+        std::string(
+            "This server has no data. It waits for the other servers that its "
+            "files name") +
+        (placement_->strict()
+             ? ". If they are gone for good, send it REPLICAOF NO ONE"
+             : ", for up to five seconds"));
   return absl::OkStatus();
 }
 
@@ -179,20 +183,24 @@ std::optional<NodeStatus> Membership::Review(Service& service) {
   placement_->SetDownAfter(node.admin().GetOptions().sentinel.down_after);
   const Placement before = *placement_;
   const std::string claimed_by = TakeClaim();
-  // What it has promised that no failover loses, only an operator may give up.
-  const bool must_be_empty = !claimed_by.empty() && !before.state().ordered &&
-                             IsQuorum(service.options()->ack);
-  if (must_be_empty && node.status().keys != 0) {
-    WarnOnce("This server does not rejoin its former group",
-             absl::FailedPreconditionError(
-                 "it has acknowledged quorum writes while it was apart. Copy "
-                 "the keys that you need, and send it FLUSHALL"));
-  } else {
-    placement_->OnClaim(claimed_by);
-  }
+  const bool must_be_empty =
+      !claimed_by.empty() && !before.state().ordered && before.strict();
+  placement_->OnClaim(claimed_by);
   NodeStatus status = ShowAndLook(service);
   WarnOnce("Cannot obey replicaof", Advance(service, status, before));
   if (move_ && must_be_empty) move_->unless_empty = before;
+  const std::string& older = placement_->state().superseded_by;
+  WarnOnce(
+      "This server takes no writes",
+      older.empty()
+          ? absl::OkStatus()
+          : absl::FailedPreconditionError(
+                "its group was founded while an older one of the same "
+                "name, which has " +
+                older +
+                ", was out of reach. Copy the keys that you need, and send "
+                "each server of this group REPLICAOF with that address. "
+                "Or stop the older group, and send REPLICAOF NO ONE"));
   return status;
 }
 

@@ -35,15 +35,19 @@ void Placement::Begin(Look look) {
 }
 
 Placement::Step Placement::FoundOrJoin(Look look, absl::Duration waited) {
-  bool is_first =
+  const bool is_first =
       settings_.hints.empty() || settings_.hints.front() == state_.address;
+  bool all_answer = true;
   for (const std::string& hint : settings_.hints) {
     if (hint == state_.address) continue;
     const std::optional<ServerFacts> other = look(hint);
-    is_first &= other.has_value();
+    all_answer &= other.has_value();
     if (other && IsHintedGroup(hint, *other)) return Join(hint);
   }
-  return is_first || waited >= kGracePeriod ? Join("") : Step{};
+  // A server that does not answer may have the group's data.
+  const bool founds = waited >= kGracePeriod ? all_answer || !settings_.strict
+                                             : all_answer && is_first;
+  return founds ? Join("") : Step{};
 }
 
 // One stale address may be a stranger's by now.
@@ -70,6 +74,7 @@ void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
     ordered_at_ = apart_since_ = now;
   state_.master = master;
   state_.ordered = true;
+  if (master.empty()) state_.superseded_by.clear();
   starting_ = follows_target_ = lost_master_ = false;
   claimed_by_.clear();
 }
@@ -79,7 +84,8 @@ void Placement::OnClaim(const std::string& by) {
 }
 
 bool Placement::pending() const {
-  return !claimed_by_.empty() ||
+  return (!claimed_by_.empty() && !keeps_keys_) ||
+         !state_.superseded_by.empty() ||
          (state_.ordered && !state_.master.empty() && !follows_target_);
 }
 
@@ -100,10 +106,10 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (own.lineage.empty()) return Seek(own, look, now);
   state_.voted |= own.SharesVotes();
   if (state_.ordered) return ObeyOrder(own, look, now);
-  if (!claimed_by.empty()) {
-    const std::optional<ServerFacts> other = look(claimed_by);
-    if (other && YieldsTo(own, *other, now)) return Join(claimed_by);
-  }
+  if (now >= suspected_until_) suspected_until_.reset();
+  if (!claimed_by.empty() && ObeysClaim(own, claimed_by, look, now))
+    return Join(claimed_by);
+  keeps_keys_ = strict_ && own.has_keys;
   if (now - opened_at_ < kGracePeriod && IsSuperseded(own, look))
     return Join(seed_);
   if (!own.has_master()) return ObeyLine(own, look, now);
@@ -134,6 +140,20 @@ std::optional<Placement::Step> Placement::DecideAboutCopy(
   state_.ordered = false;
   const Step join = Join(settings_.replicaof);
   return settings_.replicaof.empty() ? Step{Step::kFork} : join;
+}
+
+bool Placement::ObeysClaim(const ServerFacts& own, const std::string& by,
+                           Look look, MonoTime now) {
+  const std::optional<ServerFacts> other = look(by);
+  // What it has promised that no failover loses, only an operator may give up.
+  if (strict_ && (own.has_keys || keeps_keys_)) {
+    if (own.has_keys && other && other->has_master() && !other->pending &&
+        !other->lineage.empty() && other->lineage != own.lineage)
+      state_.superseded_by = by;
+    return false;
+  }
+  if (strict_ && !other) suspected_until_ = now + 2 * kGracePeriod;
+  return other && YieldsTo(own, *other, now);
 }
 
 bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
@@ -200,7 +220,9 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
 Placement::Step Placement::Join(const std::string& master) {
   state_.master = master;
   state_.voted = state_.undecided = state_.follows_redis = false;
-  state_.established = false;
+  state_.established = keeps_keys_ = false;
+  state_.superseded_by.clear();
+  suspected_until_.reset();
   last_master_.clear();
   return {Step::kReplace};
 }
@@ -318,7 +340,8 @@ Placement::Step Placement::Approach(const ServerFacts& own,
   const bool was_left_out = is_kin && !own.has_master() &&
                             !master.Lists(own.name) &&
                             master.members_version > own.members_version;
-  if (strict_ && own.SharesVotes() && !was_left_out)
+  if (strict_ && own.SharesVotes() && !was_left_out &&
+      state_.superseded_by.empty())
     return Refuse(
         "this server votes in another group; remove it there first, with "
         "vigil-cli member remove");
@@ -327,7 +350,9 @@ Placement::Step Placement::Approach(const ServerFacts& own,
 
 Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
                                     MonoTime now) {
-  if (state_.master.empty() || (strict_ && own.HasVoter(own.name))) return {};
+  if (state_.master.empty() ||
+      (strict_ && own.HasVoter(own.name) && own.has_keys))
+    return {};
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience = own.HasVoter(own.name)
                                       ? state_.down_after + 2 * kGracePeriod

@@ -17,6 +17,8 @@
 //   its line    it has long been without a master, and the server of its replicaof has one;
 //               or it starts, and that server is a wiped member which is established by now
 //
+// But in strict mode a server that has keys answers a claim by refusing all writes.
+//
 // If replicaof names a real Redis, the server founds a group, whose master follows that Redis.
 //
 // Invariant: two servers never yield to each other. A server shows that it is pending() before
@@ -98,10 +100,12 @@ class Placement {
   // It is to follow a server that it does not follow yet, and takes no writes.
   bool pending() const;
   // A founder beside which nobody has voted yet may be a member without its disk. So in strict
-  // mode it takes no writes.
+  // mode it takes no writes. Nor does an empty group while a sentinel knows an older one.
   bool awaits_replicas() const {
-    return settings_.strict && state_.master.empty() && !state_.voted;
+    return (settings_.strict && state_.master.empty() && !state_.voted) ||
+           suspected_until_.has_value();
   }
+  bool strict() const { return strict_; }
 
  private:
   bool IsHintedGroup(const std::string& hint, const ServerFacts& other) const;
@@ -110,6 +114,8 @@ class Placement {
   void NoteMaster(const ServerFacts& own);
   std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
   std::optional<Step> DecideAboutCopy(const ServerFacts& own, Look look);
+  bool ObeysClaim(const ServerFacts& own, const std::string& by, Look look,
+                  MonoTime now);
   bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
                 MonoTime now) const;
   bool IsSuperseded(const ServerFacts& own, Look look) const;
@@ -127,6 +133,7 @@ class Placement {
   std::string claimed_by_;
   std::string last_master_;         // its name
   bool strict_ = settings_.strict;  // this server, or its group
+  bool keeps_keys_ = false;  // it is strict, and had some at the last Decide
   bool starting_ = true;
   bool watched_ = true;              // at the last order
   bool order_is_from_start_ = true;  // or continues one that is
@@ -137,6 +144,8 @@ class Placement {
   MonoTime ordered_at_;
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;
+  std::optional<MonoTime>
+      suspected_until_;  // by a claim that it cannot obey yet
 };
 
 }  // namespace vigil::redis

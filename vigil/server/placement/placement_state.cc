@@ -15,8 +15,9 @@ std::string PlacementState::Encode() const {
       Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
       voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no",
       follows_redis ? "\nfollows-redis yes\n" : "\n",
-      established ? "established yes\n" : "", "down-after ",
-      absl::FormatDuration(down_after), "\n");
+      established ? "established yes\n" : "", "superseded-by ",
+      Quoted(superseded_by), "\ndown-after ", absl::FormatDuration(down_after),
+      "\n");
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
@@ -42,6 +43,8 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
       state.follows_redis = value == "yes";
     } else if (line.name == "established") {
       state.established = value == "yes";
+    } else if (line.name == "superseded-by") {
+      state.superseded_by = value;
     } else if (line.name == "down-after") {
       if (!absl::ParseDuration(value, &state.down_after))
         return line.Error("no time");

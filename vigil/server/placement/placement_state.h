@@ -31,6 +31,9 @@ struct PlacementState {
   // It has served keys for long, as master of this group. If it is a wiped member, the
   // application has gone on without the old data.
   bool established = false;
+  // Its group is strict, has keys, and has met an older group of its name at this address.
+  // It takes no writes until an operator has decided.
+  std::string superseded_by = {};
   // Of its node, as the sentinels last told it. Zero: not known.
   absl::Duration down_after = {};
 
