@@ -6,6 +6,14 @@
 #include "sentinel/protocol/event_names.h"
 
 namespace vigil::sentinel {
+namespace {
+
+bool IsLoopback(const std::string& address) {
+  return address.starts_with("127.") || address.starts_with("localhost:") ||
+         address.starts_with("[::1]:");
+}
+
+}  // namespace
 
 // Also if every member that this newcomer knows is gone.
 bool Discovery::KnowsNobody() const {
@@ -20,7 +28,8 @@ std::set<std::string> Discovery::Seeds() const {
       topology_.allows_takeovers() && members.recovery && members.size() < 3;
   const bool searches = options_.members_move &&
                         (topology_.StandingMaster() == nullptr || is_remnant);
-  if (!searches && !KnowsNobody()) return {};
+  if (!searches && !KnowsNobody() && topology_.StandingMaster() != nullptr)
+    return {};
   std::set<std::string> seeds(options_.join.begin(), options_.join.end());
   for (const replication::Member& member : options_.members) {
     if (searches) seeds.insert(member.address);
@@ -41,15 +50,43 @@ Instance* Discovery::FindMissing(const std::string& name, NodeId id) const {
   return instance->sdown || is_another ? instance : nullptr;
 }
 
+// By the first ping that is sent after the seed has answered. But a seed on this machine's
+// loopback begins a tunnel, which may be there to encrypt.
+void Discovery::ChooseRoutes(MonoTime now) {
+  std::erase_if(found_, [&](const auto& each) {
+    const auto& [name, found] = each;
+    Instance* const peer = topology_.Find(name);
+    if (peer == nullptr)
+      return !topology_.seeking() && found.round < topology_.newest_ping();
+    if (peer->own || peer->address != found.announced || !peer->route.empty())
+      return true;
+    if (!IsLoopback(found.seed) || IsLoopback(found.announced)) {
+      if (peer->ping.answered > found.round) return true;
+      if (peer->ping.settled <= found.round) return false;
+    }
+    peer->route = found.seed;
+    peer->ping.due = now;
+    outbox_.Announce(
+        event_names::kRoute,
+        absl::StrCat(topology_.Describe(*peer), " is dialled at ", found.seed,
+                     ", not at the address that it announces"));
+    return true;
+  });
+}
+
 void Discovery::SendProbes(const Ping& ping, MonoTime now) {
+  ChooseRoutes(now);
   if (now < due_) return;
   const auto probe = [&](const std::string& address, bool all_listed) {
     if (address == topology_.own().address) return;
     due_ = now + options_.ping_period();
-    outbox_.AskAt(kProbe + address, address, 0, ping, options_.ping_timeout(),
+    outbox_.AskAt(ProbeOf(address), address, 0, ping, options_.ping_timeout(),
                   all_listed);
   };
   for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
+  for (const Instance& peer : topology_.instances()) {
+    if (peer.sdown && !peer.route.empty()) probe(peer.address, false);
+  }
   if (!options_.members_move) return;
   for (const auto& [name, address] : std::exchange(claimed_, {}))
     probe(address, false);
@@ -69,8 +106,16 @@ void Discovery::OnPing(const Question& question) {
     claimed_[question.from] = address;
 }
 
-void Discovery::OnAnswer(const replication::MemberView& view, MonoTime now) {
+void Discovery::OnAnswer(const std::string& probe,
+                         const replication::MemberView& view, MonoTime now) {
   failure_.clear();
+  const std::string dialled = probe.substr(1);
+  if (dialled != view.address) {
+    found_.try_emplace(view.name,
+                       Found{dialled, view.address, topology_.newest_ping()});
+  } else if (Instance* peer = topology_.Find(view.name); peer && peer->sdown) {
+    peer->route.clear();
+  }
   // A node that has been away for long may know none of the present members.
   const bool is_news = options_.members_move &&
                        !topology_.IsRecorded(view.id) &&
@@ -79,15 +124,23 @@ void Discovery::OnAnswer(const replication::MemberView& view, MonoTime now) {
   Instance* const missing = FindMissing(view.name, view.id);
   if (missing == nullptr || missing->address == view.address) return;
   missing->address = view.address;
+  missing->route.clear();
   missing->ping.due = now;
   outbox_.Announce(event_names::kAddressSwitch, topology_.Describe(*missing));
 }
 
 void Discovery::OnFailure(const AskFailed& failed) {
   failure_ = failed.why;
-  if (failed.failure == Failure::kUnwelcome && KnowsNobody() &&
-      std::exchange(refusals_[failed.to], failed.why) != failed.why)
-    outbox_.Announce(event_names::kUnwelcome, failed.why);
+  if (!KnowsNobody()) return;
+  const bool refuses = failed.failure == Failure::kUnwelcome;
+  const std::string text =
+      refuses ? failed.why
+              : failed.to.substr(1) +
+                    ", which this node was told to join, does not answer";
+  if (std::exchange(refusals_[failed.to], text) != text)
+    outbox_.Announce(
+        refuses ? event_names::kUnwelcome : event_names::kUnreachable,
+        refuses ? text : absl::StrCat(text, ": ", failed.why));
 }
 
 }  // namespace vigil::sentinel

@@ -6,6 +6,10 @@
 // is no master, at the seeds. A member that still answers is never looked for, so a copy of
 // its directory cannot take its place.
 //
+// A node may not be in reach at the address that it announces: its port is mapped, or behind a
+// tunnel. Then it is dialled at the seed where it has answered, for as long as it does. Otherwise
+// the announced address is better, because a seed may be a load balancer.
+//
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DISCOVERY_H_
 #define VIGIL_SENTINEL_DISCOVERY_H_
@@ -31,11 +35,16 @@ class Discovery {
   // Whether an Ask to this name was one of SendProbes().
   static bool IsProbe(const std::string& to) { return to.starts_with(kProbe); }
 
+  static std::string ProbeOf(const std::string& address) {
+    return kProbe + address;
+  }
+
   // Sends `ping` to the addresses that are worth a try, once a ping period.
   void SendProbes(const Ping& ping, MonoTime now);
   void OnPing(const Question& question);
   // The outcomes of a probe.
-  void OnAnswer(const replication::MemberView& view, MonoTime now);
+  void OnAnswer(const std::string& probe, const replication::MemberView& view,
+                MonoTime now);
   void OnFailure(const AskFailed& failed);
 
   // Why the last probe failed; empty: it did not.
@@ -47,6 +56,7 @@ class Discovery {
 
   bool KnowsNobody() const;
   std::set<std::string> Seeds() const;
+  void ChooseRoutes(MonoTime now);
   // The instance of that node, if it may have moved; else nullptr.
   Instance* FindMissing(const std::string& name, NodeId id) const;
 
@@ -55,6 +65,13 @@ class Discovery {
   Outbox& outbox_;
   std::map<std::string, std::string> claimed_;   // addresses, by name
   std::map<std::string, std::string> refusals_;  // last announced, by probe
+  // A node has answered at `seed`, when `round` was the newest ping.
+  struct Found {
+    std::string seed;
+    std::string announced;
+    uint64_t round = 0;
+  };
+  std::map<std::string, Found> found_;  // by name
   MonoTime due_{INT64_MIN};
   std::string failure_;
 };

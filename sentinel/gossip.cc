@@ -92,7 +92,7 @@ void Gossip::LearnOpinion(Instance& instance, uint64_t epoch,
 void Gossip::OnPong(const Answered& answered, MonoTime now) {
   const Pong& pong = std::get<Pong>(answered.answer);
   if (Discovery::IsProbe(answered.from))
-    return discovery_.OnAnswer(pong.view, now);
+    return discovery_.OnAnswer(answered.from, pong.view, now);
   Instance* const peer = topology_.Find(answered.from);
   if (peer == nullptr) return;
   PingLog& log = peer->ping;
@@ -222,6 +222,7 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
 // is then unknown whether the peer still rejects this node.
 void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   if (failed.failure != Failure::kUnwelcome) return instance.refusal.clear();
+  instance.route.clear();  // another node may answer there by now
   if (instance.refusal == failed.why) return;
   instance.refusal = failed.why;
   instance.refusal_reason = failed.reason;

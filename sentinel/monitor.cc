@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/discovery.h"
 
 namespace vigil::sentinel {
 namespace {
@@ -173,6 +174,7 @@ void Monitor::Execute(Ask& action) {
   Send(action, ports_.transport, queue_);
   if (!action.all_listed) return;
   for (const std::string& address : ports_.transport.List(action.address)) {
+    action.to = Discovery::ProbeOf(address);
     action.address = address;
     if (address != options_.address) Send(action, ports_.transport, queue_);
   }

@@ -214,9 +214,13 @@ void Sentinel::EvaluatePeers(MonoTime now) {
       instance.down_reason = absl::StrCat(
           "no answer for ", absl::FormatDuration(options_.down_after));
     }
-    outbox_.Announce(event_names::kSdown,
-                     absl::StrCat(topology_.Describe(instance), " (",
-                                  instance.down_reason, ")"));
+    const bool never_reached =
+        !instance.detector.heard() && !options_.join.empty();
+    outbox_.Announce(
+        event_names::kSdown,
+        absl::StrCat(
+            topology_.Describe(instance), " (", instance.down_reason,
+            never_reached ? "; it announces this address itself)" : ")"));
   }
 }
 
@@ -312,34 +316,63 @@ void Sentinel::Act(MonoTime now) {
   RepointOwnMember(now);
 }
 
+// Whom the own member should follow, and how; nullopt: nobody.
+std::optional<ReplicaOfRequest> Sentinel::DueMaster() const {
+  if (const Instance* master = topology_.StandingMaster()) {
+    if (master->own) return std::nullopt;
+    const MemberView& view = *master->view;
+    return ReplicaOfRequest{
+        .epoch = view.epoch,
+        .master_name = master->name,
+        .master_address = master->route.empty() ? view.address : master->route,
+        .master_id = view.id,
+        .observer = master->doubts};
+  }
+  // A node without a vote may be at a site that reaches only a replica.
+  const MemberView& own = *topology_.own().view;
+  if (own.linked || own.role == Role::kMaster || options_.join.empty() ||
+      topology_.configuration().Find(own.name) != nullptr)
+    return std::nullopt;
+  for (const Instance& relay : topology_.instances()) {
+    if (relay.own || !relay.reachable() || !relay.view->linked) continue;
+    const Instance* const master = topology_.Find(relay.view->master);
+    if (master == nullptr || master->view || master->down_reason.empty())
+      continue;
+    return ReplicaOfRequest{.epoch = relay.view->epoch,
+                            .master_name = master->name,
+                            .master_address = master->address,
+                            .master_id = {},
+                            .observer = true,
+                            .relay = relay.dialled()};
+  }
+  return std::nullopt;
+}
+
 // Every sentinel looks after its own member. This is how a master that returns,
 // and a member that missed the leader's ReplicaOf, find the current master.
 void Sentinel::RepointOwnMember(MonoTime now) {
   if (const Instance* expelling = topology_.ExpellingMaster())
     return RetireOwnMember(*expelling, now);
-  const Instance* master = topology_.StandingMaster();
-  if (master == nullptr || master->own) {
-    misdirected_since_.reset();
-    return;
-  }
+  const std::optional<ReplicaOfRequest> due = DueMaster();
+  if (!due) return misdirected_since_.reset();
   const MemberView& own = *topology_.own().view;
-  const Epoch& epoch = master->view->epoch;
-  const bool follows = own.role == Role::kReplica && own.epoch == epoch &&
-                       own.master == master->name &&
-                       (!own.observer || master->doubts);
+  // A doubt never takes back a vote that the node has in this epoch.
+  const bool follows = own.role == Role::kReplica && own.epoch == due->epoch &&
+                       own.master == due->master_name &&
+                       own.master_address == due->master_address &&
+                       (!own.observer || due->observer);
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
   const bool refuses =
       own.expelled || (own.role == Role::kReplica && !own.healthy);
-  if (follows || refuses || epoch < own.promise) {
-    misdirected_since_.reset();
-    return;
-  }
+  if (follows || refuses || due->epoch < own.promise)
+    return misdirected_since_.reset();
   if (!misdirected_since_.has_value()) misdirected_since_ = now;
   // To a replica that was fenced for this epoch, and has not followed its master
   // yet, the leader's own ReplicaOf is probably on its way. (One that was killed
   // in a full sync looks the same, and waits in vain.)
-  const bool expects = own.role == Role::kReplica && own.promise == epoch &&
-                       own.history_epoch < epoch;
+  const bool expects = own.role == Role::kReplica &&
+                       own.promise == due->epoch &&
+                       own.history_epoch < due->epoch;
   const absl::Duration grace =
       expects ? options_.ping_period() : absl::ZeroDuration();
   if (now < std::max(repoint_due_, *misdirected_since_ + grace)) return;
@@ -348,13 +381,7 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   outbox_.Announce(own.role == Role::kMaster ? event_names::kConvertToReplica
                                              : event_names::kFixReplicaConfig,
                    topology_.Describe(topology_.own()));
-  outbox_.AskFor(topology_.own(), 0,
-                 ReplicaOfRequest{.epoch = epoch,
-                                  .master_name = master->name,
-                                  .master_address = master->view->address,
-                                  .master_id = master->view->id,
-                                  .observer = master->doubts},
-                 options_.failover_timeout);
+  outbox_.AskFor(topology_.own(), 0, *due, options_.failover_timeout);
 }
 
 // For good, so only on the word of a master that has committed the recovery.

@@ -96,7 +96,9 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
   }
   const uint64_t common = CommonIndex(hello.history, hello.position.index,
                                       mine.history, facts.last_index);
-  if (!facts.is_master && common < hello.position.index) {
+  // This node has other records in their place, and the replica reaches no master to rewind from.
+  const bool must_resync = hello.no_rewind && common < facts.last_index;
+  if (!facts.is_master && common < hello.position.index && !must_resync) {
     return Refused{.promise = mine.promise,
                    .why = absl::StrCat("'", mine.name,
                                        "' has the log only up to ", common)};

@@ -67,6 +67,7 @@ void ReplicaCore::Stop(std::string_view why, Actions& actions) {
 // when it lost its tail, and only the master knows when it is formed again.
 // An upgraded node follows the master until the group is upgraded, to be counted for that.
 bool ReplicaCore::MayChain(uint64_t last, MonoTime now) const {
+  if (!master().relay.empty()) return true;
   const Configuration& group = state_.configurations.At(last);
   return upstream_.MayChain(now) && state_.formed &&
          group.IsReader(state_.id) && group.protocol == options_.protocol;
@@ -85,7 +86,7 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .nonce = nonce_,
               // Under its new identity an observer has acknowledged nothing.
               .formed = state_.formed || observer(),
-              .no_rewind = rewind_failed_,
+              .no_rewind = rewind_failed_ || !master().relay.empty(),
               // Only the master can resume its full sync.
               .chained = !resync_ && MayChain(last, now),
               .options = options_.shared_options,

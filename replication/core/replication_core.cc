@@ -247,7 +247,8 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
                    .name = request.master_name,
                    .address = request.master_address,
                    .id = request.master_id,
-                   .observer = request.observer},
+                   .observer = request.observer,
+                   .relay = request.relay},
                   log_.last, now, actions_, std::exchange(handed_over_, false));
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }

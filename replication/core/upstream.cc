@@ -22,9 +22,8 @@ void Upstream::Connect(Hello hello, MonoTime now, Actions& actions) {
   chained_ = hello.chained;
   link_ = kOutboundLink | ++links_dialled_;
   heard_ = now;
-  actions.push_back(Dial{link_,
-                         chained_ ? options_.replicate_from : master_.address,
-                         std::move(hello)});
+  actions.push_back(
+      Dial{link_, chained_ ? relay() : master_.address, std::move(hello)});
 }
 
 void Upstream::Close(std::string_view why, Actions& actions) {
@@ -53,7 +52,7 @@ void Upstream::ExtendTimeout() {
 }
 
 std::string Upstream::Describe() const {
-  if (chained_) return options_.replicate_from;
+  if (chained_) return relay();
   return absl::StrCat("master '", master_.name, "' at ", master_.address);
 }
 

@@ -27,7 +27,8 @@ struct MasterInfo {
   std::string name;
   std::string address;
   NodeId id;
-  bool observer = false;  // see ReplicaOfRequest
+  bool observer = false;   // see ReplicaOfRequest
+  std::string relay = {};  // likewise
   friend bool operator==(const MasterInfo&, const MasterInfo&) = default;
 };
 
@@ -72,6 +73,10 @@ class Upstream {
   std::string Describe() const;
 
  private:
+  const std::string& relay() const {
+    return master_.relay.empty() ? options_.replicate_from : master_.relay;
+  }
+
   // Each attempt to chain interrupts the stream from the master.
   static constexpr absl::Duration kChainBackOffMin = absl::Seconds(1);
   static constexpr absl::Duration kChainBackOffMax = absl::Minutes(1);

@@ -11,6 +11,7 @@
 #include "replication/auth/authentication.h"
 #include "replication/auth/openssl_certificate.h"
 #include "replication/auth/openssl_random.h"
+#include "replication/dns/address.h"
 #include "replication/net/log_rate_limiter.h"
 
 namespace vigil::replication {
@@ -169,6 +170,13 @@ class GrpcAuthenticator final : public Authenticator {
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
+// Whether whoever stands between this node and the node `own` may see a proof for that node: a
+// tunnel that begins on this machine, or anybody to whom vigil-server sends the password itself.
+bool TrustsRelay(const GrpcConnection& connection, const std::string& own) {
+  return (IsLocalOnly(connection.dialled()) && !IsLocalOnly(own)) ||
+         connection.security().secrets.front().starts_with("redis-password=");
+}
+
 // The second of the dialling node's two calls.
 void SendProof(UnaryCaller& caller, const std::string& nonce,
                const v1::ChallengeReply& challenge, const PassReceived& done) {
@@ -179,6 +187,8 @@ void SendProof(UnaryCaller& caller, const std::string& nonce,
       own != connection.dialled() && !secrets.empty()) {
     if (challenge.endpoint() == connection.endpoint()) {
       proof.address = connection.endpoint();
+    } else if (TrustsRelay(connection, own)) {
+      proof.address = own;
     } else if (connection.Redirect(own)) {
       return done(absl::UnavailableError(
           absl::StrCat(connection.address(), " redirects to ", own)));

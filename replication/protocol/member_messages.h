@@ -156,6 +156,8 @@ struct ReplicaOfRequest {
   bool expelled = false;
   // Its identity is in doubt. So it follows under another one, and acknowledges nothing.
   bool observer = false;
+  // The master is out of reach, so the observer gets the log from the replica at this address.
+  std::string relay = {};
 };
 
 struct ReplicaOfReply {

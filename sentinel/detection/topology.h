@@ -100,6 +100,10 @@ struct Instance {
   bool rival = false;
   bool doubts = false;  // as in its last pong
 
+  // The seed at which it is dialled in place of `address` (discovery.h); empty: none.
+  std::string route = {};
+
+  const std::string& dialled() const { return route.empty() ? address : route; }
   bool reachable() const {
     return view.has_value() && (own || !sdown) && !rival;
   }

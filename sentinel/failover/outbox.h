@@ -29,7 +29,7 @@ class Outbox {
 
   void AskFor(const Instance& to, uint64_t round, Question::Body body,
               absl::Duration timeout) {
-    AskAt(to.name, to.address, round, std::move(body), timeout);
+    AskAt(to.name, to.dialled(), round, std::move(body), timeout);
     std::get<Ask>(actions_.back()).question.to = to.name;
   }
   // Asks whichever node has the address.

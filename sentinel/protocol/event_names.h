@@ -29,6 +29,9 @@ inline constexpr char kFixReplicaConfig[] = "+fix-replica-config";
 
 // Not in Redis: the dead master gets down_after to return, unless another replica has its records.
 inline constexpr char kWaitMaster[] = "+wait-master";
+// Not in Redis: a seed does not answer; a node is dialled at a seed (discovery.h).
+inline constexpr char kUnreachable[] = "-unreachable";
+inline constexpr char kRoute[] = "+route";
 
 // Who may take part (not in Redis).
 inline constexpr char kIdentityLost[] = "-identity-lost";

@@ -61,10 +61,8 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
 
 std::string NodeNameOf(const std::string& machine, const Endpoint& address) {
   // A host name stays with its server, also in a container that is made anew.
-  // No other machine gets a loopback address.
-  const bool is_enough =
-      address.has_host_name() || address.host.starts_with("127.");
-  std::string name = is_enough ? address.host : machine + "-" + address.host;
+  std::string name =
+      address.has_host_name() ? address.host : machine + "-" + address.host;
   std::ranges::replace_if(
       name,
       [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; },

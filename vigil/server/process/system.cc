@@ -175,11 +175,15 @@ std::string PrimaryHost() {
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) != 0) return host;
   for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
-    if (each->ifa_addr == nullptr || each->ifa_addr->sa_family != AF_INET ||
+    const int family = each->ifa_addr ? each->ifa_addr->sa_family : AF_UNSPEC;
+    if ((family != AF_INET && family != AF_INET6) ||
         (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
       continue;
-    host = HostText(each->ifa_addr);
-    break;
+    // IPv4 first. A link-local address, which has a zone, means nothing to others.
+    const std::string text = HostText(each->ifa_addr);
+    if (family == AF_INET || (IsLoopback(host) && text.find('%') == text.npos))
+      host = text;
+    if (family == AF_INET) break;
   }
   freeifaddrs(all);
   return host;

@@ -179,8 +179,11 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
                ? absl::UnavailableError("it does not answer")
                : info.status());
   if (!info.ok()) return;
-  WithView(
-      [&](MasterView& view) { view.OnFound(info->Text("address"), server); });
+  const auto node = Endpoint::Parse(info->Text("address"));
+  WithView([&](MasterView& view) {
+    view.OnFound(info->Text("address"), server,
+                 node && node->port == info->Number("tcp_port"));
+  });
   // It may be a stranger.
   const bool is_lost = std::ranges::all_of(
       seen.servers(), [](const auto& each) { return each.second.down; });

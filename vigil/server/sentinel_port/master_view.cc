@@ -73,7 +73,10 @@ MasterView::MasterView(MonitorConfig config) : config_(std::move(config)) {
   Announce("+monitor", absl::StrCat("quorum ", config_.quorum));
 }
 
-void MasterView::OnFound(const std::string& node, const Endpoint& address) {
+void MasterView::OnFound(const std::string& node, const Endpoint& address,
+                         bool one_port) {
+  if (one_port && !address.has_host_name() && address.ToString() != node)
+    mapped_.insert(address.ToString());
   // A host name may have led to another node before.
   std::erase_if(spellings_,
                 [&](const auto& each) { return each.second == address; });
@@ -327,6 +330,7 @@ std::vector<std::string> MasterView::Seeds() const {
     seeds.push_back(found == spellings_.end() ? server.ToString()
                                               : found->first);
   }
+  seeds.insert(seeds.end(), mapped_.begin(), mapped_.end());
   return seeds;
 }
 

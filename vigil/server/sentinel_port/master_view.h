@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,7 +52,9 @@ class MasterView {
   // --- Inputs.
 
   // The server at `address` of config() has its node at `node`. Clients get the former.
-  void OnFound(const std::string& node, const Endpoint& address);
+  // `one_port`: the node has the port of the Redis clients, so `address` leads to it, too.
+  void OnFound(const std::string& node, const Endpoint& address,
+               bool one_port = false);
   // Only for the Redis ports of applications, which their nodes publish.
   void OnTopology(const Topology& topology);
   void OnReport(WitnessReport latest, absl::Time now);
@@ -118,8 +121,10 @@ class MasterView {
   MonitorConfig config_;
   WitnessReport report_;
   absl::Time reset_at_ = absl::InfinitePast();
-  std::map<std::string, Endpoint> spellings_;     // by the address of the node
-  std::map<std::string, RedisInstance> servers_;  // by the name of the node
+  std::map<std::string, Endpoint> spellings_;  // by the address of the node
+  std::set<std::string>
+      mapped_;  // those of them that lead to the node by another way
+  std::map<std::string, RedisInstance> servers_;    // by the name of the node
   std::map<std::string, RedisInstance> sentinels_;  // by id
   // The last one that was confirmed; at first the one of sentinel.conf.
   struct {
