@@ -3,7 +3,6 @@
 #include <atomic>
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "engine/base/clock.h"
 #include "replication/net/grpc_authentication.h"
 
@@ -12,6 +11,9 @@ namespace {
 
 // Nodes move and leave, and gRPC would go on dialling their addresses.
 constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
+// gRPC 1.51 measures its back-off by the wall clock. If that steps back, a channel that has
+// failed does not dial again. So it is replaced at this age.
+constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
 
 }  // namespace
 
@@ -29,6 +31,7 @@ struct UnaryChannel::Peer {
   }
 
   const GrpcConnection connection;
+  const MonoTime made_at = SystemClock().Mono();
   std::atomic<bool> doubted{false};
   MonoTime called_at;  // under the channel's lock
   Mutex mu;
@@ -68,13 +71,13 @@ uint64_t UnaryChannel::Call(const std::string& address, std::string path,
     if (closed_) return 0;
     const std::shared_ptr<Peer> peer = PeerAt(address);
     number = ++last_number_;
-    call = new Pending{
-        .number = number,
-        .peer = peer,
-        .path = std::move(path),
-        .request = std::move(request),
-        .done = std::move(done),
-        .caller = UnaryCaller(loop_, peer->connection, absl::Now() + timeout)};
+    call = new Pending{.number = number,
+                       .peer = peer,
+                       .path = std::move(path),
+                       .request = std::move(request),
+                       .done = std::move(done),
+                       .caller = UnaryCaller(loop_, peer->connection,
+                                             SystemClock().Mono() + timeout)};
     calls_[number].reset(call);
   }
   Begin(*call);
@@ -119,7 +122,9 @@ std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(
   std::shared_ptr<Peer>& peer = peers_[address];
   if (peer == nullptr ||
       peer->connection.credentials()->number != credentials->number ||
-      (peer->doubted && peer->connection.IsOutdated())) {
+      (peer->doubted && peer->connection.IsOutdated()) ||
+      (now - peer->made_at > kFailingPeerKept &&
+       peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {
     peer = std::make_shared<Peer>(
         GrpcConnection(loop_.resolver(), address, std::move(credentials),
                        message_bytes_max_, arguments_));

@@ -22,7 +22,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "replication/net/grpc_authentication.h"
@@ -152,7 +151,7 @@ class GrpcClientStream {
   const char* const path_;
   Handler& handler_;
   UnaryCaller authentication_{loop_, connection_,
-                              absl::Now() + kAuthenticationTimeout};
+                              SystemClock().Mono() + kAuthenticationTimeout};
   Writer writer_;
   grpc::ClientContext context_;
   std::unique_ptr<Rpc> rpc_;

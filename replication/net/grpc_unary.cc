@@ -31,7 +31,10 @@ void UnaryCaller::Call(const std::string& path, const std::string& request,
     context = &context_.emplace();
     if (cancelled_) context->TryCancel();
   }
-  context->set_deadline(absl::ToChronoTime(deadline_));
+  const absl::Duration left = deadline_ - SystemClock().Mono();
+  context->set_deadline(gpr_time_add(
+      gpr_now(GPR_CLOCK_MONOTONIC),
+      gpr_time_from_nanos(absl::ToInt64Nanoseconds(left), GPR_TIMESPAN)));
   ShowPass(pass, *context);
   done_ = std::move(done);
   rpc_ = grpc::GenericStub(connection_.channel())

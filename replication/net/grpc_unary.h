@@ -22,6 +22,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_loop.h"
@@ -59,7 +60,7 @@ struct UnaryResult {
 class UnaryCaller {
  public:
   UnaryCaller(GrpcLoop& loop, const GrpcConnection& connection,
-              absl::Time deadline)
+              MonoTime deadline)
       : loop_(loop), connection_(connection), deadline_(deadline) {}
 
   const GrpcConnection& connection() const { return connection_; }
@@ -77,7 +78,7 @@ class UnaryCaller {
 
   GrpcLoop& loop_;
   const GrpcConnection& connection_;
-  const absl::Time deadline_;
+  const MonoTime deadline_;
   mutable Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   // The rest is of the latest call.

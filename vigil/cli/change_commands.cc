@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
@@ -28,7 +29,7 @@ Answer Done(const absl::Status& status, const std::string& what) {
 absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
                                              const std::string& name,
                                              absl::Duration timeout) {
-  const absl::Time end = absl::Now() + timeout;
+  const absl::Time end = SteadyNow() + timeout;
   for (bool first = true; timeout > absl::ZeroDuration(); first = false) {
     const absl::StatusOr<NodeStatus> master = client.Status();
     if (!master.ok()) return master.status();
@@ -38,7 +39,7 @@ absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
     if (first)
       std::cout << "waiting for '" << name << "' to start" << std::endl;
     absl::SleepFor(absl::Milliseconds(100));
-    timeout = end - absl::Now();
+    timeout = end - SteadyNow();
   }
   return absl::UnavailableError(
       absl::StrCat("no node '", name,
@@ -158,8 +159,8 @@ Answer Failover(Client& client, const Arguments& arguments) {
                      "; `vigil-cli explain` shows who can be master"));
   }
   // Only the old master knows that it has handed over, rather than failed meanwhile.
-  for (const absl::Time end = absl::Now() + arguments.client.timeout;
-       arguments.node != from && absl::Now() < end;
+  for (const absl::Time end = SteadyNow() + arguments.client.timeout;
+       arguments.node != from && SteadyNow() < end;
        absl::SleepFor(absl::Milliseconds(5))) {
     const absl::StatusOr<Event> last = LastPromotionBy(client, from);
     if (!last.ok()) break;

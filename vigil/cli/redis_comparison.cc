@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "vigil/cli/redis_digest.h"
 
 namespace vigil::cli {
@@ -93,8 +94,8 @@ absl::Status RedisComparison::Compare(const std::string& database,
 absl::Status RedisComparison::AwaitReplica() {
   const auto wanted = InfoField(master_, "master_repl_offset");
   if (!wanted.ok()) return wanted.status();
-  const absl::Time deadline = absl::Now() + replica_.timeout();
-  for (; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(5))) {
+  const absl::Time deadline = SteadyNow() + replica_.timeout();
+  for (; SteadyNow() < deadline; absl::SleepFor(absl::Milliseconds(5))) {
     auto info = ReadInfo(replica_, "replication");
     if (!info.ok()) return info.status();
     if ((*info)["master_link_status"] == "up" &&

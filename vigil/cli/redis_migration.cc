@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/redis_comparison.h"
 #include "vigil/cli/terminal.h"
@@ -172,7 +173,7 @@ class Migration {
     if (!IsMasterUndisputed())
       return absl::UnavailableError("the Sentinels are replacing the master");
     // For a day: if this process dies, Redis must not take writes beside a new master.
-    const absl::Time began = absl::Now();
+    const absl::Time began = SteadyNow();
     const absl::Status paused =
         master_->Ask({"CLIENT", "PAUSE", "86400000", "WRITE"}).status();
     if (!paused.ok())
@@ -190,7 +191,7 @@ class Migration {
     if (absl::Status s = Demote(*successor); !s.ok()) return StaysPaused(s);
     std::cout << successor->ToString()
               << " is the master. Writes were paused for "
-              << absl::ToInt64Milliseconds(absl::Now() - began) << " ms.\n";
+              << absl::ToInt64Milliseconds(SteadyNow() - began) << " ms.\n";
     return absl::OkStatus();
   }
 
@@ -201,8 +202,8 @@ class Migration {
   }
 
   absl::StatusOr<Endpoint> AwaitSuccessor() {
-    const absl::Time deadline = absl::Now() + sentinel_->timeout();
-    for (; absl::Now() < deadline; absl::SleepFor(absl::Milliseconds(10))) {
+    const absl::Time deadline = SteadyNow() + sentinel_->timeout();
+    for (; SteadyNow() < deadline; absl::SleepFor(absl::Milliseconds(10))) {
       const auto named =
           sentinel_->Ask({"SENTINEL", "get-master-addr-by-name", name_});
       if (!named.ok()) return named.status();

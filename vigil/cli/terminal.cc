@@ -10,7 +10,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 
 namespace vigil::cli {
 namespace {
@@ -92,8 +92,8 @@ ProgressLine::~ProgressLine() {
 
 void ProgressLine::Show(const WorkStatus& work) {
   in_place_ = isatty(STDERR_FILENO) == 1;
-  if (!in_place_ && absl::Now() - shown_ < absl::Seconds(1)) return;
-  shown_ = absl::Now();
+  if (!in_place_ && SteadyNow() - shown_ < absl::Seconds(1)) return;
+  shown_ = SteadyNow();
   std::string line = absl::StrCat(work.what, ": ", Bytes(work.bytes));
   if (work.total_bytes != 0)
     absl::StrAppend(&line, " of ", Bytes(work.total_bytes));

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "vigil/internal/dashboard/text.h"
 #include "vigil/status.h"
 
@@ -38,7 +38,7 @@ class ProgressLine {
   void Show(const WorkStatus& work);
 
  private:
-  absl::Time shown_ = absl::Now();
+  absl::Time shown_ = SteadyNow();
   bool in_place_ = false;
 };
 

@@ -9,7 +9,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "vigil/backup.h"
@@ -98,9 +98,9 @@ absl::Status LoadRedisFiles(Node& store, const Config& config,
     process.Warn("Not supported: " + part.ToString());
   };
   options.on_progress = [&,
-                         told = absl::Now()](const RdbProgress& done) mutable {
-    if (absl::Now() - told >= absl::Seconds(2)) {
-      told = absl::Now();
+                         told = SteadyNow()](const RdbProgress& done) mutable {
+    if (SteadyNow() - told >= absl::Seconds(2)) {
+      told = SteadyNow();
       process.Notice(absl::StrCat(file, ": ", done.keys, " keys, ",
                                   done.bytes >> 20, " MiB"));
     }

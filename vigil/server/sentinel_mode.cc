@@ -12,7 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/record/glob.h"
 #include "vigil/metrics.h"
@@ -71,7 +71,7 @@ class Sentinel {
   absl::Status Watch(const MonitorConfig& config);
   void PollScripts() {
     const MutexLock lock(events_mutex_);
-    for (const PublishedEvent& each : scripts_.Poll(absl::Now())) Publish(each);
+    for (const PublishedEvent& each : scripts_.Poll(SteadyNow())) Publish(each);
   }
   std::vector<InfoField> Info();
   void SaveIfDue() {
@@ -237,7 +237,7 @@ void Sentinel::Masters(Call& call) {
   call.reply.Array(all.size());
   for (const auto& [name, monitor] : all) {
     monitor->WithView(
-        [&](MasterView& view) { view.WriteMaster(call.reply, absl::Now()); });
+        [&](MasterView& view) { view.WriteMaster(call.reply, SteadyNow()); });
   }
 }
 
@@ -351,7 +351,7 @@ void Sentinel::AddCommands(CommandTable& table) {
     return [this, write](Call& call) {
       if (const auto monitor = Named(call)) {
         monitor->WithView(
-            [&](MasterView& view) { (view.*write)(call.reply, absl::Now()); });
+            [&](MasterView& view) { (view.*write)(call.reply, SteadyNow()); });
       }
     };
   };

@@ -32,7 +32,7 @@ absl::Duration TimeoutOf(const grpc::ServerContext& context) {
   if (context.deadline() == std::chrono::system_clock::time_point::max())
     return absl::Minutes(1);
   const absl::Duration left =
-      absl::FromChrono(context.deadline()) - absl::Now();
+      absl::FromChrono(context.deadline() - std::chrono::system_clock::now());
   return left - std::min(left / 10, absl::Milliseconds(200));
 }
 

@@ -47,7 +47,7 @@ struct Facts {
 
 void ServerSection(Facts& facts, Fields& fields) {
   const ServerHost& host = facts.state.host;
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   const int64_t uptime = absl::ToInt64Seconds(now - facts.state.started);
   const auto options = facts.service.options();
   utsname system{};
@@ -63,7 +63,7 @@ void ServerSection(Facts& facts, Fields& fields) {
   fields.Add("process_id", getpid());
   fields.Add("run_id", host.run_id);
   fields.Add("tcp_port", options->port.value_or(options->tls_port.value_or(0)));
-  fields.Add("server_time_usec", absl::ToUnixMicros(now));
+  fields.Add("server_time_usec", absl::ToUnixMicros(absl::Now()));
   fields.Add("uptime_in_seconds", uptime);
   fields.Add("uptime_in_days", uptime / 86400);
   fields.Add("config_file", host.config_file);
@@ -120,7 +120,7 @@ void PersistenceSection(Facts& facts, Fields& fields) {
 
 // Since the last INFO that was at least a tenth of a second ago.
 uint64_t CommandsPerSecond(State& state, uint64_t commands) {
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   const MutexLock lock(state.mutex);
   auto& last = state.sample;
   if (now - last.at < absl::Milliseconds(100)) return last.per_second;

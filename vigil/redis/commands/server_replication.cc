@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
@@ -172,7 +172,7 @@ void Role(State& state, Call& call) {
 bool HasSentinel(State& state) {
   const MutexLock lock(state.mutex);
   return std::ranges::any_of(state.sentinels, [](const auto& each) {
-    return absl::Now() - each.second.second < absl::Seconds(4);
+    return SteadyNow() - each.second.second < absl::Seconds(4);
   });
 }
 

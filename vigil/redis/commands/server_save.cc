@@ -69,6 +69,8 @@ absl::Status SaveDump(State& state, Service& service,
         if (saved.ok()) {
           state.saves.index = index;
           state.saves.unix_time = absl::ToUnixSeconds(absl::Now());
+          state.saves.uptime_ms =
+              absl::ToInt64Milliseconds(SteadyNow() - state.started);
           ++state.saves.count;
           service.Log(LogSeverity::kNotice, "DB saved on disk");
         } else {
@@ -83,8 +85,7 @@ absl::Status SaveDump(State& state, Service& service,
 // The number of changes that make a save due by now. nullopt: no number does.
 std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
   const absl::Duration age =
-      now -
-      std::max(state.started, absl::FromUnixSeconds(state.saves.unix_time));
+      now - state.started - absl::Milliseconds(state.saves.uptime_ms.load());
   const MutexLock lock(state.mutex);
   const auto words = SplitAtSpaces(state.save_points);  // seconds changes ...
   std::optional<uint64_t> fewest;
@@ -127,7 +128,7 @@ absl::Status SaveBeforeShutdown(State& state, Service& service) {
   if (AwaitsData(service.ShownStatus()))
     return absl::UnavailableError("this server has no data yet");
   Clients& clients = service.clients();
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   const absl::Time end =
       absl::FromUnixSeconds(absl::ToUnixSeconds(now)) + absl::Hours(24);
   if (clients.PausedUntil(/*writes=*/true) <= now)
@@ -189,7 +190,7 @@ void BackgroundSave(State& state, Call& call) {
 
 void SaveIfDue(State& state, Service& service) {
   auto& saves = state.saves;
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   if (saves.running || now < saves.next_attempt || !service.limits().has_disk)
     return;
   saves.next_attempt = now + absl::Seconds(saves.failed ? 5 : 1);

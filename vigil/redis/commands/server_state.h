@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/deployment.h"
@@ -30,7 +31,7 @@ struct State {
                      const std::string& address) const;
 
   const ServerHost host;
-  const absl::Time started = absl::Now();
+  const absl::Time started = SteadyNow();
 
   std::atomic<int64_t> latency_threshold_ms =
       host.config.Number("latency-monitor-threshold");
@@ -43,6 +44,7 @@ struct State {
     // Of the last that succeeded. Until then 0, which a monitor of backups must see.
     std::atomic<int64_t> unix_time = 0;
     std::atomic<uint64_t> index = 0;
+    std::atomic<int64_t> uptime_ms = 0;              // at the last one
     absl::Time next_attempt = absl::InfinitePast();  // for SaveIfDue alone
   } saves;
 
@@ -54,7 +56,7 @@ struct State {
   std::string save_points ABSL_GUARDED_BY(mutex) = host.config.Text("save");
   std::optional<bool> shutdown_has_saved
       ABSL_GUARDED_BY(mutex);  // nullopt: no SHUTDOWN
-  absl::Time latency_reset ABSL_GUARDED_BY(mutex) = started;
+  absl::Time latency_reset ABSL_GUARDED_BY(mutex) = absl::Now();
   // As of the last INFO.
   struct {
     absl::Time at = absl::InfinitePast();

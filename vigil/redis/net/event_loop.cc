@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/session.h"
 
@@ -27,7 +27,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
       });
     };
     session_.emplace(loop_.service_, std::move(accepted.peer), wake,
-                     absl::Now());
+                     SteadyNow());
     if (tls != nullptr) {
       tls_ = std::make_unique<asio::ssl::stream<Socket&>>(socket_, *tls);
       Handshake();
@@ -45,7 +45,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   void Handshake() {
-    handshake_deadline_ = absl::Now() + session_->options().auth_timeout;
+    handshake_deadline_ = SteadyNow() + session_->options().auth_timeout;
     tls_->async_handshake(
         asio::ssl::stream_base::server,
         [this, self = shared_from_this()](const asio::error_code& error) {
@@ -75,7 +75,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 
   void Step() {
     IfOpen([this] {
-      const absl::Time now = absl::Now();
+      const absl::Time now = SteadyNow();
       session_->Run(now);  // also during the handshake: it may have been killed
       if (session_->done()) return Close();
       if (handshake_deadline_) {

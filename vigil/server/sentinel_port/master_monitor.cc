@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "absl/time/clock.h"
+#include "engine/base/clock.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/group_access.h"
 
@@ -31,7 +31,7 @@ MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
              }}) {
   for (const auto& [id, address] : config.sentinels) {
     if (id != owner.id && !owner.addresses.IsOwn(address))
-      view_.OnSentinel(id, address, absl::Now());
+      view_.OnSentinel(id, address, SteadyNow());
   }
 }
 
@@ -66,7 +66,7 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
     is_failover =
         view.report().epoch != 0 &&
         (report.master.empty() || report.epoch != view.report().epoch);
-    view.OnReport(report, absl::Now());
+    view.OnReport(report, SteadyNow());
   });
   if (!is_failover) news_.Notify();  // questions would slow a failover down
 }
@@ -131,7 +131,7 @@ void MasterMonitor::Run() {
     if (resetting_.exchange(false)) {
       RemoveTheDead(Snapshot());
       link_.Reset();
-      WithView([](MasterView& view) { view.Reset(absl::Now()); });
+      WithView([](MasterView& view) { view.Reset(SteadyNow()); });
       Link(Snapshot());
     }
     Round();
@@ -145,7 +145,7 @@ void MasterMonitor::Run() {
 }
 
 void MasterMonitor::Round() {
-  WithView([](MasterView& view) { view.Tick(absl::Now()); });
+  WithView([](MasterView& view) { view.Tick(SteadyNow()); });
   const MasterView seen = Snapshot();
   if (!seen.master() || seen.config().auth_pass != own_.password)
     Identify(seen.last_master(), seen);
@@ -242,7 +242,7 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
   ServerConnection& connection = own_.connections.at(key);
   const absl::StatusOr<ServerInfo> info = connection.Info();
   if (info.ok())
-    WithView([&](MasterView& view) { view.OnInfo(name, *info, absl::Now()); });
+    WithView([&](MasterView& view) { view.OnInfo(name, *info, SteadyNow()); });
   Endpoint self = owner_.announce;
   if (self.host.empty())
     self.host = owner_.addresses.OwnHost(connection.local_host());
@@ -253,7 +253,7 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
                 : info.status();
   if (absl::IsUnavailable(others.status())) own_.connections.erase(key);
   if (!others.ok()) return;
-  const absl::Time now = absl::Now();
+  const absl::Time now = SteadyNow();
   const std::vector<std::string> lines = absl::StrSplit(*others, '\n');
   for (const std::string& line : lines) {
     const auto words = SplitWords(line);
