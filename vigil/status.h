@@ -452,6 +452,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // Its identity counts no more: its data_dir is an old copy, or its group was recovered without
   // it. `unavailable_reason` says what to do.
   bool retired = false;
+  // It is master, and takes the writes that need no quorum, whatever `unavailable_reason` says.
+  bool takes_writes = false;
 };
 
 }  // namespace vigil

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -112,8 +113,10 @@ std::string Headline(const Survey& survey) {
   }
   return absl::StrCat(
       "group ", group.group,
-      survey.conclusive() ? ": TAKES NO WRITES: " : ": STATE UNKNOWN: ",
-      absl::StrReplaceAll(advice, {{". ", ".\n"}}), "\n\n");
+      survey.conclusive()
+          ? ": TAKES NO " + absl::AsciiStrToUpper(survey.Refused())
+          : ": STATE UNKNOWN",
+      ": ", absl::StrReplaceAll(advice, {{". ", ".\n"}}), "\n\n");
 }
 
 std::string StatusText(const Survey& survey) {

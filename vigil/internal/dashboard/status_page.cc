@@ -124,6 +124,7 @@ void StatusPage::Refresh() {
                     {"epoch", group.epoch},
                     {"conclusive", survey.conclusive()},
                     {"advice", survey.Advice()},
+                    {"refused", survey.Refused()},
                     {"remarks", Json::Array(survey.Remarks(), std::identity())},
                     {"nodes", Json::Array(group.nodes, node)},
                     {"failovers", Json::Array(failovers_, failover)}});

@@ -54,6 +54,11 @@ std::string Survey::unavailable_reason() const {
              : topology.unavailable_reason;
 }
 
+std::string Survey::Refused() const {
+  const NodeStatus* const master = Find(topology.master);
+  return master != nullptr && master->takes_writes ? "quorum writes" : "writes";
+}
+
 bool Survey::conclusive() const {
   const auto answered = [](const auto& each) { return each.second.ok(); };
   return Find(topology.master) != nullptr ||
@@ -102,7 +107,9 @@ std::string Survey::StateOf(const TopologyNode& node) const {
   const NodeStatus* const master = Find(topology.master);
   if (master != nullptr && status->lineage != master->lineage)
     return "other data";
-  return IsVoter(node) && status->kind != node.kind ? "no vote" : "ok";
+  return IsVoter(node) && (status->kind != node.kind || !status->formed)
+             ? "no vote"
+             : "ok";
 }
 
 std::vector<std::string> Survey::Remarks() const {

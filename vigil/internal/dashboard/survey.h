@@ -25,6 +25,8 @@ struct Survey {
   std::string unavailable_reason() const;
   // The same in two short sentences: who is missing, and what to do.
   std::string Advice() const;
+  // What the group refuses for that reason: "writes", or only "quorum writes".
+  std::string Refused() const;
   // False: the group may be well, but its master does not answer here.
   bool conclusive() const;
   // "ok", "down", "syncing", ...

@@ -168,7 +168,8 @@ void Replication(const NodeStatus& s, Lines& lines) {
     lines.Add("master_port", at.port);
   }
   if (!master) {
-    lines.Add("master_link_status", s.linked ? "up" : "down");
+    lines.Add("master_link_status",
+              s.linked && (s.formed || s.chained) ? "up" : "down");
     lines.Add("master_sync_in_progress", s.syncing ? 1 : 0);
     lines.Add("chained", s.chained ? 1 : 0);
     lines.Add("slave_repl_offset", s.last_index);

@@ -258,6 +258,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("chained", s.chained);
   row("formed", s.formed);
   row("retired", s.retired);
+  row("takes_writes", s.takes_writes);
   row("refusal", s.refusal);
   row("replicas", s.replicas);
   row("lineage", s.lineage);

@@ -195,6 +195,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   to.memory.policy = NameOf(options->eviction_policy());
   to.formed = from.view.formed && !from.view.observer;
+  const replication::WriteTerms terms = parts.replicator->write_terms();
+  to.takes_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
+                    !(options->refuse_writes_when_isolated && from.isolated);
   to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";
   parts.policy->Report(to);

@@ -194,9 +194,10 @@ void ReplicationSection(Facts& facts, Fields& fields) {
         std::ranges::find(status.peers, status.role.master, &PeerStatus::name);
     fields.Add("master_host", at.host.empty() ? "?" : at.host);
     fields.Add("master_port", at.port);
-    // In Redis the link is down until the first sync has ended.
+    // In Redis the link is down until the first sync has ended. Rolling updates go on when it is
+    // up, so here it must also count for a failover.
     const bool up =
-        status.linked && !status.syncing &&
+        status.linked && !status.syncing && (status.formed || status.chained) &&
         !WaitsForItsVote(status.members, status.server.node_id, status.kind);
     fields.Add("master_link_status", up ? "up" : "down");
     fields.Add("master_last_io_seconds_ago",
