@@ -101,13 +101,12 @@ std::vector<Member> Topology::ToMonitor() const {
 }
 
 bool Topology::allows_takeovers() const {
-  // A newcomer passes through configurations from before its time.
   const auto& mine = own().view;
-  const Configuration& group = mine && mine->configuration.Names(mine->id)
-                                   ? mine->configuration
-                                   : configuration_;
-  return group.policy ? !group.Is(Mode::kStrict)
-                      : options_.asks_for_takeovers();
+  if (mine && mine->configuration.policy && mine->configuration.Names(mine->id))
+    return !mine->configuration.Is(Mode::kStrict);
+  // A newcomer has promised nothing, and its log may end before the group's last change.
+  return options_.asks_for_takeovers() ||
+         (configuration_.policy && !configuration_.Is(Mode::kStrict));
 }
 
 absl::Duration Topology::unclean_election_after() const {

@@ -4,9 +4,9 @@ vigil_library(vigil_live SOURCES live_*.cc program_run.cc PCH vigil_test_pch
   LINK vigil_process vigil_node GTest::gmock)
 
 # chaos/: three processes with a network and a disk each, and everything that can go wrong.
-vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|checker_test).cc$"
+vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|interposed_clock|checker_test).cc$"
   LINK vigil_recipes vigil_node_process absl::flat_hash_map)
-vigil_program(chaos SOURCES chaos/main.cc LINK vigil_chaos)
+vigil_program(chaos SOURCES chaos/main.cc chaos/interposed_clock.cc LINK vigil_chaos)
 
 # The tools of these tests, not the library.
 vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc

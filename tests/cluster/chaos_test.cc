@@ -60,6 +60,10 @@ TEST(Chaos, OneFaultOfProcessNetworkAndDiskLosesNothing) {
                      /*seconds=*/6);
 }
 
+TEST(Chaos, AMasterIsElectedAfterTheClocksHaveSteppedBack) {
+  ExpectAllKeptUnder({"clock_step"}, /*seed=*/1, /*seconds=*/3);
+}
+
 TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
   ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause",
                       "isolate", "unplug", "reset", "slow_link", "full_disk"},

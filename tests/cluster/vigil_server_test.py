@@ -225,6 +225,18 @@ class WithoutSentinels(Test):
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
 
+    def test_replicas_dial_what_their_files_say_not_what_the_master_announces(self):
+        first = self.server("--replica-announce-port", "1", password="secret")
+        second = self.replica(first, password="secret")
+        third = self.replica(second, password="secret")
+        first.start().ready().redis.set("key", "old")
+        for server in second, third:
+            server.start()
+        until(lambda: third.redis.get("key") == "old")
+        first.redis.set("key", "new")
+        until(lambda: third.redis.get("key") == "new")
+        self.assertEqual(third.redis.info()["master_link_status"], "up")
+
     def test_a_replica_whose_acks_need_a_disk_waits_for_its_master(self):
         master = self.server()
         replica = self.replica(master, "--write-ack", "quorum-durable").start().ready()
@@ -443,7 +455,7 @@ class WhoseDataWin(WithFiles):
         self.become_one_group(servers, "after")
         self.assertEqual([server.redis.get("key") for server in servers], ["value"] * 3)
 
-    def test_servers_that_a_recovery_left_out_keep_their_data_until_told(self):
+    def test_servers_that_a_recovery_left_out_set_their_data_aside(self):
         *majority, alone = servers = self.group_of_three()
         alone.stop()
         self.assertEqual(redis_cli(majority[0].port, "client ack quorum", "set key value"),
@@ -455,15 +467,34 @@ class WhoseDataWin(WithFiles):
         for server in majority:
             server.start().ready()
         for server in majority:
-            self.assertEqual(server.redis.get("key"), "value")
-        for server in majority:
-            server.redis.execute_command("REPLICAOF", "127.0.0.1", alone.port)
+            until(lambda: list(server.folder.glob("*.replaced-*")))
         self.become_one_group(servers, "after")
         self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
 
-    def test_a_server_alone_is_no_quorum(self):
-        said = redis_cli(self.server().start().ready().port, "set a 1", "client ack quorum", "set a 2")
-        self.assertRegex(said, "^OK\nOK\nNOREPLICAS")
+    def test_the_available_mode_promises_no_quorum(self):
+        self.assertRegex(redis_cli(self.server().start().ready().port, "client ack quorum"),
+                         "^ERR .* write-ack quorum")
+
+    def test_the_mode_is_the_groups_and_changes_when_all_ask(self):
+        master, *replicas = servers = self.group_of_three()
+        for server in *replicas, master:
+            self.assertEqual(until(server.redis.info)["failover_mode"], "strict")
+            server.stop(signal.SIGTERM)
+            server.command += ["--write-ack", "memory"]
+            server.start().ready()
+            if server is not master:
+                self.assertIn("write-ack", server.redis.info()["failover_mode_warning"])
+                until(lambda: server.redis.info()["master_link_status"] == "up")
+        for server in servers:
+            until(lambda: server.redis.info()["failover_mode"] == "available")
+
+    def test_a_master_without_its_quorum_answers_no_script(self):
+        master, *replicas = self.group_of_three()
+        for server in replicas:
+            server.stop()
+        until(lambda: "nothing was applied" in redis_cli(master.port, "set job 1"))
+        with self.assertRaisesRegex(redis.ResponseError, "quorum"):
+            master.redis.eval("return redis.call('exists', KEYS[1])", 1, "job")
 
     def test_a_master_that_returns_empty_acknowledges_no_quorum_write(self):
         first = self.server("--write-ack", "quorum")

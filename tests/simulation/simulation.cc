@@ -183,8 +183,8 @@ void Simulation::InjectFault() {
     world_.Fault("witnesses_cut_off", process.name());
     for (VirtualWitness& witness : witnesses_) witness.Lose(process.machine());
   });
-  may(profile.takeovers() && process.alive() && !process.reader() &&
-          world_.random.Uniform(4) == 0,
+  may((profile.takeovers() || profile.mixed_modes) && process.alive() &&
+          !process.reader() && world_.random.Uniform(4) == 0,
       [&] {
         world_.Fault("takeover_call", process.name());
         process.monitor().TakeOver(process.clock().Mono() + kChangeTimeout);

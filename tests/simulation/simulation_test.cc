@@ -213,6 +213,16 @@ TEST(Simulation, AfterTakeoversTheSideThatTheWitnessesNameWins) {
   EXPECT_GT(takeovers, 0);
 }
 
+TEST(Simulation, AStrictGroupNeitherTakesOverNorGivesWay) {
+  PlayScript("mode_change");
+  RunSeeds(kSlow ? 5 : 10, {"mixed_modes", "partitions"},
+           [](const Outcome&) {});
+}
+
+TEST(Simulation, ADeadMasterThatHasMoreThanItsReplicasGetsTimeToReturn) {
+  PlayScript("master_returns");
+}
+
 TEST(Simulation, ACopiedDirectoryCountsForNothingWhileTheOriginalAnswers) {
   PlayScript("copied_directory");
 }

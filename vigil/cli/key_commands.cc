@@ -175,7 +175,7 @@ Answer SetKey(Client& client, const Arguments& arguments) {
 
 Ack AckOf(Client& client, const Arguments& arguments) {
   if (arguments.ack) return *arguments.ack;
-  const absl::StatusOr<NodeStatus> master = client.admin().GetStatus();
+  const absl::StatusOr<NodeStatus> master = client.Status();
   return master.ok() && master->failover_mode == "available" ? Ack::kMemory
                                                              : Ack::kQuorum;
 }

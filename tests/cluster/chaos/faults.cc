@@ -48,6 +48,7 @@ const std::vector<Faults::Kind>& Faults::Catalog() {
       {"reset", Needs::kNetwork, &Faults::Refused},
       {"slow_link", Needs::kNetwork, &Faults::Slowed},
       {"unplug", Needs::kNetwork, &Faults::Unplugged},
+      {"clock_step", Needs::kNetwork, &Faults::ClockStepped},
       {"kill_in_rewind", Needs::kNetwork, &Faults::KilledInRewind},
       {"full_disk", Needs::kDisk, &Faults::FullDisk},
   };
@@ -241,6 +242,35 @@ absl::Status Faults::Unplugged() {
   Count("unplug");
   if (absl::Status s = network_.Unplug(PickNode()); !s.ok()) return s;
   return Hold(longest_);
+}
+
+// All clocks step back, links break for a moment, and then the replicas must elect a master. The
+// step forward ends all locks early, so no holder is alive then.
+absl::Status Faults::ClockStepped() {
+  const absl::Status ready = group_.Await("group in sync", kOpportunityTimeout,
+                                          [&] { return group_.InSync(); });
+  if (!ready.ok()) return TimedOut(ready) ? absl::OkStatus() : ready;
+  Count("clock_step");
+  const int master = *group_.master();
+  if (!clock_.SetAhead(-absl::Minutes(20)))
+    return absl::InternalError("cannot step the clock");
+  if (absl::Status s = network_.Reset(PickOther(master)); !s.ok()) return s;
+  if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
+  if (absl::Status s = network_.Heal(); !s.ok()) return s;
+  const int killed = group_.master().value_or(master);
+  if (absl::Status s = Kill(killed); !s.ok()) return s;
+  const absl::Status elected = group_.Await(
+      "a master after a step of the clock", 3 * kOpportunityTimeout,
+      [&] { return group_.master().value_or(killed) != killed; });
+  if (!elected.ok()) return elected;
+  for (const int node : Others(killed)) {
+    if (absl::Status s = Kill(node); !s.ok()) return s;
+  }
+  clock_.SetAhead(absl::ZeroDuration());
+  for (const int node : Others(-1)) {
+    if (absl::Status s = group_.Start(node); !s.ok()) return s;
+  }
+  return absl::OkStatus();
 }
 
 // ---- disk -------------------------------------------------------------------

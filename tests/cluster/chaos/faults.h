@@ -13,6 +13,7 @@
 #include "tests/cluster/chaos/disk.h"
 #include "tests/cluster/chaos/group.h"
 #include "tests/cluster/chaos/results.h"
+#include "tests/cluster/chaos/stepped_clock.h"
 #include "tests/support/process/network.h"
 
 namespace vigil::chaos {
@@ -20,7 +21,7 @@ namespace vigil::chaos {
 class Faults {
  public:
   // All references must outlive this object. No fault lasts longer than
-  // `longest`.
+  // `longest`. REQUIRES: no process of the group has been started.
   Faults(Group& group, process::Network& network, const Disks& disks,
          Results& results, std::mt19937_64& random, absl::Duration longest);
 
@@ -55,6 +56,7 @@ class Faults {
   absl::Status Refused();
   absl::Status Slowed();
   absl::Status Unplugged();
+  absl::Status ClockStepped();
   absl::Status FullDisk();
   absl::Status KilledInFullSync();
   absl::Status KilledInRewind();
@@ -87,6 +89,7 @@ class Faults {
   Results& results_;
   std::mt19937_64& random_;
   const absl::Duration longest_;
+  SteppedClock clock_;
 };
 
 }  // namespace vigil::chaos

@@ -74,7 +74,7 @@ TEST(Network, AMasterThatRefusesWritesSaysWhyInItsUnavailableReason) {
 
 // Regression test: it and a member that had been away elected a master without the
 // quorum writes.
-TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
+TEST(Network, AnOldCopyCountsForNothingUntilItHasANewIdentity) {
   namespace fs = std::filesystem;
   Group group(3, test::OnDisk());
   const int master = group.master();
@@ -96,21 +96,23 @@ TEST(Network, AnOldCopyCountsForNothingUntilItIsEmptied) {
   fs::rename(dir + ".copy", dir);
   group.Restart(old);
   ASSERT_TRUE(UnavailableReasonBecomes(group[old], "an old copy"));
+  EXPECT_TRUE(
+      Eventually([&] { return group[old].Exists("quorum").value_or(false); }));
+  EXPECT_FALSE(
+      test::Master(group)
+          .Set("k", "w",
+               {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)})
+          .ok());
 
   group.Stop(old);
   group.Stop(master);
   group.Restart(old);
   group.Restart(away);
-  EXPECT_THAT(group[old].status().refusal, HasSubstr("an old copy"));
   EXPECT_TRUE(UnavailableReasonBecomes(group[away], "gone for good"));
-  EXPECT_TRUE(UnavailableReasonBecomes(group[away], "has an old copy"));
 
   group.Restart(master);
   EXPECT_TRUE(
       Eventually([&] { return group[away].Exists("quorum").value_or(false); }));
-  group.Stop(old);
-  fs::remove_all(dir);
-  group.Restart(old);
   EXPECT_TRUE(Eventually([&] {
     return group[old].Exists("quorum").value_or(false) &&
            group[old].status().kind == MemberKind::kMember;

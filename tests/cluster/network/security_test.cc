@@ -358,7 +358,7 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
   const replication::GrpcConnection connection(loop.resolver(), address,
                                                credentials.now(), 1 << 20, {});
   replication::UnaryCaller caller(loop, connection,
-                                  absl::Now() + absl::Seconds(20));
+                                  SystemClock().Mono() + absl::Seconds(20));
   replication::RequestPass(caller,
                            [&](const absl::StatusOr<std::string>& pass) {
                              told.set_value(pass.status());

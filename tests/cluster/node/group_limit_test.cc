@@ -78,14 +78,18 @@ TEST_P(NodeGroupLimit, ARaisedLimitOutlastsARestartOfEachMember) {
 INSTANTIATE_TEST_SUITE_P(Directories, NodeGroupLimit, testing::Bool());
 
 // It was forgotten if the master died before the next ping.
-TEST(NodeRaisedLimit, IsInForceOnTheReplicaWhenTheCallReturns) {
+TEST(NodeRaisedLimit, IsInTheReplicasLogWhenTheCallReturns) {
   Group group(2, OnDisk([](Options& o) {
                 o.max_memory = kOldLimit;
                 o.sentinel.down_after = absl::Seconds(2);
               }));
   ASSERT_EQ(Master(group).admin().SetOptions({.max_memory = kRaisedLimit}),
             absl::OkStatus());
-  EXPECT_EQ(Replica(group).status().memory.limit_bytes, kRaisedLimit);
+  const int replica = 1 - group.master();
+  group.Stop(replica);
+  group.Stop(1 - replica);
+  group.Restart(replica);
+  EXPECT_EQ(group[replica].status().memory.limit_bytes, kRaisedLimit);
 }
 
 TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {

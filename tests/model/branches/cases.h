@@ -17,6 +17,7 @@ struct Scope {
   std::string_view what;
   int nodes = 3;
   bool strict = false;  // no unclean elections
+  bool begins_strict = strict;
   // The clock of C is far behind, and witnesses pass on the newest recovery. Otherwise all
   // clocks are right, and witnesses forget at once.
   bool slow_clock = false;
@@ -32,6 +33,9 @@ struct Scope {
 enum class Flaw {
   kNone,
   kStrictTakesOver,
+  kStrictGivesWay,
+  kStrictObeysLeap,
+  kModeInOneRecord,
   kWipedByAddress,
   kNoRivals,
   kRivalFences,

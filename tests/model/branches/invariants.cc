@@ -42,6 +42,13 @@ void MoveLog(State& state, int node, uint8_t last) {
   const Branch from = state.LastOf(node).branch;
   const Branch to = state.records[last].branch;
   bool loses = false;
+  const bool was_strict = state.LastOf(node).mode == Mode::kStrict;
+  for (int i = self.last; !state.Holds(last, i); i = state.records[i].parent) {
+    const Record& record = state.records[i];
+    if (was_strict && record.mode == Mode::kStrict && record.committed &&
+        !record.excused)
+      state.violation = Violation::kStrictWriteDropped;
+  }
   for (int i = self.last; !state.Holds(last, i); i = state.records[i].parent)
     loses |=
         state.records[i].committed && !(state.records[i].excused && to == from);
@@ -67,8 +74,8 @@ void Excuse(const Scope& scope, State& state, int chosen) {
     });
     if (record.committed && record.branch == state.LastOf(chosen).branch &&
         !Has(holders, chosen))
-      record.excused |=
-          !scope.strict || (state.IdentitiesOf(holders) & record.members) == 0;
+      record.excused |= record.mode != Mode::kStrict ||
+                        (state.IdentitiesOf(holders) & record.members) == 0;
   }
 }
 
@@ -110,6 +117,10 @@ std::string_view ToString(Violation violation) {
       return "a later master of the same branch lacks a quorum write";
     case Violation::kTwoContents:
       return "two records have the same position";
+    case Violation::kStrictWriteDropped:
+      return "a node drops a quorum write of a strict group";
+    case Violation::kVoterLeftBehind:
+      return "a member takes over, and another would never give way";
   }
   return "unknown";
 }

@@ -11,7 +11,9 @@ Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach,
       state_(state),
       self_(state.nodes[self]),
       own_(state.LastOf(self)),
-      restarted_(restarted) {
+      restarted_(restarted),
+      strict_(own_.mode == Mode::kStrict &&
+              (own_.members & self_.identity) != 0) {
   if (self_.steady)
     reach |= state.Where(model.scope.all(),
                          [&](int i) { return state.nodes[i].steady; });
@@ -45,7 +47,8 @@ Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach,
 // "A node gives way to a provisional master if it names that address too and has seen no master,
 // or if that master has a quorum and the node has none."
 bool Outlook::Accepts(int node) const {
-  if (!model_.scope.has_initial_master() || !state_.nodes[node].master)
+  if (strict_ || !model_.scope.has_initial_master() ||
+      !state_.nodes[node].master)
     return false;
   return (state_.HasCommitted(node) && !keeps_quorum_) ||
          (node == kInitialMaster &&
@@ -58,6 +61,7 @@ bool Outlook::IsRivalLeap(Epoch leap) const {
   if (leap <= own_.branch.leap || leap == self_.promise ||
       leap == accepted_leap_ || model_.flaw == Flaw::kNoRivals)
     return false;
+  if (strict_) return keeps_quorum_ || model_.flaw != Flaw::kStrictObeysLeap;
   return keeps_quorum_ ||
          (model_.scope.has_initial_master() && self_.last != 0);
 }
@@ -66,6 +70,8 @@ bool Outlook::IsRival(int node) const {
   const Record& theirs = state_.LastOf(node);
   if (theirs.branch.recovery <= own_.branch.recovery)
     return IsRivalLeap(theirs.branch.leap) && !Accepts(node);
+  // "A node whose log says strict never gives way to a takeover."
+  if (strict_ && model_.flaw != Flaw::kStrictGivesWay) return true;
   // "It does not give way while the witnesses agree on another master."
   return self_.steady && state_.witnessed != 0 &&
          (theirs.members & state_.witnessed) == 0 &&

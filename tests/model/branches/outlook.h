@@ -39,6 +39,7 @@ class Outlook {
   const Node& self_;
   const Record& own_;
   const bool restarted_;
+  const bool strict_;
   bool keeps_quorum_ = false;
   Epoch accepted_leap_ = 0;
   Nodes reachable_ = 0;

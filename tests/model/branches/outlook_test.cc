@@ -21,8 +21,11 @@ vigil::Epoch RealEpoch(uint64_t epoch) {
 }
 
 replication::Configuration RealConfiguration(const Record& record) {
-  replication::Configuration real{
-      .version = record.index, .recovery = RealEpoch(record.branch.recovery)};
+  replication::Configuration real{.version = record.index,
+                                  .recovery = RealEpoch(record.branch.recovery),
+                                  .taken_over = record.branch.recovery != 0};
+  if (record.index != 0)
+    real.policy = {.mode = static_cast<replication::Mode>(record.mode)};
   for (int i = 0; i < kLeaders; ++i) {
     const std::string name = NameOf(i % kNodes);
     if (Has(record.members, i))
@@ -58,7 +61,7 @@ sentinel::Topology RealTopology(const Scope& scope, const State& state,
   for (int i = 0; i < scope.nodes; ++i)
     options.members.push_back({NameOf(i), NameOf(i), {}});
   options.members_move = scope.allows_takeovers();
-  if (!scope.strict) options.unclean_election_after = absl::Seconds(1);
+  if (!scope.strict) options.takeover_after = absl::Seconds(1);
   // For a node that has seen a master it does not matter which.
   if (scope.has_initial_master()) options.initial_master = "another";
   sentinel::Topology topology(options, {});

@@ -58,6 +58,7 @@ class Rules {
       const Node& self = state_.nodes[node];
       Follow(node);
       if (self.master) Write(node);
+      if (self.master) ChangeMode(node);
       for (Nodes side = 1; side <= scope_.all(); ++side) {
         if (!Has(side, node)) continue;
         Elect(node, side);
@@ -104,6 +105,31 @@ class Rules {
     State& next = Add(master, "writes");
     --next.left.writes;
     Append(next, master, state_.LastOf(master));
+  }
+
+  // "All voters ask for the other mode": any node may do so at any time. The second record
+  // waits until all voters hold the first.
+  void ChangeMode(int master) {
+    const Record& last = state_.LastOf(master);
+    const bool is_changing = last.mode == Mode::kChanging;
+    const Identities level = state_.IdentitiesOf(LevelWith(state_, master));
+    if (state_.left.mode_records == 0 || !last.committed ||
+        (is_changing && (last.members & ~level) != 0))
+      return;
+    for (const Mode mode : {Mode::kStrict, Mode::kChanging, Mode::kAvailable}) {
+      const bool is_next = is_changing != (mode == Mode::kChanging);
+      if (mode == last.mode ||
+          !(is_next || model_.flaw == Flaw::kModeInOneRecord))
+        continue;
+      State& next =
+          Add(master, mode == Mode::kStrict     ? "records the strict mode"
+                      : mode == Mode::kChanging ? "begins to change the mode"
+                                                : "records the available mode");
+      --next.left.mode_records;
+      Record record = last;
+      record.mode = mode;
+      Append(next, master, record);
+    }
   }
 
   // Whether the leader that has fenced `node`, or its own sentinel, may point it to `master`.
@@ -239,8 +265,9 @@ class Rules {
       return !state_.nodes[i].lacks_configuration;
     }));
     const Nodes present = intact | election.replaced;
-    if (scope_.strict ? present == members && !election.leap
-                      : IsCommitQuorum(members, present))
+    if (outlook.configuration().mode == Mode::kStrict
+            ? present == members && !election.leap
+            : IsCommitQuorum(members, present))
       PromoteGreatest(election, intact | election.wiped);
   }
 
@@ -302,7 +329,8 @@ class Rules {
   // records it without a new epoch."
   void TakeOver(int node, bool new_epoch) {
     if (state_.left.takeovers == 0 ||
-        (scope_.strict && model_.flaw != Flaw::kStrictTakesOver))
+        (state_.LastOf(node).mode != Mode::kAvailable &&
+         model_.flaw != Flaw::kStrictTakesOver))
       return;
     State& next =
         Add(node, new_epoch ? "takes over" : "takes over in its epoch");
@@ -318,6 +346,13 @@ class Rules {
         next, std::max(self.promise, is_told ? newest : record.branch.recovery),
         node);
     if (recovery <= newest) next.violation = Violation::kOlderTakeoverWins;
+    const auto stays_out = [&](int i) {
+      const uint8_t last = state_.nodes[i].last;
+      return last != 0 && state_.LastOf(i).mode == Mode::kStrict &&
+             state_.Holds(self.last, last);
+    };
+    if (!scope_.strict && state_.Where(NodesOf(record.members), stays_out) != 0)
+      next.violation = Violation::kVoterLeftBehind;
     if (new_epoch) self.promise = recovery;
     if (model_.flaw != Flaw::kTakeoverUnrecorded)
       record.branch.recovery = recovery;
@@ -329,7 +364,7 @@ class Rules {
   void BecomeProvisional(int node) {
     Record record = state_.LastOf(node);
     const Node& self = state_.nodes[node];
-    if (state_.left.provisionals == 0 ||
+    if (state_.left.provisionals == 0 || record.mode != Mode::kAvailable ||
         (record.members & self.identity) == 0 ||
         record.members == self.identity)
       return;
@@ -381,11 +416,13 @@ class Rules {
 
 State Initial(const Scope& scope) {
   State state{.left = scope.budget, .size = 2};
-  state.records[1] = {.branch = {},
-                      .epoch = kLeaders,
-                      .index = 1,
-                      .members = 0b111,
-                      .committed = true};
+  state.records[1] = {
+      .branch = {},
+      .epoch = kLeaders,
+      .index = 1,
+      .members = 0b111,
+      .committed = true,
+      .mode = scope.begins_strict ? Mode::kStrict : Mode::kAvailable};
   for (int i = 0; i < scope.nodes; ++i)
     state.nodes[i] = {.promise = kLeaders,
                       .identity = Only(i),

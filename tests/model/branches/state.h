@@ -43,7 +43,12 @@ enum class Violation : uint8_t {
   kOlderTakeoverWins,
   kLostWrite,
   kTwoContents,
+  kStrictWriteDropped,
+  kVoterLeftBehind,
 };
+
+// As replication::Mode.
+enum class Mode : uint8_t { kStrict, kChanging, kAvailable };
 
 struct Branch {
   Epoch recovery = 0;  // Configuration::recovery
@@ -59,7 +64,7 @@ struct Record {
   Identities members = 0;
   bool committed = false;
   bool excused = false;  // an election has announced that it may be missing
-  uint8_t padding = 0;
+  Mode mode = Mode::kStrict;
 
   std::pair<Epoch, int> position() const { return {epoch, index}; }
 };
@@ -86,6 +91,8 @@ struct Budget {
   uint8_t power_cuts = 0;
   uint8_t wipes = 0;
   uint8_t steady_sides = 0;
+  uint8_t mode_records = 0;
+  uint8_t padding = 0;
 };
 
 struct State {

@@ -379,7 +379,7 @@ TEST(Mastering, AReplicaThatPretendsToHaveLostNothingIsRefused) {
   EXPECT_TRUE(core.Linked("b"));
 }
 
-TEST(OldCopy, NeitherPromisesNorFollowsNorLeadsAlsoAfterARestart) {
+TEST(OldCopy, FollowsButNeitherPromisesNorLeads) {
   TestMember told("b");
   ASSERT_TRUE(told.ReplicaOf(E(2), "a"));
   told.FromUpstream(Refused{.promise = E(2), .why = "old", .old_copy = true});
@@ -387,12 +387,12 @@ TEST(OldCopy, NeitherPromisesNorFollowsNorLeadsAlsoAfterARestart) {
   for (TestMember* core : {&told, &restarted}) {
     EXPECT_TRUE(core->view().old_copy);
     EXPECT_FALSE(core->view().formed);
-    EXPECT_EQ(Find<Dial>(core->TickAt(10'000)), nullptr);
     PromoteRequest request = core->RequestFor(E(2));
     request.all_members = true;
     EXPECT_NE(core->Promote(request), "");
     EXPECT_FALSE(core->Fence(E(3)));
-    EXPECT_FALSE(core->ReplicaOf(E(3), "c"));
+    ASSERT_TRUE(core->ReplicaOf(E(3), "c"));
+    EXPECT_NE(Find<Dial>(core->actions)->hello.id, core->view().id);
   }
 }
 

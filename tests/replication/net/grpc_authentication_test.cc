@@ -133,7 +133,7 @@ class Outcome final : public LinkHandler {
 absl::StatusOr<std::string> Authenticate(const GrpcConnection& connection) {
   std::promise<absl::StatusOr<std::string>> result;
   GrpcLoop loop;
-  UnaryCaller caller(loop, connection, absl::Now() + kTestTimeout);
+  UnaryCaller caller(loop, connection, SystemClock().Mono() + kTestTimeout);
   RequestPass(caller, [&](const auto& pass) { result.set_value(pass); });
   return result.get_future().get();
 }
@@ -406,7 +406,7 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   struct Held {
     Held(GrpcLoop& loop, GrpcConnection made)
         : connection(std::move(made)),
-          caller(loop, connection, absl::Now() + kTestTimeout) {}
+          caller(loop, connection, SystemClock().Mono() + kTestTimeout) {}
     ~Held() { gone->Notify(); }
     const GrpcConnection connection;
     UnaryCaller caller;

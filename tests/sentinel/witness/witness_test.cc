@@ -61,6 +61,7 @@ TEST(Witnesses, ARestartedNodeThatPrefersAMasterIsNotOutdated) {
   const Arbitration arbitration(options, topology, outbox);
   EXPECT_EQ(arbitration.LinkDown(At(999'000)), std::nullopt);
   options.unclean_election_after = absl::Seconds(1);
+  topology.SetOptions(options, At(0));
   EXPECT_EQ(arbitration.LinkDown(At(999'000)), absl::ZeroDuration());
 }
 
@@ -69,7 +70,7 @@ struct InitialMaster : testing::Test {
   static Options Initial() {
     Options options = OptionsFor("a");
     options.members_move = true;
-    options.unclean_election_after = absl::Seconds(1);
+    options.takeover_after = absl::Seconds(1);
     options.initial_master = options.address;
     return options;
   }

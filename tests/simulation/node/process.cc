@@ -278,6 +278,13 @@ bool Process::disk_failed() const {
 
 // --- Options, as vigil/internal/node/node_parts.cc makes them
 
+bool Process::AsksForTakeovers() const {
+  const FaultProfile& profile = world_.profile;
+  return !asks_strict &&
+         (profile.takeovers() || (profile.mixed_modes && machine_ == 2 &&
+                                  world_.checks.has_committed()));
+}
+
 replication::Options Process::MemberOptions() const {
   const FaultProfile& profile = world_.profile;
   replication::Options to;
@@ -294,6 +301,8 @@ replication::Options Process::MemberOptions() const {
   if (placed)
     to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3,
                     profile.unclean_elections};
+  if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
+  to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
   to.listed = Listed().members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
@@ -323,16 +332,17 @@ sentinel::Options Process::MonitorOptions() {
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
   to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};
-  if (world_.profile.unclean_elections)
-    to.unclean_election_after = world_.profile.down_after;
+  if (AsksForTakeovers()) to.takeover_after = to.down_after;
+  if (world_.profile.unclean_elections && !world_.profile.takeovers())
+    to.unclean_election_after = to.down_after;
   if (world_.profile.initial_master)
     to.initial_master =
         world_.network.AddressOf(world_.initial_master[machine_]);
   if (placed) {
     to.members = Listed().members;
     to.join.assign(placed->seed.empty() ? 0 : 1, placed->seed);
-    if (to.prefers_availability()) {
-      to.unclean_election_after = absl::Seconds(5);
+    if (to.asks_for_takeovers()) {
+      to.takeover_after = absl::Seconds(5);
       to.initial_master = placed->initial_master;
     }
   }

@@ -107,6 +107,9 @@ class Process final : public Host {
   // Called at the last moment before the gate closes, for one more write.
   std::function<void(Process&)> last_moment;
 
+  // From its next start on it asks for the strict mode, whatever the profile says.
+  bool asks_strict = false;
+
   // If it is the node of a vigil-server (servers/server.h): how the next start opens it.
   struct Placed {
     std::string seed;  // empty: it founds a group
@@ -117,6 +120,8 @@ class Process final : public Host {
   std::optional<Placed> placed;
 
  private:
+  bool AsksForTakeovers() const;
+
   // Each part uses only those above it.
   struct Parts {
     std::unique_ptr<engine::Engine> engine;

@@ -103,23 +103,28 @@ void VirtualMonitor::Execute(sentinel::Ask& action) {
       vote != nullptr && !vote->pre) {
     TellVote(vote->number, options_.id);
   }
-  const auto done =
-      [this, to = action.to, round = action.round,
-       topic = TopicOf(action.question.body)](sentinel::AskResult result) {
-        if (result.answer.ok() && TopicOf(*result.answer) == topic) {
-          return Put(sentinel::Answered{to, round, *std::move(result.answer)});
-        }
-        Put(sentinel::AskFailed{to, topic, round, result.failure, "no answer"});
-      };
+  const auto done = [&](const std::string& name) {
+    return host_.Guarded<sentinel::AskResult>([this, to = name,
+                                               round = action.round,
+                                               topic = TopicOf(
+                                                   action.question.body)](
+                                                  sentinel::AskResult result) {
+      if (result.answer.ok() && TopicOf(*result.answer) == topic) {
+        return Put(sentinel::Answered{to, round, *std::move(result.answer)});
+      }
+      Put(sentinel::AskFailed{to, topic, round, result.failure, "no answer"});
+    });
+  };
   if (action.all_listed && action.address == kAllPeers) {
     for (int machine = 0; machine < world_.profile.members; ++machine) {
       if (machine == host_.machine()) continue;
       calls_.Ask(host_.machine(), machine, action.question, action.timeout,
-                 host_.Guarded<sentinel::AskResult>(done));
+                 done(sentinel::Discovery::ProbeOf(
+                     world_.network.AddressOf(machine))));
     }
   }
   calls_.Ask(host_.machine(), machine_at_(action.address), action.question,
-             action.timeout, host_.Guarded<sentinel::AskResult>(done));
+             action.timeout, done(action.to));
 }
 
 void VirtualMonitor::Execute(sentinel::SendReply& action) {

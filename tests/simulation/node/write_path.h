@@ -62,7 +62,10 @@ class WritePath final : private ReplicationPort {
  private:
   // --- ReplicationPort
   replication::WriteTerms write_terms() const override {
-    return member_.write_terms();
+    // A node refuses quorum writes in the available mode. The checks need them to see what commits.
+    replication::WriteTerms terms = member_.write_terms();
+    terms.strict |= expects_takeovers_;
+    return terms;
   }
   replication::CommitPoint commit_point() const override {
     return member_.commit_point();
@@ -91,6 +94,7 @@ class WritePath final : private ReplicationPort {
   Member& member_;
   DiskWorker& disk_;
   const NodeClock& clock_;
+  const bool expects_takeovers_;
   Writer writer_;
   AckQueue queue_;
   Subscription append_procedure_;

@@ -22,7 +22,7 @@ class Deployment : public testing::TestWithParam<int> {
  protected:
   static constexpr absl::Duration kDownAfter = absl::Seconds(12);
 
-  Deployment() {
+  explicit Deployment(bool strict = false) : strict_(strict) {
     for (int i = 0; i < 4; ++i) {
       nodes_.emplace_back(world_, calls_, forward_calls_,
                           replication::Configuration{}, i, dir_.path());
@@ -148,6 +148,7 @@ class Deployment : public testing::TestWithParam<int> {
   }
 
   static inline uint64_t seeds_ = 0;
+  const bool strict_;
   const char* const traced_ = std::getenv("VIGIL_SEED");
   const uint64_t seed_ = traced_ != nullptr ? std::stoull(traced_) : ++seeds_;
   const testing::ScopedTrace trace_{__FILE__, __LINE__,
@@ -156,7 +157,7 @@ class Deployment : public testing::TestWithParam<int> {
   World world_{seed_,
                FaultProfile{.members = 4,
                             .down_after = kDownAfter,
-                            .unclean_elections = true,
+                            .unclean_elections = !strict_,
                             .witnesses = 3,
                             .autopilot = true,
                             .checkpoint_period = absl::Seconds(20)},
@@ -258,9 +259,10 @@ TEST_P(Deployment, ASingleOldReplicaFollowsAWipedMasterInTheEnd) {
   EXPECT_TRUE(BecomesOneGroupWith("new"));
 }
 
-TEST_P(Deployment, AMasterThatHasHandedOverWaitsForItsSuccessorButNotForEver) {
+TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
   Deploy();
-  a().Terminate();
+  Toss() ? a().Terminate() : a().Kill();
+  Run(3);
   ASSERT_TRUE(b().Set("new") || c().Set("new"));
   b().Terminate();
   c().Terminate();
@@ -302,6 +304,60 @@ TEST_P(Deployment, AnOutdatedReplicaIsPromotedOnlyAfterARestartAsInRedis) {
   EXPECT_FALSE(b().Set("stale"));
   b().Kill();
   b().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+// The stranger is a new server that names a, while a is back without its disk. Both are cut off
+// from the others.
+class StrictDeployment : public Deployment {
+ protected:
+  StrictDeployment() : Deployment(/*strict=*/true) {}
+  void TearDown() override {}
+
+  void FoundASecondGroup(bool sentinels_reach_it) {
+    StartAll();
+    for (int i = 0; i < 3; ++i)
+      sentinels_.emplace_back(world_, calls_, i).Restart();
+    Run(8);
+    ASSERT_TRUE(a().Set("old") && BecomesOneGroupWith("old"));
+    a().Wipe();
+    for (Server* inside : {&a(), &stranger()}) {
+      for (Server* outside : {&b(), &c()}) {
+        world_.network.Cut(inside->machine(), outside->machine());
+        world_.network.Cut(outside->machine(), inside->machine());
+      }
+      for (VirtualWitness& sentinel : sentinels_) {
+        if (!sentinels_reach_it) sentinel.Lose(inside->machine());
+      }
+    }
+    stranger().replicaof = "a";
+    stranger().Start();
+    a().Start();
+    Run(30);
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, StrictDeployment, testing::Range(0, 2));
+
+TEST_P(StrictDeployment, AWipedMasterTakesNoWritesWhileASentinelKnowsItsGroup) {
+  FoundASecondGroup(/*sentinels_reach_it=*/true);
+  EXPECT_FALSE(a().Set("apart") || stranger().Set("apart"));
+  world_.network.Mend();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(StrictDeployment, TheYoungerOfTwoGroupsStopsAndKeepsItsKeysUntilTold) {
+  FoundASecondGroup(/*sentinels_reach_it=*/false);
+  ASSERT_TRUE(a().Set("apart"));
+  world_.network.Mend();
+  Run(30);
+  a().Terminate();
+  a().Start();
+  Run(5);
+  EXPECT_FALSE(a().Set("late") || stranger().Set("late"));
+  EXPECT_TRUE(a().Has("apart") && stranger().facts().pending);
+  EXPECT_TRUE(b().Set("late") || c().Set("late"));
+  ASSERT_TRUE(a().Order("b"));
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 

@@ -17,8 +17,8 @@ void Server::Start() {
       placement_state,
       redis::Placement::Settings{.strict = !world_.profile.unclean_elections,
                                  .replicaof = replicaof,
-                                 .hints = hints,
-                                 .down_after = world_.profile.down_after});
+                                 .hints = hints});
+  placement_->SetDownAfter(world_.profile.down_after);
   if (!placement_state_)
     placement_->Begin(std::bind_front(&Server::Look, this));
   Open();
@@ -39,7 +39,6 @@ void Server::Kill() { node_.Kill("kill"); }
 
 void Server::Terminate() {
   if (!serves()) return;
-  const ServerFacts own = facts();
   step_ = {Step::kReopen};  // it decides nothing any more
   const absl::Duration time = absl::Milliseconds(300);
   node_.monitor().AskFailover({}, node_.clock().Mono() + time, /*leaving=*/true,
@@ -47,12 +46,6 @@ void Server::Terminate() {
   world_.scheduler.RunUntil(world_.scheduler.now() + time,
                             [] { return false; });
   Kill();
-  for (const MemberStatus& member : own.members) {
-    if (!own.is_master() || !own.HasVoter(member.name) || !Look(member.address))
-      continue;
-    placement_->OnLeft(member.address);
-    placement_state_ = placement_->state();
-  }
 }
 
 void Server::Wipe() {
@@ -69,7 +62,8 @@ bool Server::Order(const std::string& master, bool watched) {
 }
 
 bool Server::Set(const std::string& key) {
-  return serves() && facts().is_master() && !placement_->awaits_replicas() &&
+  return serves() && facts().is_master() && !placement_->pending() &&
+         !placement_->awaits_replicas() &&
          node_.writes()
              .Write(
                  {{.key = key, .value = "v"}}, Ack::kDisk, absl::Seconds(1),
@@ -90,6 +84,7 @@ ServerFacts Server::facts() const {
       .members_version = view.configuration.version,
       .pending = placement_->pending() || step_.kind == Step::kReplace,
       .has_keys = node_.engine().status().keys > 0,
+      .strict = view.configuration.Is(replication::Mode::kStrict),
       .established = placement_->state().established,
       .uptime = world_.scheduler.now() - opened_at_};
   if (view.linked || node_.member().core().is_settled_master())

@@ -93,6 +93,17 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                           .autopilot = true,
                           .initial_master = true};
   }
+  if (name == "mode_change") {
+    return FaultProfile{.script = Script::kModeChange,
+                        .members = 4,
+                        .unclean_elections = true,
+                        .witnesses = 3,
+                        .autopilot = true};
+  }
+  if (name == "master_returns") {
+    return FaultProfile{.script = Script::kMasterReturns,
+                        .message_bytes = kSmallMessage};
+  }
   if (name == "copied_directory") {
     return FaultProfile{.script = Script::kCopiedDirectory, .autopilot = true};
   }
@@ -199,6 +210,12 @@ bool FaultProfile::Force(std::string_view kind) {
     unclean_elections = autopilot = initial_master = changes = true;
     wipes = false;
     Force("witnesses");
+  } else if (kind == "mixed_modes") {
+    mixed_modes = true;
+    unclean_elections = false;
+    Force("witnesses");
+    Force("autopilot");
+    Force("kills");
   } else if (kind == "witness") {
     witnesses = 1;
     // With changes, three members are two for a while.
@@ -301,6 +318,10 @@ FaultProfile FaultProfile::Draw(Random& random,
   if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
       rare.Uniform(12) == 0)
     profile.Force("takeovers");
+  if (kinds.empty() && profile.autopilot && !profile.takeovers() &&
+      rare.Uniform(2) == 0)
+    profile.Force("mixed_modes");
+  if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -36,7 +36,9 @@ enum class Script {
   kLongCopy,
   kExternalReplica,
   kRollingUpgrade,
-  kFailedPromotion
+  kFailedPromotion,
+  kModeChange,
+  kMasterReturns
 };
 
 struct FaultProfile {
@@ -67,6 +69,8 @@ struct FaultProfile {
   bool unclean_elections = false;
   int witnesses = 0;
   bool autopilot = false;
+  // The third member asks for the available mode once the group has begun in the strict one.
+  bool mixed_modes = false;
   bool initial_master = false;  // see World::initial_master
   // A machine gets a new address when its process is stopped, or that of a dead one.
   bool moves = false;

@@ -1,5 +1,4 @@
-// The scripts "copied_directory" and "quorum_check": an operator's mistake, and an operator's
-// question.
+// The scripts "copied_directory", "mode_change" and "quorum_check": what operators do and ask.
 #include <algorithm>
 #include <memory>
 
@@ -25,7 +24,7 @@ bool ExpectsFailover(const WitnessReport& report, bool available, int members) {
 }  // namespace
 
 // A copy of a member's directory runs at another address. The original answers everybody, while
-// the others restart, hand over and lose each other. The copy must neither follow nor lead: it
+// the others restart, hand over and lose each other. The copy must neither acknowledge nor lead: it
 // would vouch for writes that only the original has, or the other way round.
 void Scripts::CopyDirectory() {
   Process& original = *processes_[world_.random.Uniform(processes_.size())];
@@ -60,13 +59,60 @@ void Scripts::CopyDirectory() {
     world_.network.Mend();
     other.Start();
     if (AwaitWrite(All()) == nullptr) break;
-    if (copy->member().view().linked || copy->member().core().is_master())
+    const replication::MemberView view = copy->member().view();
+    if ((view.linked && !view.observer) || copy->member().core().is_master())
       world_.checks.Fail("3: a copy has taken the place of a living member");
   }
   copy->Kill("kill");
   // Also after a violation, its parts must go before it does.
   world_.scheduler.RunUntil(world_.scheduler.now() + kContextSwitch,
                             [] { return false; });
+}
+
+// A member is down for so long that it is removed. The others are restarted in turn, and ask for
+// the strict mode. Then the first one returns and takes over, and new witnesses name it.
+void Scripts::ChangeMode(Process& master) {
+  Process& stale = After(master, 1);
+  Side rest = All();
+  std::erase(rest, &stale);
+  stale.Kill("kill");
+  const auto all = [&](auto holds) {
+    return [&rest, holds] {
+      return std::ranges::all_of(
+          rest, [&](Process* each) { return holds(each->member().view()); });
+    };
+  };
+  const auto is_one_of_three = [](const replication::MemberView& view) {
+    return view.configuration.voters().size() == 3 && !view.master.empty();
+  };
+  for (Process* each : rest) {
+    if (!Await("5: the three do not settle", all(is_one_of_three))) return;
+    if (each->member().view().configuration.policy->mode !=
+        replication::Mode::kAvailable)
+      return world_.checks.Fail(
+          "3: the mode has changed before all voters asked");
+    each->Kill("kill");
+    each->asks_strict = true;
+    each->Start();
+  }
+  if (!Await("5: the group does not become strict", all([](const auto& view) {
+               return view.configuration.Is(replication::Mode::kStrict);
+             })) ||
+      AwaitWrite(rest) == nullptr)
+    return;
+  Isolate({&stale});
+  stale.Start();
+  stale.monitor().TakeOver(stale.clock().Mono() + absl::Seconds(30));
+  if (AwaitWrite({&stale}) == nullptr) return;
+  const Epoch takeover = stale.member().view().configuration.recovery;
+  Isolate({});
+  for (VirtualWitness& witness : witnesses_) witness.Restart();
+  RunFor(10 * world_.profile.down_after);
+  if (!all([&](const auto& view) { return view.promise < takeover; })())
+    return world_.checks.Fail("3: a strict group has given way to a takeover");
+  stale.asks_strict = true;
+  Wipe({&stale});
+  for (VirtualWitness& witness : witnesses_) witness.Restart();
 }
 
 // Replicas die, lose power or lose their disks. If the witnesses then expect that a failover

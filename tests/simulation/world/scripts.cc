@@ -52,6 +52,10 @@ void Scripts::Play() {
       return UpgradeInTurn(*master);
     case Script::kFailedPromotion:
       return FailPromotion();
+    case Script::kModeChange:
+      return ChangeMode(*master);
+    case Script::kMasterReturns:
+      return ReturnAhead(*master);
   }
 }
 
@@ -338,6 +342,22 @@ void Scripts::FailPromotion() {
   };
   if (std::ranges::none_of(all, is_formed))
     world_.checks.Fail("script: the promotion is not on disk");
+}
+
+// The master is killed while its replicas lag, and is back within down_after.
+void Scripts::ReturnAhead(Process& master) {
+  world_.streams.SetGap(world_.profile.down_after / 20);
+  for (int i = 0; i < 100; ++i) clients_.Fill(master, 2);
+  const Position ahead = master.member().view().position;
+  const auto is_known = [&] {
+    return After(master, 1).member().view().announced >= ahead &&
+           master.engine().persisted_index() >= ahead.index;
+  };
+  if (!Await("script: the replicas do not hear of the burst", is_known)) return;
+  master.Kill("kill");
+  world_.streams.SetGap({});
+  RunFor(world_.profile.down_after / 2);
+  Merge(ahead);
 }
 
 // --- Tools

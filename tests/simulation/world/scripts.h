@@ -52,6 +52,8 @@ class Scripts {
   void UpgradeInTurn(Process& master);
   void FollowOverFailovers(Process& first);
   void FailPromotion();
+  void ChangeMode(Process& master);
+  void ReturnAhead(Process& master);
 
   // The member that comes `steps` after `process`, among the founders.
   Process& After(const Process& process, int steps) const;

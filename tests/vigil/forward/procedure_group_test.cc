@@ -199,8 +199,14 @@ using Pops = Calls;
 
 TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {
   constexpr absl::Duration kShort = absl::Milliseconds(20);
-  for (int i = 0; i < 4; ++i) Push("job");
+  for (int i = 0; i < 5; ++i) Push("job");
   group_.Separate();
+  // A move keeps the element, so an error loses nothing.
+  EXPECT_TRUE(absl::IsDeadlineExceeded(
+      nodes_[0]
+          ->List("q")
+          .MoveFrontTo("mine", {.ack = Ack::kQuorum, .timeout = kShort})
+          .status()));
   ExpectUnconfirmed(
       nodes_[0]->List("q").PopFront({.ack = Ack::kQuorum, .timeout = kShort}));
   for (const size_t i : {0, 1}) {

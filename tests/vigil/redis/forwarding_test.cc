@@ -140,7 +140,8 @@ TEST_F(RedisForwarding, ASlowProcedureDoesNotHoldUpTheMastersNetwork) {
 
 TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
   ASSERT_EQ(Connect(1)("rpush q j j j"), ":3\r\n");
-  for (const char* line : {"xadd x 1 f entry", "xgroup create x g 0"})
+  for (const char* line :
+       {"rpush r j", "xadd x 1 f entry", "xgroup create x g 0"})
     Connect(1)(line);
   ports_[2].reset();
   group_.Close(IndexOf(2));
@@ -152,8 +153,10 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
              replica = start(1, absl::Seconds(2));
   SocketClient here(master->port()), there(replica->port());
   EXPECT_EQ(here("lpop q"), "$1\r\nj\r\n");
-  EXPECT_THAT(there("xreadgroup group g a streams x >"),
-              testing::HasSubstr("entry"));
+  // The entry stays pending, so an error loses nothing.
+  EXPECT_THAT(here("xreadgroup group g a streams x >"),
+              testing::StartsWith("-TIMEOUT"));
+  EXPECT_EQ(there("lpop r"), "$1\r\nj\r\n");
   for (SocketClient* client : {&here, &there}) {
     for (const char* line : {"multi", "lpop q", "set k v"}) (*client)(line);
     client->Send("exec\r\nincr answered\r\n");

@@ -23,6 +23,11 @@ ServerFacts Server(const char* name, const char* lineage, const char* master,
   return facts;
 }
 
+ServerFacts WithKeys(ServerFacts facts) {
+  facts.has_keys = true;
+  return facts;
+}
+
 ServerFacts Pending(ServerFacts facts) {
   facts.pending = true;
   return facts;
@@ -53,6 +58,7 @@ void Check(void (*happen)(Placement&), std::vector<Case> cases) {
         each.own.is_master() ? "" : "a";
     Placement placement({"b", "b", line, line}, each.settings);
     placement.OnOpened({});
+    placement.SetDownAfter(absl::Seconds(30));
     happen(placement);
     std::pair<Kind, int> first(Kind::kStay, 0);
     for (int second = 0; second < 60 && first.first == kStay; ++second) {
@@ -131,6 +137,8 @@ TEST(Placement, Claims) {
       {"by a group without a master", kAlone, {Server("c", "2", "", "BC")}, kReplace},
       {"by one that is about to yield", kAlone, {Pending(kOther)}, kStay},
       {"by one that is empty now", kAlone, {Server("c", "", "", "")}, kStay},
+      {"strict, and empty", kAlone, {kOther}, kReplace, 0, {.strict = true}},
+      {"strict, with keys", WithKeys(kAlone), {kOther}, kStay, 0, {.strict = true}},
       {"a late one", kVoter, {Server("c", "1", "a", "ABC")}, kStay}});
 }
 
@@ -140,21 +148,35 @@ TEST(Placement, TheLineInTheFile) {
   Check([](Placement&) {}, {
       {"it has a master", kReader, moved, kStay},
       {"its master has changed groups", kLostReader, moved, kReplace, 5},
-      {"a failover comes first", kLostVoter, moved, kReplace, 40, {.down_after = absl::Seconds(30)}},
-      {"strict", kLostVoter, moved, kStay, 0, {.strict = true}},
+      {"a failover comes first", kLostVoter, moved, kReplace, 40},
+      {"strict", WithKeys(kLostVoter), moved, kStay, 0, {.strict = true}},
       {"its master is back empty", kLostReader, {wiped}, kStay},
       {"as a cache always is", kLostReader, {wiped}, kReplace, 5, {.stores = false}},
       {"only the link is down", kLostReader, {Server("a", "1", "a", "Abc")}, kStay},
       {"a hint knows the group", kEmpty, {Server("c", "1", "c", "AC")}, kReplace, 0, {.hints = {"a", "b", "c"}}},
       {"a hint is a stranger", kEmpty, {kOther}, kStay, 0, {.hints = {"a", "b", "c"}}}});
 }
+
+TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
+  ServerFacts original = kVoter, retired = kLostVoter;
+  original.address = "x";
+  retired.retired = true;
+  const ServerFacts master = Server("b", "1", "b", "ABC");
+  Check([](Placement&) {}, {
+      {"the file names no master", master, {original}, kFork, 0, {.moved_from = "x"}},
+      {"it names one", kVoter, {original}, kReplace, 0, {.moved_from = "x"}},
+      {"it has only moved", kVoter, {}, kStay, 0, {.moved_from = "x"}},
+      {"another has its address", kVoter, {kOther}, kStay, 0, {.moved_from = "c"}},
+      {"an old copy", retired, {Server("c", "1", "c", "ABC")}, kReplace, 0, {.strict = true}},
+      {"nobody else has the data", retired, {kOther}, kStay}});
+}
 // clang-format on
 
 TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
   const auto begin = [](std::vector<std::string> hints,
                         std::vector<ServerFacts> others,
-                        absl::Duration waited = {}) {
-    Placement b({"b", "b"}, {.hints = hints});
+                        absl::Duration waited = {}, bool strict = false) {
+    Placement b({"b", "b"}, {.strict = strict, .hints = hints});
     b.Begin(Among({}));
     b.OnOpened({});
     b.Decide(kEmpty, Among(others), MonoTime{} + waited);
@@ -163,6 +185,7 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
   EXPECT_EQ(begin({}, {}), "");
   EXPECT_EQ(begin({"b", "c"}, {}), "waits");
   EXPECT_EQ(begin({"b", "c"}, {}, kGracePeriod), "");
+  EXPECT_EQ(begin({"b", "c"}, {}, absl::Hours(1), /*strict=*/true), "waits");
   EXPECT_EQ(begin({"b", "c"}, {Server("c", "", "", "")}), "");
   EXPECT_EQ(begin({"c", "b"}, {Server("c", "", "", "")}), "waits");
   EXPECT_EQ(begin({"b", "c"}, {kOther}), "");

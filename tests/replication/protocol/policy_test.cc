@@ -1,0 +1,36 @@
+#include "replication/protocol/policy.h"
+
+#include <gtest/gtest.h>
+
+namespace vigil::replication {
+namespace {
+
+TEST(Policy, TheModeChangesInTwoRecordsWhenAllVotersAsk) {
+  const Policy strict, changing{Mode::kChanging}, available{Mode::kAvailable};
+  EXPECT_EQ(NextPolicy(strict, available, {available, strict}, true), strict);
+  EXPECT_EQ(NextPolicy(strict, available, {available, {}}, true), strict);
+  EXPECT_EQ(NextPolicy(strict, available, {available}, true), changing);
+  EXPECT_EQ(NextPolicy(changing, available, {available}, false), changing);
+  EXPECT_EQ(NextPolicy(changing, available, {available}, true), available);
+  EXPECT_EQ(NextPolicy(changing, strict, {strict}, true), strict);
+  EXPECT_EQ(NextPolicy(available, strict, {}, true), strict) << "it is alone";
+}
+
+TEST(Policy, ALimitFallsOnlyWhenAllVotersMeanIt) {
+  const auto opened_with = [](uint64_t bytes) {
+    return Policy{.max_memory = {bytes, bytes}};
+  };
+  const Policy two = opened_with(2), four = opened_with(4),
+               eight = opened_with(8);
+  EXPECT_EQ(NextPolicy(two, eight, {two, {}}, true), eight);
+  EXPECT_EQ(NextPolicy(eight, two, {two, eight}, true), eight);
+  EXPECT_EQ(NextPolicy(eight, two, {two, {}}, true), eight);
+  EXPECT_EQ(NextPolicy(eight, two, {two, two}, true), two);
+
+  const Policy raised{.max_memory = {.value = 8, .opened = 2}};
+  EXPECT_EQ(NextPolicy(raised, two, {two}, true), raised) << "only a restart";
+  EXPECT_EQ(NextPolicy(raised, four, {four}, true), four);
+}
+
+}  // namespace
+}  // namespace vigil::replication
