@@ -304,6 +304,9 @@ void ReplicaCore::OnRecords(
     return Abort("records out of order, or of another epoch", now, actions);
   const bool new_round = records.round > stream_.round;
   ++stream_.seen;
+  congested_ = records.sent_ns != 0 &&
+               stream_.delay.OnMessage({records.sent_ns}, now) > kLateRecords &&
+               !records.records.empty();
   stream_.commit = std::max(stream_.commit, records.commit);
   stream_.master_last = std::max(stream_.master_last, records.end);
   stream_.round = std::max(stream_.round, records.round);

@@ -36,6 +36,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "replication/core/queueing_delay.h"
 #include "replication/core/resync_progress.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
@@ -107,6 +108,8 @@ class ReplicaCore {
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
+  // The last message, also of a stream that has ended, had records and was late.
+  bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
 
  private:
@@ -125,6 +128,7 @@ class ReplicaCore {
     // A resync has replaced the log, and no LogProgressed has said yet where
     // the new one ends.
     bool switched = false;
+    QueueingDelay delay;
   };
 
   const Epoch& epoch() const { return upstream_.master().epoch; }
@@ -158,6 +162,7 @@ class ReplicaCore {
   // While resyncing, and between the streams of a full sync.
   std::optional<ResyncProgress> resync_;
   bool rewind_failed_ = false;  // with this master
+  bool congested_ = false;
   MonoTime acked_;
   std::string refusal_;
   ReplicaCounters counters_;

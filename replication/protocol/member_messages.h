@@ -62,8 +62,9 @@ struct MemberView {
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
   Epoch leap = {};                  // History::last_leap
-  Position announced =
-      {};  // the furthest end of the log that a master has told it of
+  // The furthest end of the log that a master has told it of; one further if records are queued
+  // on the way (core/queueing_delay.h).
+  Position announced = {};
 
   // Only its own sentinel learns these.
   bool witnessed = false;  // a master: see PromoteRequest

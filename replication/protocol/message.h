@@ -16,6 +16,7 @@
 #include <string>
 #include <variant>
 
+#include "absl/time/time.h"
 #include "engine/snapshot/snapshot_cursor.h"
 #include "replication/protocol/configuration_log.h"
 #include "replication/protocol/follower.h"
@@ -122,7 +123,12 @@ struct Records {
   // `read_index`.
   uint64_t read = 0;
   uint64_t read_index = 0;
+  int64_t sent_ns = 0;  // by the sender's monotonic clock; 0: not known
 };
+
+// A replica whose last records were this late expects more behind them. If there are none, the
+// sender says so with a heartbeat.
+inline constexpr absl::Duration kLateRecords = absl::Milliseconds(50);
 
 // From the transport: a part of a large message has arrived.
 struct Arriving {};

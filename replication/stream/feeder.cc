@@ -34,7 +34,11 @@ void Feeder::FlushNow() {
 }
 
 void Feeder::Acknowledged(const ReplicaAck& ack) {
-  messages_.seen = ack.seen;
+  const bool is_news = messages_.seen.exchange(ack.seen) < ack.seen;
+  if (is_news && ack.seen == messages_.with_records &&
+      ack.seen == messages_.sent &&
+      clock_.Mono() - sent_at_ >= kLateRecords / 2)
+    beats_ = true;
   {
     // A replica repeats itself when it has heard nothing for its own heartbeat,
     // which may be shorter than this node's. Or the replicator's thread is held up.
@@ -140,7 +144,8 @@ FeedSource::Wanted Feeder::TakeWanted() {
 }
 
 bool Feeder::Send(Message message) {
-  if (const Records* records = std::get_if<Records>(&message)) {
+  if (Records* records = std::get_if<Records>(&message)) {
+    records->sent_ns = clock_.Mono().ns;
     const uint64_t number = ++messages_.sent;
     if (!records->records.empty()) messages_.with_records = number;
   }
