@@ -100,7 +100,7 @@ struct PromoteRequest {
   Epoch epoch;
   Position position;   // the one in the member's fence reply
   uint64_t nonce = 0;  // likewise
-  // The all-N rule (protocol.md): every member has promised, but too few are
+  // The all-members rule (protocol.md): every member has promised, but too few are
   // formed. Allows a member that is not formed; it creates the lineage if
   // nobody has one.
   bool all_members = false;

@@ -45,7 +45,7 @@ struct Dealings {
   uint8_t answered_exact : 1 = 0;
   uint8_t answer_stale : 1 = 0;
   uint8_t promote : 1 = 0;
-  uint8_t promote_all : 1 = 0;  // by the all-N rule
+  uint8_t promote_all : 1 = 0;  // by the all-members rule
   uint8_t promote_stale : 1 = 0;
   uint8_t answered_wiped : 1 = 0;  // under the identity after the wipe
   uint8_t promote_records = 0;     // new identities, as in Record::target
