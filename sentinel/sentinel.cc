@@ -317,7 +317,7 @@ void Sentinel::Act(MonoTime now) {
 }
 
 // Whom the own member should follow, and how; nullopt: nobody.
-std::optional<ReplicaOfRequest> Sentinel::DueMaster() const {
+std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) const {
   if (const Instance* master = topology_.StandingMaster()) {
     if (master->own) return std::nullopt;
     const MemberView& view = *master->view;
@@ -336,7 +336,9 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster() const {
   for (const Instance& relay : topology_.instances()) {
     if (relay.own || !relay.reachable() || !relay.view->linked) continue;
     const Instance* const master = topology_.Find(relay.view->master);
-    if (master == nullptr || master->view || master->down_reason.empty())
+    // Not one that has only just died.
+    if (master == nullptr || master->down_reason.empty() ||
+        (master->view && now < master->detector.deadline()))
       continue;
     return ReplicaOfRequest{.epoch = relay.view->epoch,
                             .master_name = master->name,
@@ -353,13 +355,14 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster() const {
 void Sentinel::RepointOwnMember(MonoTime now) {
   if (const Instance* expelling = topology_.ExpellingMaster())
     return RetireOwnMember(*expelling, now);
-  const std::optional<ReplicaOfRequest> due = DueMaster();
+  const std::optional<ReplicaOfRequest> due = DueMaster(now);
   if (!due) return misdirected_since_.reset();
   const MemberView& own = *topology_.own().view;
   // A doubt never takes back a vote that the node has in this epoch.
   const bool follows = own.role == Role::kReplica && own.epoch == due->epoch &&
                        own.master == due->master_name &&
                        own.master_address == due->master_address &&
+                       own.relay == due->relay &&
                        (!own.observer || due->observer);
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
   const bool refuses =

@@ -93,7 +93,7 @@ class Sentinel {
   void EvaluatePeers(MonoTime now);
   void EvaluateMaster(MonoTime now);
   void Act(MonoTime now);
-  std::optional<replication::ReplicaOfRequest> DueMaster() const;
+  std::optional<replication::ReplicaOfRequest> DueMaster(MonoTime now) const;
   void RepointOwnMember(MonoTime now);
   void RetireOwnMember(const Instance& master, MonoTime now);
   MonoTime NextWake(MonoTime now) const;

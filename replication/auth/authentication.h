@@ -22,7 +22,7 @@
 // the endpoint at which the connection arrived, and it accepts a proof for either. The
 // dialling node makes a proof only for what it has dialled itself. If that is neither, a
 // load balancer or a stranger is in between, and it dials the node's own address instead.
-// But it trusts a tunnel on its own machine, and any relay if the secret is a password of Redis.
+// But if the secret is a password of Redis, it trusts whoever is at an address of `join`.
 //
 // The dialled node keeps no state. It seals challenges and passes with a key of
 // this process, together with the peer's end of the connection (as the

@@ -113,7 +113,8 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .witnessed = master_ && master_->witnessed(),
       .expelled = state_.expelled,
       .observer = replica_.master().observer,
-      .master_address = replica_.master().address};
+      .master_address = replica_.master().address,
+      .relay = replica_.master().relay};
 }
 
 // The newest configuration of a master is in its log, or will be before the

@@ -141,6 +141,16 @@ std::string Resolver::Follow(const std::string& alias, MonoTime now) {
              : alias;
 }
 
+void Resolver::SetSeeds(std::vector<std::string> seeds) {
+  MutexLock lock(mu_);
+  seeds_ = std::move(seeds);
+}
+
+bool Resolver::IsSeed(const std::string& address) {
+  MutexLock lock(mu_);
+  return std::ranges::count(seeds_, address) > 0;
+}
+
 std::string Resolver::DnsTrouble(const std::string& address, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);

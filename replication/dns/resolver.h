@@ -72,6 +72,10 @@ class Resolver {
   // The address to resolve in place of `alias`: mostly, the same.
   std::string Follow(const std::string& alias, MonoTime now);
 
+  // The addresses that the operator has written.
+  void SetSeeds(std::vector<std::string> seeds);
+  bool IsSeed(const std::string& address);
+
   // Why the endpoint is missing, or may be out of date. Empty: DNS works.
   std::string DnsTrouble(const std::string& address, MonoTime now);
 
@@ -83,6 +87,7 @@ class Resolver {
   const LookUp look_up_;
   Mutex mu_;
   std::map<std::string, std::shared_ptr<Host>> hosts_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::string> seeds_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace vigil::replication

@@ -11,7 +11,6 @@
 #include "replication/auth/authentication.h"
 #include "replication/auth/openssl_certificate.h"
 #include "replication/auth/openssl_random.h"
-#include "replication/dns/address.h"
 #include "replication/net/log_rate_limiter.h"
 
 namespace vigil::replication {
@@ -170,10 +169,10 @@ class GrpcAuthenticator final : public Authenticator {
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
-// Whether whoever stands between this node and the node `own` may see a proof for that node: a
-// tunnel that begins on this machine, or anybody to whom vigil-server sends the password itself.
-bool TrustsRelay(const GrpcConnection& connection, const std::string& own) {
-  return (IsLocalOnly(connection.dialled()) && !IsLocalOnly(own)) ||
+// Whether whoever stands between this node and the dialled one may see a proof for any address.
+// To its seed, vigil-server sends the password itself, as Redis does.
+bool TrustsRelay(const GrpcConnection& connection) {
+  return connection.IsSeed() &&
          connection.security().secrets.front().starts_with("redis-password=");
 }
 
@@ -187,7 +186,7 @@ void SendProof(UnaryCaller& caller, const std::string& nonce,
       own != connection.dialled() && !secrets.empty()) {
     if (challenge.endpoint() == connection.endpoint()) {
       proof.address = connection.endpoint();
-    } else if (TrustsRelay(connection, own)) {
+    } else if (TrustsRelay(connection)) {
       proof.address = own;
     } else if (connection.Redirect(own)) {
       return done(absl::UnavailableError(

@@ -48,6 +48,7 @@ class GrpcConnection {
   void Reached() const;
   void Failed() const;
   bool Redirect(const std::string& to) const;
+  bool IsSeed() const { return resolver_.IsSeed(address_); }
   // Where a new connection would go. Ask only after a failure: the host is looked up again.
   std::string NextEndpoint() const;
   bool IsOutdated() const;

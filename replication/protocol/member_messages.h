@@ -72,6 +72,7 @@ struct MemberView {
   // A replica: as in the ReplicaOfRequest that it obeys.
   bool observer = false;
   std::string master_address = {};
+  std::string relay = {};
 };
 
 // What a node with MemberView::old_copy says of itself.

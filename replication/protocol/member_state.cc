@@ -38,7 +38,8 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
   } else if (word == "formed") {
     state.formed = value == "1";
   } else if (word == "old_copy") {
-    state.old_copy = value == "1";
+    // Version 0.2 does not say which it is, so its data are kept.
+    state.old_copy = state.expelled = value == "1";
   } else if (word == "expelled") {
     state.expelled = value == "1";
   } else if (word == "promise") {
@@ -65,8 +66,8 @@ std::string EncodeMemberState(const MemberState& state) {
   absl::StrAppend(&text, "\nlineage ", ToString(state.lineage));
   absl::StrAppend(&text, "\npromise ", ToString(state.promise));
   absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
-  if (state.old_copy) text += "\nold_copy 1";
-  if (state.expelled) text += "\nexpelled 1";
+  if (state.old_copy)
+    absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
     absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",

@@ -102,9 +102,9 @@ std::vector<Member> Topology::ToMonitor() const {
 
 bool Topology::allows_takeovers() const {
   const auto& mine = own().view;
-  if (mine && mine->configuration.policy && mine->configuration.Names(mine->id))
+  if (mine && mine->configuration.policy && mine->configuration.Find(mine->id))
     return !mine->configuration.Is(Mode::kStrict);
-  // A newcomer has promised nothing, and its log may end before the group's last change.
+  // A node without a vote has promised nothing, and its log may end before the group's last change.
   return options_.asks_for_takeovers() ||
          (configuration_.policy && !configuration_.Is(Mode::kStrict));
 }
@@ -200,7 +200,7 @@ bool Topology::IsRival(const MemberView& view) const {
     return IsRival(view.leap) && !Accepts(view);
   if (!allows_takeovers()) {
     return view.configuration.taken_over &&
-           own().view->configuration.Names(options_.id);
+           own().view->configuration.Find(options_.id) != nullptr;
   }
   // A recovery outranks a quorum, but not the master whom clients are sent to.
   return witnessed_master_ &&

@@ -9,6 +9,15 @@ namespace vigil::sentinel {
 using replication::Member;
 using replication::MemberView;
 
+namespace {
+
+// Its only member has always been alone.
+bool IsFounder(const replication::Configuration& group) {
+  return group.version == 1 && group.size() == 1;
+}
+
+}  // namespace
+
 void WatchList::Add(const std::string& address, MonoTime now) {
   nodes_.try_emplace(
       address,
@@ -41,8 +50,7 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
                               &Member::address) > 0;
   }
   // What this list took for the group is a member that has lost its data.
-  const bool alone =
-      configuration().version == 1 && configuration().size() == 1;
+  const bool alone = IsFounder(configuration());
   if (alone && node.view->address == group_.address) return true;
   const bool has_master =
       node.view->role == replication::Role::kMaster || node.view->linked;
@@ -50,9 +58,11 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
     return std::ranges::count(theirs.everybody(), member.name, &Member::name) >
            0;
   };
+  // Their age is by a wall clock, so their count of changes must not contradict it.
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
   if (has_master &&
-      (alone || (is_strict && IsOlder(theirs, configuration()))) &&
+      (alone || (is_strict && IsOlder(theirs, configuration()) &&
+                 theirs.version >= configuration().version)) &&
       std::ranges::any_of(configuration().members, is_theirs))
     return true;
   const bool all_have_left = std::ranges::none_of(
@@ -66,7 +76,8 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
 std::string WatchList::ClaimOn(const Watched& node) const {
   if (node.ours || !node.IsKnown() ||
       !configuration().Is(replication::Mode::kStrict) ||
-      !IsOlder(configuration(), node.view->configuration))
+      !(IsFounder(node.view->configuration) ||
+        IsOlder(configuration(), node.view->configuration)))
     return {};
   const auto newest =
       std::ranges::max_element(nodes_, {}, [](const auto& each) {

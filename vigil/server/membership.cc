@@ -11,7 +11,28 @@
 
 namespace vigil::redis {
 
+namespace {
+
 using OldData = NodeFolder::OldData;
+
+absl::Status SecondGroupError(const Placement& placement) {
+  if (placement.is_suspected()) {
+    return absl::FailedPreconditionError(
+        "a sentinel knows an older group that has a server of this name, and "
+        "that is out of reach. If it is gone for good, send all sentinels "
+        "SENTINEL RESET");
+  }
+  const std::string& older = placement.state().superseded_by;
+  if (older.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "its group was founded while an older one of the same name, which has " +
+      older +
+      ", was out of reach. Copy the keys that you need, and send each server "
+      "of this group REPLICAOF with that address. Or stop the older group, and "
+      "send these servers REPLICAOF NO ONE and all sentinels SENTINEL RESET");
+}
+
+}  // namespace
 
 Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
                        const Process& process, OpenNode open)
@@ -36,15 +57,11 @@ absl::Status Membership::Place(const Config& config) {
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
   const PlacementState placement_state =
       files_.PlacementStateNow(saved.value_or(PlacementState{}));
-  Placement::Settings settings = files_.SettingsFor(placement_state, stores);
-  if (saved.ok() && saved->address != placement_state.address) {
-    settings.moved_from = saved->address;
-    settings.new_name =
-        NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address));
-    // It may be a copy, which must not log in with a password that its file lacks.
+  // It may be a copy, which must not log in with a password that its file lacks.
+  if (saved.ok() && saved->address != placement_state.address)
     std::remove(folder_.secret_file().c_str());
-  }
-  placement_.emplace(placement_state, std::move(settings));
+  placement_.emplace(placement_state,
+                     files_.SettingsFor(placement_state, stores));
 
   if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
   if (placement_->state().undecided)
@@ -189,18 +206,7 @@ std::optional<NodeStatus> Membership::Review(Service& service) {
   NodeStatus status = ShowAndLook(service);
   WarnOnce("Cannot obey replicaof", Advance(service, status, before));
   if (move_ && must_be_empty) move_->unless_empty = before;
-  const std::string& older = placement_->state().superseded_by;
-  WarnOnce(
-      "This server takes no writes",
-      older.empty()
-          ? absl::OkStatus()
-          : absl::FailedPreconditionError(
-                "its group was founded while an older one of the same "
-                "name, which has " +
-                older +
-                ", was out of reach. Copy the keys that you need, and send "
-                "each server of this group REPLICAOF with that address. "
-                "Or stop the older group, and send REPLICAOF NO ONE"));
+  WarnOnce("This server takes no writes", SecondGroupError(*placement_));
   return status;
 }
 

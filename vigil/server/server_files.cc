@@ -50,7 +50,9 @@ Placement::Settings ServerFiles::SettingsFor(
   Placement::Settings settings{
       .strict = IsQuorum(host_.config.PortOptions().ack),
       .stores = stores,
-      .replicaof = master_ ? master_->ToString() : ""};
+      .replicaof = master_ ? master_->ToString() : "",
+      .new_name =
+          NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address))};
   std::vector<Endpoint> servers = monitor_.value_or(MonitorConfig{}).servers;
   servers.insert(servers.end(), voters_.begin(), voters_.end());
   for (const Endpoint& server : servers) {

@@ -158,15 +158,14 @@ TEST(Placement, TheLineInTheFile) {
 }
 
 TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
-  ServerFacts original = kVoter, retired = kLostVoter;
-  original.address = "x";
+  ServerFacts moved = kVoter, master = Server("b", "1", "b", "ABC"), retired = kLostVoter;
+  moved.address = master.address = "x";
   retired.retired = true;
-  const ServerFacts master = Server("b", "1", "b", "ABC");
   Check([](Placement&) {}, {
-      {"the file names no master", master, {original}, kFork, 0, {.moved_from = "x"}},
-      {"it names one", kVoter, {original}, kReplace, 0, {.moved_from = "x"}},
-      {"it has only moved", kVoter, {}, kStay, 0, {.moved_from = "x"}},
-      {"another has its address", kVoter, {kOther}, kStay, 0, {.moved_from = "c"}},
+      {"the file names no master", master, {kVoter}, kFork},
+      {"it names one", moved, {kVoter}, kReplace},
+      {"it has only moved", moved, {}, kStay},
+      {"another has its address", moved, {Server("b", "2", "b", "B")}, kStay},
       {"an old copy", retired, {Server("c", "1", "c", "ABC")}, kReplace, 0, {.strict = true}},
       {"nobody else has the data", retired, {kOther}, kStay}});
 }

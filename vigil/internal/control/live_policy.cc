@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,14 @@ Policy PolicyOf(const Options& options, const Options& opened) {
                                                   : Mode::kStrict,
           .max_memory = {BytesIn(options), BytesIn(opened)},
           .spared = {SparedIn(options), SparedIn(opened)}};
+}
+
+void AddLimitOfVersion02(const engine::Engine& engine, Policy& own) {
+  uint64_t serial = 0, bytes = 0, spared = 0;
+  std::istringstream(engine.ReadMeta("memory_limit")) >> serial >> bytes >>
+      spared;
+  own.max_memory.value = std::max(own.max_memory.value, bytes);
+  own.spared.value = std::max(own.spared.value, spared);
 }
 
 LivePolicy::LivePolicy(const Policy& own, engine::Engine& engine,

@@ -22,6 +22,10 @@ namespace vigil {
 // What a node asks for that has `options` now, and was opened with `opened`.
 replication::Policy PolicyOf(const Options& options, const Options& opened);
 
+// Raises `own` to the limit that version 0.2 kept beside the log, if `engine` has one.
+void AddLimitOfVersion02(const engine::Engine& engine,
+                         replication::Policy& own);
+
 class LivePolicy {
  public:
   LivePolicy(const replication::Policy& own, engine::Engine& engine,

@@ -62,7 +62,9 @@ class GrpcNetwork final : public NodeNetwork {
             /*unanswered_bytes_max=*/2 *
                 (ForwardedBytesMax(options) + MessageBytesMax(options)))),
         to_sentinels_(
-            sentinel::MakeGrpcTransport(server_.loop(), credentials)) {}
+            sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
+    server_.loop().resolver().SetSeeds(options.join);
+  }
 
   replication::Transport& streams() override { return *streams_; }
   ForwardTransport& to_master() override { return *to_master_; }

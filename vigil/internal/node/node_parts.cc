@@ -137,8 +137,6 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
-  policy.emplace(PolicyOf(options, options), *engine, *replicator,
-                 callbacks.logger);
   live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
                        callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
@@ -317,8 +315,11 @@ absl::Status NodeParts::OpenReplicator() {
         "join is ignored: this node has a group of its own, with no other "
         "members. To have it join another group, give it an empty data_dir");
   }
+  replication::Options opened = ReplicationOptionsOf(options);
+  if (!state->configurations.newest().policy)
+    AddLimitOfVersion02(*engine, opened.policy);
   replicator.emplace(
-      ReplicationOptionsOf(options), *std::move(state), *engine,
+      opened, *std::move(state), *engine,
       network ? network->streams() : no_network, clock, callbacks.logger,
       [this] {
         policy->Update();
@@ -339,6 +340,7 @@ absl::Status NodeParts::OpenReplicator() {
           .done_again = [this](const auto& record) {
             return IsDoneAgain(*engine, record);
           }});
+  policy.emplace(opened.policy, *engine, *replicator, callbacks.logger);
   if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();
 }

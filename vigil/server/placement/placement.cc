@@ -100,7 +100,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (!own.is_master() || !own.has_keys) keys_since_ = now;
   state_.established |= now - keys_since_ >= kEstablishedAfter;
   if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
-  if (const auto step = DecideAboutCopy(own, look)) return *step;
+  if (const auto step = DecideAboutCopy(own, look, now)) return *step;
   if (const auto step = DecideAboutRedis(own, look)) return *step;
   if (state_.ordered && state_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
@@ -122,7 +122,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
 
 // nullopt: its node may keep its identity.
 std::optional<Placement::Step> Placement::DecideAboutCopy(
-    const ServerFacts& own, Look look) {
+    const ServerFacts& own, Look look, MonoTime now) {
   if (own.retired && !state_.ordered) {
     for (const MemberStatus& member : own.members) {
       const auto master = MasterBehind(look(member.address), look);
@@ -130,10 +130,17 @@ std::optional<Placement::Step> Placement::DecideAboutCopy(
         return Join(master->address);
     }
   }
-  if (settings_.moved_from.empty()) return std::nullopt;
-  const auto original = look(std::exchange(settings_.moved_from, ""));
+  // Until the group has recorded its new address.
+  const auto self =
+      std::ranges::find(own.members, own.name, &MemberStatus::name);
+  if (self == own.members.end() || self->address == own.address ||
+      now < look_for_original_at_)
+    return std::nullopt;
+  look_for_original_at_ = now + kGracePeriod;  // a dead host takes a while
+  const auto original = look(self->address);
+  // The former address may still lead here.
   if (!original || original->name != own.name ||
-      original->lineage != own.lineage)
+      original->address == own.address || original->lineage != own.lineage)
     return std::nullopt;
   // The directory never overrules the file.
   state_.name = settings_.new_name;

@@ -53,9 +53,7 @@ class Placement {
     std::string replicaof = {};
     // The servers that its files name as its group, the master first. They may be stale.
     std::vector<std::string> hints = {};
-    // Its address at the last start, if that was another; and the name of a new node here.
-    std::string moved_from = {};
-    std::string new_name = {};
+    std::string new_name = {};  // of a new node at this address
   };
 
   struct Step {
@@ -105,6 +103,7 @@ class Placement {
     return (settings_.strict && state_.master.empty() && !state_.voted) ||
            suspected_until_.has_value();
   }
+  bool is_suspected() const { return suspected_until_.has_value(); }
   bool strict() const { return strict_; }
 
  private:
@@ -113,7 +112,8 @@ class Placement {
   Step Refuse(std::string why);
   void NoteMaster(const ServerFacts& own);
   std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
-  std::optional<Step> DecideAboutCopy(const ServerFacts& own, Look look);
+  std::optional<Step> DecideAboutCopy(const ServerFacts& own, Look look,
+                                      MonoTime now);
   bool ObeysClaim(const ServerFacts& own, const std::string& by, Look look,
                   MonoTime now);
   bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
@@ -144,6 +144,7 @@ class Placement {
   MonoTime ordered_at_;
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;
+  MonoTime look_for_original_at_{INT64_MIN};
   std::optional<MonoTime>
       suspected_until_;  // by a claim that it cannot obey yet
 };
