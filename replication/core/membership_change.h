@@ -44,7 +44,8 @@ class MembershipChange {
   // The next Advance makes the master the only member, whatever change is under way.
   void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
   bool takes_over() const {
-    return !state_.appending && recovery_ > current().recovery;
+    return !state_.appending && recovery_ > current().recovery &&
+           current().Is(Mode::kAvailable);
   }
   Autopilot& autopilot() { return autopilot_; }
   // The record of a new mode is not committed yet.

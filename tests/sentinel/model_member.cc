@@ -80,7 +80,8 @@ MemberView ModelMember::view() const {
           .application_healthy = application_healthy_,
           .interim = interim_,
           .drain = drain_,
-          .possible_loss = is_master() ? possible_loss_ : ""};
+          .possible_loss = is_master() ? possible_loss_ : "",
+          .master_address = master_address_};
 }
 
 FenceReply ModelMember::Fence(const FenceRequest& request) {
@@ -124,6 +125,7 @@ ReplicaOfReply ModelMember::ReplicaOf(const ReplicaOfRequest& request) {
   StepDown();
   epoch_ = request.epoch;
   master_ = request.master_name;
+  master_address_ = request.master_address;
   return {true, view()};
 }
 

@@ -72,6 +72,7 @@ class ModelMember {
   replication::Role role_ = replication::Role::kReplica;
   Epoch epoch_;
   std::string master_;
+  std::string master_address_;
   std::string possible_loss_;
   bool healthy_ = true;
   bool application_healthy_ = true;

@@ -99,18 +99,19 @@ TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
 }
 
 // Regression test: one failed ping made a copy of b's directory pass for b.
-TEST_F(SentinelTest, RefusesAMemberAtAnotherAddressUntilItIsDownAtItsOwn) {
-  const auto is_answered = [&](int64_t ms) {
+TEST_F(SentinelTest, DoubtsAMemberAtAnotherAddressUntilItIsDownAtItsOwn) {
+  const auto is_trusted = [&](int64_t ms) {
     const Question ping = From("b", Ping{.address = "elsewhere:1"});
-    return Only<SendReply>(Receive(ping, ms)).at(0).answer.ok();
+    return !std::get<Pong>(*Only<SendReply>(Receive(ping, ms)).at(0).answer)
+                .doubts;
   };
   Pass(0);
   ReceivePong(Formed("b", {kOne, 5}), 1);
   Pass(125);
   Step(AskFailed{.to = "b", .round = pings_.at("b")}, 126);
-  EXPECT_FALSE(is_answered(127));
+  EXPECT_FALSE(is_trusted(127));
   for (const int64_t ms : {250, 375, 500, 502}) Pass(ms);
-  EXPECT_TRUE(is_answered(503));
+  EXPECT_TRUE(is_trusted(503));
 }
 
 TEST_F(SentinelTest, PingsTheMasterAtOnceWhenItsStreamBreaks) {
@@ -467,6 +468,7 @@ TEST_F(SentinelTest, RepointsItsOwnMember) {
   own_.epoch = kTwo;
   own_.promise = kTwo;
   own_.master = "b";
+  own_.master_address = AddressOf("b");
   EXPECT_THAT(Lines(Pass(130)), IsEmpty()) << "it follows";
 }
 

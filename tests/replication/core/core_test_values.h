@@ -40,7 +40,7 @@ inline History H(const std::vector<std::pair<uint64_t, uint64_t>>& entries) {
 
 // A configuration with members "a", "b", ..., as recorded in the log.
 inline Configuration Group(int n) {
-  Configuration group{.version = 1};
+  Configuration group{.version = 1, .policy = Policy{}};
   for (int i = 0; i < n; ++i) {
     const std::string name(1, static_cast<char>('a' + i));
     group.members.push_back({name, name + ":1", IdOf(name)});

@@ -35,6 +35,7 @@ class Changing : public testing::Test {
     Hello hello = HelloOf(name);
     hello.id = id;
     hello.opened.autopilot = a->options().autopilot.has_value();
+    hello.opened.policy = a->options().policy;
     Step(MessageReceived{id.value, hello, /*log_holds_from=*/1});
   }
   void Holds(const std::string& name, uint64_t index) {
@@ -100,12 +101,22 @@ TEST_F(Changing, NoneBeginsBeforeTheEpochRecordIsCommitted) {
   EXPECT_EQ(appended_.size(), 1u);
 }
 
-TEST_F(Changing, ATakeoverIsSyncedBeforeAStreamCanCarryIt) {
+TEST_F(Changing, ATakeoverNeedsTheModeAndIsSyncedBeforeAStreamCanCarryIt) {
+  const DrainAsked take_over{
+      {.kind = DrainRequest::Kind::kTakeOver, .epoch = E(2), .recovery = E(9)}};
+  Options options = a->options();
+  options.policy.mode = Mode::kAvailable;
+  Step(OptionsChanged{options});
   Settle();
-  const Actions asked =
-      a.Step(DrainAsked{{.kind = DrainRequest::Kind::kTakeOver,
-                         .epoch = E(2),
-                         .recovery = E(9)}});
+  for (const Mode mode : {Mode::kStrict, Mode::kChanging}) {
+    ASSERT_TRUE(a->configuration().Is(mode));
+    EXPECT_EQ(Find<AppendConfiguration>(a.Step(take_over)), nullptr);
+    TickAt(1);
+    EXPECT_FALSE(a->is_strict());
+    Holds("b", a.last);
+    Holds("c", a.last);
+  }
+  const Actions asked = a.Step(take_over);
   EXPECT_TRUE((Precedes<CloseLink, AppendConfiguration>(asked)));
   EXPECT_TRUE(a->replica_links().empty());
   EXPECT_NE(Find<SyncLog>(a.Step(ConfigurationAppended{a.last + 1})), nullptr);

@@ -68,6 +68,7 @@ class Checks {
     epochs_given_up_ = epochs_;
     epochs_given_up_.erase(epoch);
   }
+  bool IsGivenUp(int machine) const { return (given_up_ >> machine & 1) != 0; }
   // A promotion is on disk, but has not begun: a crash may still end it.
   void OnPromoted(int machine, const Epoch& epoch, const Branch& branch,
                   const Promotion& how) {
@@ -75,7 +76,7 @@ class Checks {
     // Its side may win or not, until the next takeover.
     if (how.provisional)
       OnTakeover(epoch, {how.recovery.number, {how.recovery.leader.value + 1}});
-    if ((given_up_ >> machine & 1) || how.recovery < newest_takeover_) {
+    if (IsGivenUp(machine) || how.recovery < newest_takeover_) {
       epochs_given_up_.insert(epoch);
     } else if (how.all_members) {
       Fail(quorum_.OnChosenByAll(
@@ -112,7 +113,7 @@ class Checks {
   }
   void OnState(int machine, bool formed, const Branch& branch) {
     if (formed && !formed_.IsFormed(machine) && !newest_takeover_ &&
-        (given_up_ >> machine & 1) == 0)
+        !IsGivenUp(machine))
       Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));

@@ -28,6 +28,9 @@ void MemberProbe::AdoptHistory() {
 // learn that the disk is broken.
 void MemberProbe::CheckPersisted() {
   if (!engine_.health().ok()) return;
+  // A copy of a directory has the identity of its original, but not its promises.
+  if (host_.machine() >= world_.profile.members + world_.profile.readers)
+    return;
   if (!core_.is_master()) recovery_at_ = 0;
   world_.checks.OnTold(core_.state(), core_.is_master(),
                        engine_.ReadMeta("member"));
@@ -106,7 +109,7 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
   checks.fences.OnLog(core_.configuration(), history_.PositionAt(last));
   promotion_.recovery = core_.configuration().recovery;
   promotion_.provisional = request_.witnessed && request_.leap;
-  if (world_.profile.takeovers() &&
+  if (world_.profile.takeovers() && !checks.IsGivenUp(host_.machine()) &&
       promotion_.recovery == core_.master_epoch()) {
     world_.Fault("takeover", host_.name());
     checks.OnTakeover(core_.master_epoch(), promotion_.recovery);

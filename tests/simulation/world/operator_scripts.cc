@@ -101,6 +101,7 @@ void Scripts::ChangeMode(Process& master) {
       AwaitWrite(rest) == nullptr)
     return;
   Isolate({&stale});
+  world_.checks.OnGivenUp(1u << stale.machine());
   stale.Start();
   stale.monitor().TakeOver(stale.clock().Mono() + absl::Seconds(30));
   if (AwaitWrite({&stale}) == nullptr) return;
@@ -112,6 +113,7 @@ void Scripts::ChangeMode(Process& master) {
     return world_.checks.Fail("3: a strict group has given way to a takeover");
   stale.asks_strict = true;
   Wipe({&stale});
+  world_.checks.OnGivenUp(0);
   for (VirtualWitness& witness : witnesses_) witness.Restart();
 }
 

@@ -82,8 +82,7 @@ TEST(OptionTable, ErrorsSayWhatIsAllowed) {
 TEST(LiveOptions, OneBadValueChangesNothing) {
   int applied = 0;
   LiveOptions live(
-      {}, [&](const Options&, const OptionChanges&) { return ++applied > 0; },
-      nullptr);
+      {}, [&](const Options&) { ++applied; }, nullptr);
   Labels many;
   for (int i = 0; i < 17; ++i) many[std::to_string(i)] = "";
   for (const OptionChanges& bad : std::vector<OptionChanges>{
@@ -93,7 +92,7 @@ TEST(LiveOptions, OneBadValueChangesNothing) {
            {.labels = Labels{{"a b", "x"}}},
            {.labels = Labels{{"a", "x,y"}}},
            {.labels = Labels{{"a", std::string(256, 'x')}}}}) {
-    EXPECT_TRUE(absl::IsInvalidArgument(live.Set(bad, 3).status()));
+    EXPECT_TRUE(absl::IsInvalidArgument(live.Set(bad, 3)));
   }
   EXPECT_EQ(applied, 0);
   EXPECT_EQ(FormatOptions(*live.get()), FormatOptions({}));
@@ -101,7 +100,7 @@ TEST(LiveOptions, OneBadValueChangesNothing) {
 
 TEST(LiveOptions, RangesFollowThePresentMembers) {
   LiveOptions live(
-      {}, [](const Options&, const OptionChanges&) { return false; }, nullptr);
+      {}, [](const Options&) {}, nullptr);
   EXPECT_FALSE(live.Set({.min_replicas_to_write = 2}, 2).ok());
   EXPECT_TRUE(live.Set({.min_replicas_to_write = 2}, 3).ok());
   EXPECT_TRUE(live.Set({.priority = 1}, 2).ok()) << "the group has shrunk";
