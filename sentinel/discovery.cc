@@ -85,7 +85,10 @@ void Discovery::SendProbes(const Ping& ping, MonoTime now) {
   };
   for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
   for (const Instance& peer : topology_.instances()) {
-    if (peer.sdown && !peer.route.empty()) probe(peer.address, false);
+    // One who refuses there may be another member, which has moved.
+    const bool is_taken = options_.members_move && !peer.refusal.empty();
+    if (peer.sdown && (!peer.route.empty() || is_taken))
+      probe(peer.address, false);
   }
   if (!options_.members_move) return;
   for (const auto& [name, address] : std::exchange(claimed_, {}))

@@ -34,6 +34,7 @@ void Gossip::SendPings(const Opinion& opinion,
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),
                          .opinion = opinion,
+                         .introduction = topology_.IntroductionForStrangers(),
                          .address = address},
                         now);
 }

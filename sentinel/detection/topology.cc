@@ -277,6 +277,14 @@ std::optional<MemberView> Topology::IntroductionFor(
   return !asks && LeadsAMajority() ? own().view : std::nullopt;
 }
 
+std::optional<MemberView> Topology::IntroductionForStrangers() const {
+  const std::optional<MemberView>& mine = own().view;
+  return allows_takeovers() && mine && mine->role == Role::kMaster &&
+                 mine->configuration.recovery
+             ? mine
+             : std::nullopt;
+}
+
 bool Topology::LeadsAMajority() const {
   const auto is_up = [&](const Member& member) {
     const Instance* const instance = Find(member.name);
@@ -288,7 +296,8 @@ bool Topology::LeadsAMajority() const {
 
 bool Topology::IsMeantBy(const MemberView& introduction) const {
   const Configuration& configuration = introduction.configuration;
-  if (configuration.Names(options_.id)) return true;
+  if (configuration.Names(options_.id) || IsOtherSide(introduction))
+    return true;
   const auto is_here = [&](const Member& member) {
     return member.name == options_.name && member.address == options_.address;
   };

@@ -131,6 +131,8 @@ class Topology {
   // may know none of the present members, so this node has to introduce itself.
   std::optional<replication::MemberView> IntroductionFor(
       const Instance& peer) const;
+  // After a takeover: the other side may be content, and then does not search for this one.
+  std::optional<replication::MemberView> IntroductionForStrangers() const;
   // Whether the introduction's configuration names this node. For a node without
   // data, its name and address in that of a master are enough.
   bool IsMeantBy(const replication::MemberView& introduction) const;

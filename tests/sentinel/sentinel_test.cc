@@ -372,6 +372,21 @@ TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
           .answer.ok());
 }
 
+// Regression test: two sides that had no member in common each went on as a group.
+TEST(SentinelAfterATakeover, TheOtherSideIntroducesItself) {
+  Options options = OptionsFor("a");
+  options.takeover_after = absl::Seconds(1);
+  Sentinel sentinel(options, {}, At(0));
+  const MemberView own = Master("a", kOne);
+  MemberView x = Master("x", kTwo);
+  x.configuration = Recorded({"x"});
+  x.configuration.recovery = kTwo;
+  sentinel.Step(QuestionAsked{1, From("x", Ping{.introduction = x})}, own,
+                At(1));
+  EXPECT_THAT(Addressees(sentinel.Step(TimePassed{}, own, At(2))),
+              Contains("x"));
+}
+
 // A backup of this data set was restored, while the original group continues.
 TEST_F(SentinelTest, AGroupWithoutThisNodeChangesNothingHere) {
   Receive(From("x", Ping{.introduction = Formed("x", {kTwo, 99}, {"x", "b"})}));
