@@ -26,10 +26,6 @@ std::vector<ConfigurationChange> Autopilot::Propose(
   const bool gives_votes = !awaits || watched_ || members.size() > 1;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;
-    // A read replica has no vote on purpose, also after it has lost its data.
-    if (!awaits &&
-        std::ranges::count(members.readers, node.name, &Member::name) > 0)
-      continue;
     if (KeepsUp(link, now) && gives_votes)
       propose(Promotion(members, node, now), node);
     if (awaits)

@@ -96,6 +96,16 @@ absl::Status MembershipChange::CheckRequest(
                      "' is running, so the autopilot would undo this change: "
                      "close that node first; nothing was changed"));
   }
+  const auto wants_a_vote = [&](const auto& link) {
+    return link.second.name == request.name && link.second.opened.autopilot;
+  };
+  if (options_.autopilot && request.kind == Kind::kAddReader &&
+      absl::c_any_of(links_, wants_a_vote)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the autopilot would give '", request.name,
+                     "' a vote: open a read replica without that option; "
+                     "nothing was changed"));
+  }
   return absl::OkStatus();
 }
 

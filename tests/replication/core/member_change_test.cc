@@ -306,10 +306,13 @@ TEST_F(OnAutopilot, AMemberMovesOnlyWhenItsOldAddressIsSilent) {
   EXPECT_EQ(a->configuration().Find("c")->address, "elsewhere:1");
 }
 
-TEST_F(OnAutopilot, ARemovalThatItWouldUndoIsRefused) {
+TEST_F(OnAutopilot, AChangeThatItWouldUndoIsRefused) {
   Ask(Kind::kRemove, "c");
-  ASSERT_EQ(answers_.size(), 1u);
-  EXPECT_TRUE(absl::IsInvalidArgument(answers_[0])) << answers_[0];
+  Ask(Kind::kAddReader, "c");
+  ASSERT_EQ(answers_.size(), 2u);
+  for (const absl::Status& answer : answers_)
+    EXPECT_NE(answer.message().find("the autopilot would"), std::string::npos)
+        << answer;
 }
 
 }  // namespace
