@@ -124,6 +124,14 @@ void ReplicaCore::Abort(std::string_view why, MonoTime now, Actions& actions) {
 void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
                          Actions& actions) {
   if (!following()) return;
+  // A heartbeat is overdue, and records may be stuck before it. After link_timeout, the
+  // master has had its time.
+  const absl::Duration silence = now - upstream_.heard();
+  if (silence > options_.link_timeout)
+    congested_ = false;
+  else if (linked() &&
+           silence > options_.heartbeat + 2 * options_.tick() + kLateRecords)
+    congested_ = true;
   if (phase_ == Phase::kIdle) {
     if (upstream_.RedialIsDue(now)) Connect(progress.last, now, actions);
     return;

@@ -108,7 +108,7 @@ class ReplicaCore {
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
-  // The last message, also of a stream that has ended, had records and was late.
+  // The last message, also of a stream that has ended, had records and was late; or the next is overdue.
   bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
 

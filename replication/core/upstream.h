@@ -56,6 +56,7 @@ class Upstream {
   void ResetChainBackOff() { chain_back_off_ = kChainBackOffMin; }
 
   void OnHeard(MonoTime now) { heard_ = now; }
+  MonoTime heard() const { return heard_; }
   // Whether the source has been silent for too long. `welcomed`: it has
   // answered the Hello.
   bool IsSilent(bool welcomed, MonoTime now) const;
