@@ -30,6 +30,10 @@ def get(port, path, header="Host: localhost:1"):
     return exchange(port, f"GET {path} HTTP/1.1\r\n{header}\r\n\r\n")
 
 
+def name_of(server):
+    return f"{socket.gethostname()}-127.0.0.1-{server.port}"
+
+
 def command(server, *words):
     return [pathlib.Path(PROGRAM).with_name("vigil-cli"), "--address",
             f"127.0.0.1:{server.port}", "--timeout", "60s", *words]
@@ -58,7 +62,7 @@ class Operator(Test):
 
     def label(self, server):
         subprocess.run(command(server, "config", "set", "labels", f"zone={MARKUP}",
-                               "--node", f"127.0.0.1-{server.port}"), check=True)
+                               "--node", name_of(server)), check=True)
 
 
 class Page(Operator):
@@ -100,7 +104,7 @@ class Page(Operator):
 class Terminal(Operator):
     def test_a_handover_is_one_line(self):
         old, new, _ = self.group()
-        line = subprocess.check_output(command(old, "failover", f"127.0.0.1-{new.port}"), text=True)
+        line = subprocess.check_output(command(old, "failover", name_of(new)), text=True)
         self.assertRegex(line, rf"^\S+{new.port} took over from \S+ in \d+ ms; nothing was lost\n$")
         log = old.folder / f"output-{old.port}.log"
         until(lambda: line in log.read_text())
@@ -142,7 +146,7 @@ class InChromium(Operator):
         until(lambda: MARKUP in tab.text("#nodes"))
 
         master.stop()
-        until(lambda: f"took over from 127.0.0.1-{master.port}" in tab.text("#failovers"))
+        until(lambda: f"took over from {name_of(master)}" in tab.text("#failovers"))
         until(lambda: tab.text("#nodes .bad") == "down" and tab.text("#nodes .master"))
         other.stop()
         until(lambda: "are down. Start them" in tab.text("#headline"))

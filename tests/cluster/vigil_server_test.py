@@ -279,7 +279,7 @@ class WithoutSentinels(Test):
         self.assertEqual(old.start().ready().redis.role()[:4], ["slave", "127.0.0.1", new.port, "connect"])
         with self.assertRaises(redis.ReadOnlyError):
             old.redis.set("key", "lost")
-        self.assertEqual(cli(old, "status").returncode, 0)
+        self.assertIn("TAKES NO WRITES", cli(old, "status").stdout)
         new.start().ready().redis.set("key", "value")
         until(lambda: old.redis.get("key") == "value")
 
@@ -488,12 +488,18 @@ class WhoseDataWin(WithFiles):
         for server in servers:
             until(lambda: server.redis.info()["failover_mode"] == "available")
 
+    def test_a_lone_strict_founder_takes_no_write_from_vigil_cli_either(self):
+        server = self.server("--write-ack", "quorum").start()
+        until(lambda: "NOREPLICAS" in redis_cli(server.port, "set k 1"))
+        self.assertIn("waits for a replica", cli(server, "--timeout", "500ms", "set", "k", "1").stderr)
+        self.assertIsNone(server.redis.get("k"))
+
     def test_a_master_without_its_quorum_answers_no_script(self):
         master, *replicas = self.group_of_three()
         for server in replicas:
             server.stop()
-        until(lambda: "nothing was applied" in redis_cli(master.port, "set job 1"))
-        with self.assertRaisesRegex(redis.ResponseError, "quorum"):
+        until(lambda: "NOREPLICAS" in redis_cli(master.port, "set job 1"))
+        with self.assertRaisesRegex(redis.ResponseError, "NOREPLICAS|quorum"):
             master.redis.eval("return redis.call('exists', KEYS[1])", 1, "job")
 
     def test_a_master_that_returns_empty_acknowledges_no_quorum_write(self):

@@ -28,7 +28,8 @@ constexpr NamedVariant kVariants[] = {
      &Variant::all_members_rule_for_unformed_only,
      "the all-members rule serves only when nobody at all is formed"},
     {"formed_before_greatest", &Variant::formed_before_greatest,
-     "by the all-members rule only a formed member is promoted if there is one"},
+     "by the all-members rule only a formed member is promoted if there is "
+     "one"},
     {"replicas_ignore_epoch", &Variant::replicas_ignore_epoch,
      "replicas take and acknowledge records below their promise"},
     {"data_raises_no_promise", &Variant::data_raises_no_promise,

@@ -47,6 +47,10 @@ class HookedNode : public Node {
   // that is loading, and finds keys and fields that have expired.
   virtual absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
                                                    TransactOptions options) = 0;
+
+  // While `suspended`, a master refuses all other writes, through whichever port they come
+  // (Reason::kNoReplicas).
+  virtual void SuspendWrites(bool suspended) = 0;
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }

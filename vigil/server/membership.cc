@@ -20,7 +20,7 @@ absl::Status SecondGroupError(const Placement& placement) {
     return absl::FailedPreconditionError(
         "a sentinel knows an older group that has a server of this name, and "
         "that is out of reach. If it is gone for good, send all sentinels "
-        "SENTINEL RESET");
+        "SENTINEL REMOVE and MONITOR");
   }
   const std::string& older = placement.state().superseded_by;
   if (older.empty()) return absl::OkStatus();
@@ -29,7 +29,8 @@ absl::Status SecondGroupError(const Placement& placement) {
       older +
       ", was out of reach. Copy the keys that you need, and send each server "
       "of this group REPLICAOF with that address. Or stop the older group, and "
-      "send these servers REPLICAOF NO ONE and all sentinels SENTINEL RESET");
+      "send these servers REPLICAOF NO ONE and all sentinels SENTINEL REMOVE "
+      "and MONITOR");
 }
 
 }  // namespace
@@ -183,7 +184,6 @@ void Membership::Show(Service& service) {
                   : placement_->awaits_replicas() || access_.is_shut_out()
                       ? Reason::kNoReplicas
                       : Reason::kNone,
-
        .established = placement_->state().established});
 }
 

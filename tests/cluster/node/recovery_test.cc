@@ -139,7 +139,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   group.Restart(left);
   for (const int i : lost) {
     ASSERT_TRUE(Eventually([&] {
-      return group[i].status().refusal.find("recovered without it") !=
+      return group[i].status().refusal.find("recovered without this node") !=
              std::string::npos;
     })) << group.log(i);
     EXPECT_EQ(group[i].role().role, NodeRole::kReplica);

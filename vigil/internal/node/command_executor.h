@@ -73,6 +73,7 @@ class CommandExecutor {
 
   // Writes that wait at a bound are judged again.
   void SetBounds(const WriteBounds& bounds);
+  void Suspend(bool suspended) { writer_.admission().Suspend(suspended); }
 
   // As AckWaiter::Moved.
   void OnCommitMoved();

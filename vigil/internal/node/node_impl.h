@@ -105,6 +105,9 @@ class NodeImpl final : public HookedNode {
     return parts_->transactions->Update({}, body, options,
                                         /*from_source=*/true);
   }
+  void SuspendWrites(bool suspended) override {
+    if (!guard_.refuses()) parts_->commands->Suspend(suspended);
+  }
   absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                           absl::AnyInvocable<void(absl::Status)> done) override;
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,

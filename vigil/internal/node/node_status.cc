@@ -97,7 +97,8 @@ void ReportProfiles(const sentinel::Status& from, const Options& options,
 
 // What a sentinel does not see: the group has a master, and yet this node's writes
 // fail.
-std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
+std::string UnavailableReasonOfNode(const NodeParts& parts,
+                                    const replication::ReplicatorStatus& from,
                                     const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
     if (!from.view.healthy)
@@ -107,6 +108,8 @@ std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
   }
   if (!from.settled_master)
     return "this node was promoted, and waits for a quorum to follow it";
+  if (parts.commands->admission().suspended())
+    return WriteAdmission::kSuspended;
   if (from.good_replicas < options.min_replicas_to_write) {
     return absl::StrCat(
         "this node is master, but has ", from.good_replicas,
@@ -197,6 +200,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.formed = from.view.formed && !from.view.observer;
   const replication::WriteTerms terms = parts.replicator->write_terms();
   to.takes_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
+                    !parts.commands->admission().suspended() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";
@@ -213,7 +217,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportProfiles(monitor, *options, to);
   if (parts.network) to.server.port = parts.network->port();
   if (to.unavailable_reason.empty())
-    to.unavailable_reason = UnavailableReasonOfNode(from, *options);
+    to.unavailable_reason = UnavailableReasonOfNode(parts, from, *options);
   return to;
 }
 
@@ -227,7 +231,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   ReportSentinel(monitor, status);
   ReportProfiles(monitor, options, status);
   if (status.unavailable_reason.empty())
-    status.unavailable_reason = UnavailableReasonOfNode(from, options);
+    status.unavailable_reason = UnavailableReasonOfNode(parts, from, options);
   admin::NodeReport to{
       .group = options.group,
       .name = options.node_id,

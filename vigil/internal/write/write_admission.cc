@@ -17,7 +17,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
   const replication::WriteTerms terms = port_.write_terms();
   // Nothing but these can stand in the way of a write that waits for nothing.
   if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas &&
-      !closed_ && !options_.refuses_when_isolated && !has_bounds())
+      !closed_ && !suspended_ && !options_.refuses_when_isolated &&
+      !has_bounds())
     return terms.epoch;
   return AdmitOrRefuse(command, on_full, deadline, from_source);
 }
@@ -58,6 +59,12 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
   if (!epoch.ok()) {
     Count(epoch.status(), command);
     return epoch;
+  }
+  if (suspended_ && !from_source) {
+    CountRefusal(&RefusedWrites::replicas);
+    return engine::WithReason(Reason::kNoReplicas,
+                              absl::UnavailableError(absl::StrCat(
+                                  kSuspended, "; nothing was applied")));
   }
   // An external replica refuses all other writes, and for a better reason.
   if (terms.lacks_replicas && !from_source &&

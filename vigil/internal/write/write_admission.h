@@ -47,6 +47,10 @@ struct WriterOptions {
 
 class WriteAdmission {
  public:
+  static constexpr char kSuspended[] =
+      "this server waits for a replica, or is not sure of its group; see its "
+      "log";
+
   WriteAdmission(const engine::Engine& engine, ReplicationPort& port,
                  const Clock& clock, const WriterOptions& options)
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
@@ -67,6 +71,10 @@ class WriteAdmission {
   // Replaces WriterOptions::bounds.
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
   bool has_bounds() const { return bounds_.any(); }
+
+  // See HookedNode::SuspendWrites.
+  void Suspend(bool suspended) { suspended_ = suspended; }
+  bool suspended() const { return suspended_; }
 
   // Refuses all writes from now on, with kCancelled.
   void Close() { closed_ = true; }
@@ -96,6 +104,7 @@ class WriteAdmission {
   WaitMeter delays_;  // at a max_unreplicated_ bound
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
+  std::atomic<bool> suspended_{false};
   std::atomic<bool> closed_{false};
 };
 

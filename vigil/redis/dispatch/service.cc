@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/redis/pubsub/notifications.h"
 
@@ -66,6 +67,7 @@ void Service::SetStandby(Standby standby) {
   const MutexLock lock(options_mutex_);
   replicaof_ = std::move(standby.master);
   refusal_ = standby.refusal;
+  Hooks(*node_).SuspendWrites(standby.refusal != Reason::kNone);
   established_ = standby.established;
 }
 
