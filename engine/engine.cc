@@ -369,6 +369,25 @@ std::string Engine::ReadMeta(std::string_view name) const {
 
 // --- Status
 
+std::set<std::string> Engine::RecipeNames(std::string_view prefix,
+                                          size_t count) const {
+  std::set<std::string> first;
+  for (size_t shard_id = 0; shard_id < parts_->data.shards(); ++shard_id) {
+    parts_->data.Read(shard_id, [&](const Shard& shard) {
+      const std::set<std::string>& keys = shard.recipe_keys().names;
+      for (auto key = keys.lower_bound(std::string(prefix));
+           key != keys.end() && key->starts_with(prefix); ++key) {
+        const auto added = first.insert(key->substr(prefix.size())).first;
+        if (first.size() <= count) continue;
+        const bool was_last = std::next(added) == first.end();
+        first.erase(std::prev(first.end()));
+        if (was_last) break;
+      }
+    });
+  }
+  return first;
+}
+
 EngineStatus Engine::status() const {
   EngineStatus status;
   SumShards(parts_->data, parts_->options.databases, status);

@@ -26,6 +26,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -248,6 +249,9 @@ class Engine {
   std::vector<WorkStatus> tasks() const;  // long operations that are running
   // The largest keys that the housekeeper found in its last complete scan.
   std::vector<BigKey> big_keys() const;
+  // The first `count` names of the queues or locks whose keys begin with `prefix`, without that.
+  std::set<std::string> RecipeNames(std::string_view prefix,
+                                    size_t count) const;
   // The current mapping of the application's database numbers (databases.h).
   std::string database_map() const;
   // The index of the record that made this mapping; 0: nothing was swapped.

@@ -55,6 +55,11 @@ class Workspace {
   WallTime now() {
     return replayed_at_ != WallTime{} ? replayed_at_ : LocalNow();
   }
+  // This node's own, even in a replay.
+  WallTime LocalNow() {
+    if (now_ == WallTime{}) now_ = context_.clock.Wall();
+    return now_;
+  }
   // What expires up to this time is gone. It is now(), unless an external replica is written.
   WallTime expiry_cutoff() {
     return context_.scope.from_source ? WallTime{} : now();
@@ -171,10 +176,6 @@ class Workspace {
   size_t other_bytes_ = 0;  // held besides the draft
 
  private:
-  WallTime LocalNow() {
-    if (now_ == WallTime{}) now_ = context_.clock.Wall();
-    return now_;
-  }
   void FailAsUndeclared(std::string_view key);
 
   WallTime now_;

@@ -89,7 +89,11 @@ void Shard::Count(const Cell& cell, bool comes) {
   const size_t one = comes ? 1 : size_t(-1);
   ++moves_;
   evictable_bytes_ += one * EvictableBytes(cell);
-  if (!IsEvictable(cell.database())) unevictable_ += one;
+  if (!IsEvictable(cell.database())) {
+    unevictable_ += one;
+    if (cell.database() == kProtectedDatabase)
+      recipe_keys_.Count(cell.key(), comes);
+  }
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
     if (orphan.second != 0 && comes) orphans_.insert(orphan);

@@ -33,6 +33,7 @@
 #include "engine/keyspace/hash_table.h"
 #include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/key_watches.h"
+#include "engine/keyspace/recipe_keys.h"
 #include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
 #include "engine/record/databases.h"
@@ -294,6 +295,7 @@ class Shard {
   // The database and the id of each (record/head.h), including flushed ones.
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
+  const RecipeKeys& recipe_keys() const { return recipe_keys_; }
   ShardBytes bytes() const;
   size_t large_hole_bytes() const { return heap_.large_hole_bytes(); }
   uint64_t HashOf(const Cell& cell) const;
@@ -351,6 +353,7 @@ class Shard {
   uint32_t tick_ = 0;  // for the next policy
   Tombstones tombstones_;
   KeyWatches watches_;
+  RecipeKeys recipe_keys_;
   PageSource& pool_;
 };
 

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "engine/base/decimal.h"
+#include "engine/base/reason.h"
 #include "engine/types/fields.h"
 #include "engine/types/members.h"
 #include "engine/types/updates.h"
@@ -15,6 +16,10 @@ template <void (*rule)(Invocation&, Fields&)>
 void OnHash(Invocation& op) {
   Collection* const hash = op.Open(ValueType::kHash);
   if (hash == nullptr) return;
+  // Only its own rules change a queue (recipes/queue.cc).
+  if (!hash->metadata().empty() && op.rule().has(Rule::kWrites)) [[unlikely]]
+    return op.rule().name == kTimerRule ? RunQueueTimer(op)
+                                        : op.Fail(WrongTypeError());
   Fields fields(op, *hash);
   rule(op, fields);
 }
@@ -184,7 +189,7 @@ constexpr Rule kHashRules[] = {
      OnHash<HashIncrementDecimal<true>>},
     {"hash.expire", Rule::kWrites, OnHash<HashExpire>},
     {"hash.expiries", Rule::kReads, OnHash<HashExpiries>},
-    {kTimerRule, Rule::kWrites, OnHash<HashDeleteExpired>},
+    {kTimerRule, Rule::kWrites | Rule::kDrains, OnHash<HashDeleteExpired>},
 };
 
 }  // namespace

@@ -28,6 +28,7 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
   if (writes && workspace.read_only()) return workspace.ReadOnlyError();
   if (workspace.status().ok()) writes ? op.RunAndSave() : op.RunRule();
   if (op.ok()) return absl::OkStatus();
+  if (call.rule->has(Rule::kOnMaster)) workspace.Fail(op.status());
   // That of the workspace is likely to be the cause of the rule's.
   return workspace.status().ok() ? op.status() : workspace.status();
 }
@@ -50,6 +51,10 @@ void Invocation::RunRule() {
 
 void Invocation::RunAndSave() {
   const Rule& rule = *call_.rule;
+  if (rule.has(Rule::kOnMaster) && workspace().proposes()) [[unlikely]] {
+    Locate();  // it must be declared
+    return workspace().Propose(command(), 0);
+  }
   const uint64_t revision = draft().revision();
   const int64_t growth = rule.has(Rule::kDrains) ? draft().growth() : 0;
   const size_t proposed = workspace().proposed_bytes();

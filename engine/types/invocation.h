@@ -48,6 +48,7 @@ class Invocation : public RuleRun {
   TupleWriter<> out;
 
   const internal::Command& command() const { return call_.command; }
+  const Rule& rule() const { return *call_.rule; }
   std::string_view value() const { return command().value; }
   size_t key_count() const { return call_.keys.size(); }
   // Beyond the last key, that one.

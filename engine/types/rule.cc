@@ -33,7 +33,7 @@ class RuleTable {
          {StringRules(), KeyRules(), BatchRules(), BitmapRules(),
           HyperLogLogRules(), SortRules(), HashRules(), SetRules(),
           SortedSetRules(), SortedSetAlgebraRules(), GeoRules(), ListRules(),
-          StreamRules(), ConsumerGroupRules()})
+          StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules()})
       all_.insert(all_.end(), rules.begin(), rules.end());
     assert(8 * all_.size() < slots_.size());
     for (const Rule& rule : all_) {

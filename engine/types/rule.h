@@ -41,6 +41,9 @@ struct Rule {
     kKeyless = 64,               // Command::key is no key
     kBatch = 128,                // Command::value is further commands
     kDatabases = 256 | kAnyKey,  // it changes whole databases
+    // A dry run only proposes it, and reads nothing, so that it conflicts with no other write.
+    // The body then has no result. Therefore a failure is that of the whole transaction.
+    kOnMaster = 512,
   };
 
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }
@@ -56,6 +59,9 @@ struct Rule {
 
 // Without arguments; see Collection::set_due.
 inline constexpr char kTimerRule[] = "hash.delete_expired";
+
+// Longer durations count as this long, some 35,000 years, so that no sum overflows.
+inline constexpr int64_t kDurationMsMax = int64_t{1} << 50;
 
 // Of all types.
 absl::Span<const Rule> AllRules();
@@ -127,6 +133,10 @@ absl::Span<const Rule> GeoRules();
 absl::Span<const Rule> ListRules();
 absl::Span<const Rule> StreamRules();
 absl::Span<const Rule> ConsumerGroupRules();
+absl::Span<const Rule> QueueRules();
+absl::Span<const Rule> LockRules();
+// kTimerRule, for a hash that is a queue.
+void RunQueueTimer(Invocation& op);
 
 }  // namespace vigil::engine
 

@@ -169,7 +169,16 @@ void StringCommonSubsequence(Invocation& op) {
   op.out.Add(common);
 }
 
+// ─▶ as vigil::Value
+void StringGet(Invocation& op) {
+  const std::optional<KeyState> found = op.FindString(op.key(0));
+  if (!found) return;
+  if (!found->exists) return op.Fail(absl::NotFoundError("no such key"));
+  op.out.Add(found->value, found->version, ToTime(found->expires_at));
+}
+
 constexpr Rule kStringRules[] = {
+    {"string.get", Rule::kReads, StringGet},
     {"string.set", Rule::kWrites, StringSet, OperationKind::kSet},
     {"string.increment", Rule::kWrites, StringIncrement,
      OperationKind::kIncrement},

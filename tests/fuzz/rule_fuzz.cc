@@ -70,10 +70,11 @@ class Data {
 // Only calls that add, each to a key of its own type.
 Data* Filled() {
   const std::map<std::string_view, char> fills = {
-      {"hash.set", 'h'},       {"list.push", 'l'},  {"set.add", 's'},
-      {"zset.add", 'z'},       {"geo.add", 'p'},    {"stream.add", 'x'},
-      {"group.create", 'x'},   {"group.read", 'x'}, {"bitmap.set", 'b'},
-      {"hyperloglog.add", 'y'}};
+      {"hash.set", 'h'},        {"list.push", 'l'},  {"set.add", 's'},
+      {"zset.add", 'z'},        {"geo.add", 'p'},    {"stream.add", 'x'},
+      {"group.create", 'x'},    {"group.read", 'x'}, {"bitmap.set", 'b'},
+      {"hyperloglog.add", 'y'}, {"queue.push", 'Q'}, {"queue.pop", 'Q'},
+      {"lock.acquire", 'L'}};
   Random random(1);
   engine::CallMaker maker(random, 0, 0);
   Data* const data = new Data;

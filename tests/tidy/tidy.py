@@ -45,7 +45,7 @@ API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
     "engine": ["base", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
-               "tree", "types", "types/sorted_set", "types/stream", "options.h",
+               "tree", "types", "types/sorted_set", "types/stream", "types/recipes", "options.h",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping",
                "transaction", "replica", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
@@ -251,7 +251,7 @@ def place(path):
 
 def folder_order(_tree, source):
     order = FOLDERS.get(source.folder)
-    if not order or not source.is_cpp:
+    if not order or not source.is_cpp or source.path == "vigil/vigil.h":  # it has the recipes, too
         return
     mine = place(source.path)
     if mine not in order:

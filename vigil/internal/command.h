@@ -48,6 +48,11 @@ inline constexpr auto kInPlace = std::in_place;
 // The `value` of a batch is its commands, one after the other. A check only has a condition.
 inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
 
+// How the keys of the recipes begin. A name follows.
+inline constexpr char kQueuePrefix[] = "queue:jobs:",
+                      kLockPrefix[] = "lock:beat:",
+                      kOwnerPrefix[] = "lock:owner:", kRatePrefix[] = "rate:";
+
 // Lifetime: it does not own its bytes.
 struct Command {
   // The numbers are sent over the wire. Only the first two name a rule; the arguments of

@@ -184,7 +184,8 @@ void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
     if (!before.contains(key) || before.at(key) != value)
       Check(TextOf(key), "it has changed without a write");
   }
-  if (absl::IsAborted(index.status()) ||
+  // kNotFound: of a Rule::kOnMaster.
+  if (absl::IsAborted(index.status()) || absl::IsNotFound(index.status()) ||
       absl::IsResourceExhausted(index.status()))
     return;
   if (!index.ok()) return Check("write", index.status().ToString());

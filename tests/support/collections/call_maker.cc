@@ -103,6 +103,24 @@ constexpr CallForm kCallForms[] = {
     {"bitmap.update_fields", "b", "[eccbie]"},
     {"hyperloglog.add", "y", "[n]"},
     {"hyperloglog.merge", "yy", ""},
+
+    // The recipes' keys meet no other calls. Tokens, callers and grants are 0 or 1.
+    {"queue.push", "Q", "ni(t)", 4},
+    {"queue.push", "Q", "g0t"},
+    {"queue.pop", "Q", "bte", 4},
+    {"queue.done", "Q", "0b"},
+    {"queue.retry", "Q", "0bvt", 2},
+    {"queue.give_back", "Q", "0b"},
+    {"queue.extend", "Q", "0bt"},
+    {"queue.cancel", "Q", "n"},
+    {"queue.redrive", "Q", "bc0"},
+    {"queue.dead_letters", "Q", "ce"},
+    {"queue.status", "Q", ""},
+    {"lock.acquire", "LO", "ctbbbv"},
+    {"lock.renew", "LO", "b"},
+    {"lock.release", "LO", "cb"},
+    {"lock.status", "LO", ""},
+    {"rate.take", "R", "ect"},
 };
 
 }  // namespace
@@ -174,6 +192,7 @@ void CallMaker::FavourAType() {
 }
 
 std::string CallMaker::Key(char kind) {
+  if (kind >= 'A' && kind <= 'Z') return {kind, '0'};
   if (kind == '*' && favourite_ != 0 && OneIn(2)) kind = favourite_;
   if (kind == '*' || OneIn(50))
     kind = kKeyKinds[random_.Uniform(kKeyKinds.size())];

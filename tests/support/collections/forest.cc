@@ -1,6 +1,7 @@
 #include "tests/support/collections/forest.h"
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -28,7 +29,7 @@ class ForestWalk {
       case ValueType::kSet:
       case ValueType::kHash:
         value.elements = ReadTree(0, TreeOrder::kHash);
-        ReadExpiries(value);
+        head_.metadata.empty() ? ReadExpiries(value) : ReadJobs(value);
         break;
       case ValueType::kSortedSet:
         ReadSortedSet(value);
@@ -182,6 +183,24 @@ class ForestWalk {
     Expect(stored == expected.elements,
            "its deadlines are not those of its fields");
     Expect(due == head_.due, "it is not due with its first field");
+  }
+
+  // Each job has its state, and one place in the index (engine/types/recipes/queue.cc).
+  void ReadJobs(const PlainValue& queue) {
+    std::multiset<std::string> jobs, states, places;
+    WallTime due;
+    for (const PlainElement& each : queue.elements) jobs.insert(each.name);
+    for (const PlainElement& each : ReadTree(1, TreeOrder::kKey)) {
+      const char kind = each.name[0];
+      (kind == 'j' ? states : places)
+          .insert(each.name.substr(kind == 'j' ? 1 : 17));
+      if (kind != 'u' && kind != 'w') continue;
+      const WallTime end{static_cast<int64_t>(LoadBigEndian64(&each.name[1]))};
+      if (!IsOver(due, end)) due = end;
+    }
+    Expect(states == jobs && places == jobs,
+           "its index is not that of its jobs");
+    Expect(due == head_.due, "it is not due with its first lease or delay");
   }
 
   void ReadSortedSet(PlainValue& set) {

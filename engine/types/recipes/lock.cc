@@ -1,0 +1,229 @@
+// The rules of a lock (vigil/recipes/lock.h), and that of a rate limiter. A lock has two strings:
+//
+//   key 0   the LockState, and the line of waiters
+//   key 1   the *grant*, a random number of the call that took the lock. Its version is the token
+//
+// The wall clock only takes silent waiters out of the line. A holder loses the lock when
+// somebody names a heartbeat that has stood for a whole ttl (vigil/recipes/README.md).
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+namespace {
+
+// Each step rewrites the line. Further waiters get their places as it shortens.
+constexpr size_t kLineMax = 1024;
+// No value of version 0.2 begins with this.
+constexpr int kLockFormat = 1;
+
+int64_t Bounded(int64_t ms) {
+  return std::clamp<int64_t>(ms, 0, kDurationMsMax);
+}
+
+// When somebody last wrote, and how long that counts.
+struct Heartbeat {
+  static auto Members(auto& self) {
+    return std::tie(self.caller, self.ttl_ms, self.at_ms);
+  }
+  // A clock that was set back must not keep the dead alive.
+  int64_t AgeAt(WallTime now) const {
+    return std::abs(now.ms - Bounded(at_ms));
+  }
+
+  uint64_t caller = 0;  // one call of Acquire; 0: nobody
+  int64_t ttl_ms = 0;
+  int64_t at_ms = 0;
+};
+
+struct LockState {
+  static auto Members(auto& self) {
+    return std::tie(self.holder, self.beat, self.name);
+  }
+
+  Heartbeat holder = {};
+  uint64_t beat =
+      0;  // changes with each renewal, and never returns; 0: the lock is free
+  std::string name = {};
+};
+
+class OpenLock {
+ public:
+  explicit OpenLock(Invocation& op)
+      : op_(op), key_(op.Locate(0)), owner_(op.Locate(1)) {
+    TupleReader in(op.PeekString(key_).value_or(KeyState{}).value);
+    if (in.Integer() != kLockFormat) return;
+    in.Read(state);
+    in.Read(line);
+  }
+
+  bool held() const { return state.holder.caller != 0; }
+  KeyState owner() const { return op_.Peek(owner_); }
+  bool WasGranted(uint64_t grant) const {
+    return held() && owner().value == std::to_string(grant);
+  }
+
+  // A waiter writes five times in a ttl. So the next one notices this within the ttl.
+  void DropSilentWaiters(uint64_t except) {
+    std::erase_if(line, [&](const Heartbeat& waiter) {
+      return waiter.caller != except &&
+             waiter.AgeAt(op_.now()) > Bounded(waiter.ttl_ms) * 4 / 5;
+    });
+  }
+  void Leave(uint64_t caller) {
+    std::erase_if(line,
+                  [&](const Heartbeat& each) { return each.caller == caller; });
+  }
+  void Grant(const Heartbeat& to, uint64_t grant, std::string_view name) {
+    Leave(to.caller);
+    state = {to, grant | 1, std::string(name)};
+    op_.Set(owner_, std::to_string(grant), {});
+  }
+  void Free() {
+    state = {};
+    if (owner().exists) op_.Delete(owner_);
+  }
+  void Save() {
+    const KeyState stored = op_.Peek(key_);
+    if (!held() && line.empty())
+      return stored.exists ? op_.Delete(key_) : void();
+    // Waiters that have all died leave nothing behind.
+    WallTime expires_at;
+    for (size_t i = 0; i < line.size() && !held(); ++i)
+      expires_at =
+          std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
+    std::string bytes;
+    TupleWriter(bytes).Add(kLockFormat, state, line);
+    if (bytes != stored.value) op_.Set(key_, bytes, expires_at);
+  }
+
+  LockState state;
+  std::vector<Heartbeat> line;
+
+ private:
+  Invocation& op_;
+  const KeyRef key_;
+  const KeyRef owner_;
+};
+
+// Takes the lock, or else takes or keeps a place in the line.
+// caller, ttl, grant, whether it waits, a heartbeat that has stood for its ttl, name
+// ─▶ whether it was taken, the holder's heartbeat, its ttl, its age
+void LockAcquire(Invocation& op) {
+  const Heartbeat self{std::max<uint64_t>(op.in.Unsigned(), 1), op.in.Integer(),
+                       op.now().ms};
+  const uint64_t grant = op.in.Unsigned();
+  const bool waits = op.in.Bool();
+  op.draft().SetSavepoint();
+  OpenLock lock(op);
+  if (op.in.Unsigned() == lock.state.beat) lock.Free();
+  lock.DropSilentWaiters(self.caller);
+  // It is the holder already if an answer was lost.
+  const bool takes =
+      lock.held() ? lock.state.holder.caller == self.caller
+                  : lock.line.empty() || lock.line[0].caller == self.caller;
+  const auto place =
+      std::ranges::find(lock.line, self.caller, &Heartbeat::caller);
+  if (takes) {
+    lock.Grant(self, grant, op.in.String());
+  } else if (!waits) {
+    lock.Leave(self.caller);
+  } else if (place != lock.line.end()) {
+    *place = self;
+  } else if (lock.line.size() < kLineMax) {
+    lock.line.push_back(self);
+  }
+  lock.Save();
+  const Heartbeat& holder = lock.state.holder;
+  op.out.Add(takes, lock.state.beat, holder.ttl_ms, holder.AgeAt(op.now()));
+}
+
+// grant ─▶ whether it still holds
+void LockRenew(Invocation& op) {
+  OpenLock lock(op);
+  const bool holds = lock.WasGranted(op.in.Unsigned());
+  op.out.Add(holds);
+  if (!holds) return;
+  lock.state.beat += 2;
+  lock.state.holder.at_ms = op.now().ms;
+  lock.Save();
+}
+
+// Gives up the lock, or the place in its line. caller, grant ─▶ whether it still held
+void LockRelease(Invocation& op) {
+  const uint64_t caller = op.in.Unsigned();
+  op.draft().SetSavepoint();
+  OpenLock lock(op);
+  op.out.Add(lock.WasGranted(op.in.Unsigned()));
+  if (lock.state.holder.caller == caller) lock.Free();
+  lock.Leave(caller);
+  lock.DropSilentWaiters(caller);
+  lock.Save();
+}
+
+// Every waiter asks this at each change, so it reads only the first of the line.
+// caller ─▶ true; nothing unless it may take the lock
+void LockTurn(Invocation& op) {
+  TupleReader in(op.PeekString(op.Locate()).value_or(KeyState{}).value);
+  if (in.Integer() == kLockFormat && in.Read<LockState>().beat == 0 &&
+      in.More() && in.Unsigned() == op.in.Unsigned())
+    op.out.Add(true);
+}
+
+// ─▶ as vigil::LockStatus
+void LockDescribe(Invocation& op) {
+  OpenLock lock(op);
+  lock.DropSilentWaiters(0);
+  const Heartbeat& holder = lock.state.holder;
+  op.out.Add(lock.state.name, lock.owner().version, lock.line.size(),
+             lock.held() ? holder.AgeAt(op.now()) : 0, holder.ttl_ms);
+}
+
+// The key is a counter that expires with its window.
+// cost, limit, window ─▶ whether there was room for the counter, whether the call is allowed,
+// the count, the rest of the window
+void RateTake(Invocation& op) {
+  const uint64_t cost = op.in.Unsigned(), limit = op.in.Unsigned();
+  const int64_t window_ms = std::max<int64_t>(Bounded(op.in.Integer()), 1);
+  const KeyRef key = op.Locate();
+  const std::optional<KeyState> counter = op.PeekString(key);
+  if (!counter || !op.ok()) return;
+  // Nothing evicts counters. So they may take a quarter of the memory, in each shard.
+  const size_t share =
+      op.workspace().max_memory() / 4 / op.workspace().locks().data().shards();
+  if (!counter->exists && share != 0 &&
+      key.stored.shard->recipe_keys().counter_bytes >= share)
+    return op.out.Add(false);
+  uint64_t count = TupleReader(counter->value).Unsigned();
+  WallTime end{op.now().ms + window_ms};
+  if (counter->expires_at != WallTime{})
+    end = std::min(end, counter->expires_at);
+  const bool allowed = count <= limit && cost <= limit - count;
+  if (allowed || (counter->exists && end != counter->expires_at)) {
+    std::string bytes;
+    TupleWriter(bytes).Add(count += allowed ? cost : 0);
+    op.Set(key, bytes, end);
+  }
+  op.out.Add(true, allowed, count, end.ms - op.now().ms);
+}
+
+constexpr Rule kLockRules[] = {
+    {"lock.acquire", Rule::kWrites, LockAcquire},
+    {"lock.renew", Rule::kWrites | Rule::kDrains, LockRenew},
+    {"lock.release", Rule::kWrites | Rule::kDrains, LockRelease},
+    {"lock.turn", Rule::kReads, LockTurn},
+    {"lock.status", Rule::kReads, LockDescribe},
+    {"rate.take", Rule::kWrites, RateTake, OperationKind::kIncrement},
+};
+
+}  // namespace
+
+absl::Span<const Rule> LockRules() { return kLockRules; }
+
+}  // namespace vigil::engine

@@ -1,0 +1,355 @@
+// The rules of a job queue (vigil/recipes/queue.h).
+//
+//   push ──▶ delayed ── timer ──▶ ready ── pop ──▶ running ── done ──▶ gone
+//              ▲                   ▲ ▲               │ retry; timer: the lease is over
+//              └───────────────────┴─│───────────────┤
+//                                    └─ redrive ── dead ◀─ after the last attempt
+//
+// A queue is a hash from the id of a job to its data. Its metadata, the last sequence
+// number, tell it from other hashes. Tree 1 has
+//
+//   'j' id                        ─▶ the JobState
+//   'r' priority sequence id      ─▶ since when it is ready
+//   'u' deadline token id            running; the token names the attempt
+//   'w' due sequence id              delayed
+//   'x' 0 sequence id                dead
+//
+// Only the timer compares times, and it runs on the master. So whether there is a job to
+// pop does not depend on the clock of the node that asks.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+
+#include "engine/base/reason.h"
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+namespace {
+
+enum Stage : char { kReady = 'r', kRunning = 'u', kDelayed = 'w', kDead = 'x' };
+
+// The start of a key of the index.
+struct JobPlace {
+  static constexpr size_t kBytes = 17;
+  static JobPlace In(std::string_view key) {
+    return {Stage(key[0]), LoadBigEndian64(&key[1]), LoadBigEndian64(&key[9])};
+  }
+  std::string KeyOf(std::string_view id = {}) const {
+    std::string key(kBytes, stage);
+    StoreBigEndian64(major, &key[1]);
+    StoreBigEndian64(minor, &key[9]);
+    return key.append(id);
+  }
+
+  Stage stage = kReady;
+  uint64_t major = 0;
+  uint64_t minor = 0;
+};
+
+struct JobState {
+  static auto Members(auto& self) {
+    return std::tie(self.place.stage, self.place.major, self.place.minor,
+                    self.priority, self.attempts, self.attempts_max,
+                    self.error);
+  }
+
+  std::string id;
+  JobPlace place = {};
+  int8_t priority = 0;
+  uint32_t attempts = 0;      // that have begun
+  uint32_t attempts_max = 0;  // of the worker that began the last one
+  std::string error = {};     // why the last one failed
+};
+
+class Jobs {
+ public:
+  Jobs(Invocation& op, Collection& hash)
+      : op_(op),
+        hash_(hash),
+        data_(hash.tree(0, TreeOrder::kHash)),
+        index_(hash.tree(1, TreeOrder::kKey)) {}
+
+  // The master's own time, also in a transaction that a replica has proposed.
+  uint64_t now() const {
+    return static_cast<uint64_t>(op_.workspace().LocalNow().ms);
+  }
+  uint64_t After(int64_t ms) const {
+    return now() +
+           static_cast<uint64_t>(std::clamp<int64_t>(ms, 0, kDurationMsMax));
+  }
+
+  uint64_t RankOf(const JobPlace& place) const {
+    return index_.LowerBound(place.KeyOf());
+  }
+  uint64_t Count(Stage stage) const {
+    return RankOf({Stage(stage + 1)}) - RankOf({stage});
+  }
+  // The first entry of the index from `place` on, if it is of that stage.
+  std::optional<Element> From(const JobPlace& place, uint64_t skip = 0) const {
+    const Element entry = index_.At(RankOf(place) + skip);
+    return entry.key.starts_with(place.stage) ? std::optional(entry)
+                                              : std::nullopt;
+  }
+  std::optional<JobState> First(Stage stage, uint64_t skip = 0) const {
+    const std::optional<Element> entry = From({stage}, skip);
+    return entry ? Find(entry->key.substr(JobPlace::kBytes)) : std::nullopt;
+  }
+  std::optional<JobState> Find(std::string_view id) const {
+    JobState job{std::string(id)};
+    const std::optional<std::string_view> stored = index_.Find('j' + job.id);
+    if (!stored) return std::nullopt;
+    TupleReader(*stored).Read(job);
+    return job;
+  }
+  // The job, if the attempt with this token is running. Without an id, any job.
+  std::optional<JobState> FindAttempt(std::string_view id,
+                                      uint64_t token) const {
+    const auto runs = [&](const JobPlace& place) {
+      return place.stage == kRunning && place.minor == token;
+    };
+    if (id.empty()) {
+      index_.Visit(RankOf({kRunning}), RankOf({kDelayed}), false,
+                   [&](const Element& entry) {
+                     if (runs(JobPlace::In(entry.key)))
+                       id = entry.key.substr(JobPlace::kBytes);
+                     return id.empty();
+                   });
+    }
+    const std::optional<JobState> job = Find(id);
+    return job && runs(job->place) ? job : std::nullopt;
+  }
+  // As vigil::Job.
+  void Describe(const JobState& job) const {
+    op_.out.Add(data_.Find(job.id).value_or(""), job.id, job.attempts,
+                job.error);
+  }
+
+  void Add(JobState& job, std::string_view data, int64_t delay_ms) {
+    data_.Put(job.id, data);
+    hash_.Report({.name = job.id, .value = data});
+    Enqueue(job, delay_ms);
+  }
+  void Enqueue(JobState& job, int64_t delay_ms) {
+    if (delay_ms > 0)
+      return Move(job, {kDelayed, After(delay_ms), NextSequence()});
+    Move(job, {kReady, static_cast<uint64_t>(INT8_MAX - job.priority),
+               NextSequence()});
+  }
+  void Fail(JobState& job, std::string_view error, int64_t delay_ms) {
+    constexpr size_t kErrorBytesMax = 1024;
+    job.error = error.substr(0, kErrorBytesMax);
+    if (job.attempts < job.attempts_max) return Enqueue(job, delay_ms);
+    Move(job, {kDead, 0, NextSequence()});
+  }
+  void Move(JobState& job, const JobPlace& to) {
+    index_.Erase(job.place.KeyOf(job.id));
+    job.place = to;
+    std::string since, state;
+    if (to.stage == kReady) TupleWriter(since).Add(now());
+    TupleWriter(state).Add(job);
+    index_.Put(to.KeyOf(job.id), since);
+    index_.Put('j' + job.id, state);
+    // As for the pending entries of a stream. So a failover that drops this tells of it.
+    hash_.Report({.kind = ElementChange::Kind::kGroup, .name = job.id});
+  }
+  void Remove(const JobState& job) {
+    index_.Erase(job.place.KeyOf(job.id));
+    index_.Erase('j' + job.id);
+    data_.Erase(job.id);
+    hash_.Report({.kind = ElementChange::Kind::kRemove, .name = job.id});
+  }
+
+  // When the first job of a stage that ends by itself does so; zero: there is none.
+  uint64_t EndOf(Stage stage) const {
+    const std::optional<Element> first = From({stage});
+    return first ? JobPlace::In(first->key).major : 0;
+  }
+  void SetTimer() {
+    const uint64_t lease = EndOf(kRunning), delay = EndOf(kDelayed);
+    const uint64_t due =
+        lease && delay ? std::min(lease, delay) : lease + delay;
+    hash_.set_due({static_cast<int64_t>(due)});
+  }
+  // How many jobs a short turn and one record allow to move.
+  size_t TurnMax() const {
+    constexpr size_t kPagesPerJob =
+        9;  // as for the field of a hash (fields.cc)
+    const WriteLimits& limits = op_.limits();
+    return 1 + std::min<size_t>(1 << 20, limits.batch_bytes_max() / 2) /
+                   (kPagesPerJob * (limits.page_bytes_max + 256));
+  }
+
+ private:
+  uint64_t NextSequence() {
+    const uint64_t next = TupleReader(hash_.metadata()).Unsigned() + 1;
+    std::string bytes;
+    TupleWriter(bytes).Add(next);
+    hash_.set_metadata(bytes);
+    return next;
+  }
+
+  Invocation& op_;
+  Collection& hash_;
+  Tree data_;
+  Tree index_;
+};
+
+template <void (*rule)(Invocation&, Jobs&)>
+void OnQueue(Invocation& op) {
+  Collection* const hash = op.Open(ValueType::kHash);
+  if (hash == nullptr) return;
+  if (hash->existed() && hash->metadata().empty())
+    return op.Fail(WrongTypeError());
+  Jobs jobs(op, *hash);
+  rule(op, jobs);
+  if (op.rule().has(Rule::kWrites)) jobs.SetTimer();
+}
+
+// Reads an *attempt*: the job's id, and the token. Fails the rule if that is over.
+std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
+  const std::string_view id = op.in.String();
+  std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
+  if (!job)
+    op.Fail(absl::NotFoundError(
+        "the job is done, or was queued again; nothing was applied"));
+  return job;
+}
+
+// The value is the data. id, priority, delay ─▶ whether it was added. It replaces a dead letter.
+void QueuePush(Invocation& op, Jobs& jobs) {
+  const std::string_view id = op.in.String();
+  op.Fail(op.limits().CheckKey(id));
+  const std::optional<JobState> old = jobs.Find(id);
+  if (old && old->place.stage != kDead) return op.out.Add(false);
+  JobState job{std::string(id), old ? old->place : JobPlace{},
+               op.in.Read<int8_t>()};
+  jobs.Add(job, op.value(), op.in.Integer());
+  op.out.Add(true);
+}
+
+// token, lease, attempts_max ─▶ the job
+void QueuePop(Invocation& op, Jobs& jobs) {
+  std::optional<JobState> job = jobs.First(kReady);
+  if (!job) return;
+  const uint64_t token = op.in.Unsigned();
+  const uint64_t deadline = jobs.After(op.in.Integer());
+  ++job->attempts;
+  op.in.Read(job->attempts_max);
+  jobs.Move(*job, {kRunning, deadline, token});
+  jobs.Describe(*job);
+}
+
+// attempt ─▶
+void QueueDone(Invocation& op, Jobs& jobs) {
+  if (const auto job = ReadAttempt(op, jobs)) jobs.Remove(*job);
+}
+
+// attempt, error, delay ─▶
+void QueueRetry(Invocation& op, Jobs& jobs) {
+  std::optional<JobState> job = ReadAttempt(op, jobs);
+  const std::string_view error = op.in.String();
+  if (job) jobs.Fail(*job, error, op.in.Integer());
+}
+
+// attempt ─▶
+void QueueGiveBack(Invocation& op, Jobs& jobs) {
+  std::optional<JobState> job = ReadAttempt(op, jobs);
+  if (!job) return;
+  --job->attempts;
+  jobs.Enqueue(*job, 0);
+}
+
+// It does not fail, because it shares a batch with others. attempt, lease ─▶ whether it runs
+void QueueExtend(Invocation& op, Jobs& jobs) {
+  const std::string_view id = op.in.String();
+  std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
+  if (job)
+    jobs.Move(*job, {kRunning, jobs.After(op.in.Integer()), job->place.minor});
+  op.out.Add(job.has_value());
+}
+
+// id ─▶ whether it was removed: not if it is running
+void QueueCancel(Invocation& op, Jobs& jobs) {
+  const std::optional<JobState> job = jobs.Find(op.in.String());
+  if (!job) return op.Fail(absl::NotFoundError("the queue has no such job"));
+  if (job->place.stage != kRunning) jobs.Remove(*job);
+  op.out.Add(job->place.stage != kRunning);
+}
+
+// Some dead letters are queued again, or removed. remove, at most how many, optional id
+// ─▶ how many, how many are left
+void QueueRedrive(Invocation& op, Jobs& jobs) {
+  const bool removes = op.in.Bool();
+  const uint64_t most = std::min<uint64_t>(op.in.Unsigned(), jobs.TurnMax());
+  const auto id = op.in.Read<std::optional<std::string>>();
+  uint64_t count = 0;
+  for (; count < most; ++count) {
+    std::optional<JobState> job = id ? jobs.Find(*id) : jobs.First(kDead);
+    if (!job || job->place.stage != kDead) break;
+    job->attempts = 0;
+    removes ? jobs.Remove(*job) : jobs.Enqueue(*job, 0);
+  }
+  op.out.Add(count, jobs.Count(kDead));
+}
+
+// at most how many, how many to skip ─▶ list of jobs, the oldest first
+void QueueDeadLetters(Invocation& op, Jobs& jobs) {
+  uint64_t count = op.in.Unsigned();
+  const uint64_t all = jobs.Count(kDead);
+  for (uint64_t i = op.in.Unsigned(); i < all && count > 0 && !op.out.full();
+       ++i, --count) {
+    op.out.Item();
+    jobs.Describe(jobs.First(kDead, i).value_or(JobState{}));
+  }
+}
+
+// ─▶ as vigil::QueueStatus
+void QueueCount(Invocation& op, Jobs& jobs) {
+  uint64_t oldest = jobs.now();
+  for (auto first = jobs.From({kReady}); first;  // of each priority
+       first = jobs.From({kReady, JobPlace::In(first->key).major + 1}))
+    oldest = std::min(oldest, TupleReader(first->value).Unsigned());
+  op.out.Add(jobs.Count(kReady), jobs.Count(kRunning), jobs.Count(kDelayed),
+             jobs.Count(kDead), jobs.now() - oldest);
+}
+
+void QueueTimer(Invocation&, Jobs& jobs) {
+  const auto due = [&](Stage stage) {
+    return jobs.EndOf(stage) <= jobs.now() ? jobs.First(stage) : std::nullopt;
+  };
+  for (size_t left = jobs.TurnMax(); left > 0; --left) {
+    if (auto silent = due(kRunning)) {
+      jobs.Fail(*silent, "the worker was silent until its lease ended", 0);
+    } else if (auto delayed = due(kDelayed)) {
+      jobs.Enqueue(*delayed, 0);
+    } else {
+      return;
+    }
+  }
+}
+
+// Only a push is refused in a store that is full.
+constexpr int kMovesJob = Rule::kWrites | Rule::kDrains;
+constexpr Rule kQueueRules[] = {
+    {"queue.push", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},
+    {"queue.pop", kMovesJob, OnQueue<QueuePop>, OperationKind::kCollection,
+     "jobs"},
+    {"queue.done", kMovesJob | Rule::kOnMaster, OnQueue<QueueDone>},
+    {"queue.retry", kMovesJob | Rule::kOnMaster, OnQueue<QueueRetry>},
+    {"queue.give_back", kMovesJob | Rule::kOnMaster, OnQueue<QueueGiveBack>},
+    {"queue.extend", kMovesJob, OnQueue<QueueExtend>},
+    {"queue.cancel", kMovesJob, OnQueue<QueueCancel>},
+    {"queue.redrive", kMovesJob, OnQueue<QueueRedrive>},
+    {"queue.dead_letters", Rule::kReads, OnQueue<QueueDeadLetters>},
+    {"queue.status", Rule::kReads, OnQueue<QueueCount>},
+};
+
+}  // namespace
+
+absl::Span<const Rule> QueueRules() { return kQueueRules; }
+void RunQueueTimer(Invocation& op) { OnQueue<QueueTimer>(op); }
+
+}  // namespace vigil::engine
