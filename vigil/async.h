@@ -1,4 +1,4 @@
-// Async: the writes and reads of a Node that wait, without a thread that waits for them.
+// Async: the writes and reads of a Node or Client that wait, without a thread that waits for them.
 //
 //   const vigil::AsyncOperation set =
 //       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum},
@@ -30,9 +30,13 @@
 // still sent to the master, for up to half of Options::close_timeout. Then the
 // calls that still wait end with kCancelled, before the destructor returns.
 //
+// A client is like a replica, but its writes wait out the master's back-pressure. Its reads
+// and Update take turns on up to eight threads, and go on after Cancel() once they have begun.
+// It refuses GetOrLoad and Read (kUnimplemented). Its destructor gives writes a second to end.
+//
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks.
-// Lifetime: that of the node.
+// Lifetime: that of the node or client.
 #ifndef VIGIL_ASYNC_H_
 #define VIGIL_ASYNC_H_
 
@@ -58,10 +62,7 @@
 #include "vigil/types/collections.h"
 
 namespace vigil {
-class AsyncImpl;
 class Cancellable;
-class CommandExecutor;
-class Transactions;
 }  // namespace vigil
 
 #pragma GCC visibility push(default)
@@ -90,15 +91,12 @@ class [[nodiscard]] AsyncOperation {
   // if the call already has its answer. A pop still delivers what it has taken.
   void Cancel() const;
 
- private:
-  friend class Async;
-  friend class AsyncImpl;
-  friend class CommandExecutor;
-  friend class Transactions;
+  // For the library: a call that is refused or cannot be cancelled, and one that can.
   explicit AsyncOperation(absl::Status status) : status_(std::move(status)) {}
   AsyncOperation(std::weak_ptr<Cancellable> waits, uint64_t number)
       : waits_(std::move(waits)), number_(number) {}
 
+ private:
   absl::Status status_;
   std::weak_ptr<Cancellable> waits_;
   uint64_t number_ = 0;
@@ -116,6 +114,13 @@ class Async : public Collections<Async> {
   Async(const Async&) = delete;
   Async& operator=(const Async&) = delete;
 
+  virtual AsyncOperation Get(std::string_view key, const ReadOptions& options,
+                             Done<Value> done) {
+    return ExecuteAs(internal::Request({.kind = internal::Command::Kind::kRead,
+                                        .rule = "string.get",
+                                        .key = {key, options.database}}),
+                     std::move(done));
+  }
   virtual AsyncOperation Set(std::string_view key, std::string_view value,
                              const SetOptions& options, Done<SetResult> done) {
     return ExecuteAs(internal::SetRequest(key, value, options),
@@ -268,6 +273,24 @@ class Async : public Collections<Async> {
           outcome.ok() ? done(outcome->As<Result>()) : done(outcome.status());
         });
   }
+};
+
+// A call that has not begun: what a handle or a recipe returns from its async() in place of
+// absl::StatusOr<T>. It has a copy of the arguments. Then() begins it, as any call of Async.
+// A coroutine can await it instead (coroutine.h).
+template <typename T>
+class [[nodiscard]] Deferred {
+ public:
+  // begin(done) makes a call of Async.
+  template <std::invocable<Async::Done<T>> Begin>
+  Deferred(Begin begin) : begin_(std::move(begin)) {}  // NOLINT
+
+  AsyncOperation Then(Async::Done<T> done) const {
+    return begin_(std::move(done));
+  }
+
+ private:
+  std::function<AsyncOperation(Async::Done<T>)> begin_;
 };
 
 }  // namespace vigil

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -320,6 +321,38 @@ struct HotKey {
   double share_max = 0;  // and at most this
 };
 
+// A Queue that has jobs (vigil/recipes/queue.h).
+struct QueueStatus {
+  uint64_t ready = 0;
+  uint64_t running = 0;
+  uint64_t delayed = 0;
+  uint64_t dead = 0;
+  absl::Duration oldest_age =
+      {};  // the longest that one of the ready jobs has been ready
+  std::string name = {};
+
+  static auto Members(auto& self) {
+    return std::tie(self.ready, self.running, self.delayed, self.dead,
+                    self.oldest_age);
+  }
+};
+
+// A Lock or LeaderElection that has a holder or waiters (vigil/recipes/lock.h).
+struct LockStatus {
+  std::string holder = {};  // LockOptions::holder; empty: it is free
+  uint64_t token = 0;
+  uint64_t waiters = 0;
+  // Since the holder's last renewal. Beyond the `ttl`, the holder is dead or cut off.
+  absl::Duration silence = {};
+  absl::Duration ttl = {};
+  std::string name = {};
+
+  static auto Members(auto& self) {
+    return std::tie(self.holder, self.token, self.waiters, self.silence,
+                    self.ttl);
+  }
+};
+
 // One of the largest entries found by the last walk over the keys.
 struct BigKey {
   int database = 0;
@@ -454,6 +487,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   bool retired = false;
   // It is master, and takes the writes that need no quorum, whatever `unavailable_reason` says.
   bool takes_writes = false;
+  // The first kRecipesMax of each, by name. Ages go by this node's wall clock.
+  static constexpr size_t kRecipesMax = 100;
+  std::vector<QueueStatus> queues = {};
+  std::vector<LockStatus> locks = {};
 };
 
 }  // namespace vigil

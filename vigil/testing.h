@@ -89,8 +89,17 @@ class Group {
   void Isolate(int node) { Partition({node}); }
   // Cuts only the connections between two nodes.
   void Cut(int node, int other);
-  // Ends all cuts.
+  // Everything between two nodes takes so much longer, in each direction.
+  void Delay(int node, int other, Duration delay);
+  // Ends all cuts and delays.
   void Heal();
+
+  // Stops a node's threads, as SIGSTOP or a stalled machine would. It keeps its connections, and
+  // answers nothing. Your own calls of it may block meanwhile. Kill, Stop and Restart resume it first.
+  void Pause(int node);
+  void Resume(int node);
+  // Moves a node's wall clock forward, or back. Moves add up, and outlast restarts.
+  void MoveClock(int node, Duration by);
 
   // The options for the node's next start.
   Options& options(int node);

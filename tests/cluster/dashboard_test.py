@@ -104,6 +104,8 @@ class Page(Operator):
 class Terminal(Operator):
     def test_a_handover_is_one_line(self):
         old, new, _ = self.group()
+        for view, title in ("queues", "OLDEST"), ("locks", "HOLDER"):
+            self.assertIn(title, subprocess.check_output(command(old, view), text=True))
         line = subprocess.check_output(command(old, "failover", name_of(new)), text=True)
         self.assertRegex(line, rf"^\S+{new.port} took over from \S+ in \d+ ms; nothing was lost\n$")
         log = old.folder / f"output-{old.port}.log"

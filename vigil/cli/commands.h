@@ -63,6 +63,8 @@ inline Answer Yes(const absl::Status& status) {
 Answer ShowStatus(Client& client, const Arguments& arguments);
 Answer ShowInfo(Client& client, const Arguments& arguments);
 Answer ShowMetrics(Client& client, const Arguments& arguments);
+Answer ShowQueues(Client& client, const Arguments& arguments);
+Answer ShowLocks(Client& client, const Arguments& arguments);
 Answer Explain(Client& client, const Arguments& arguments);
 Answer ServePage(Client& client, const Arguments& arguments);
 Answer Top(Client& client, const Arguments& arguments);

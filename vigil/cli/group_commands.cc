@@ -212,6 +212,14 @@ std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
   return lines;
 }
 
+Answer ShowRecipes(const std::vector<Row>& rows) {
+  std::cout << Table(rows);
+  if (rows.size() > NodeStatus::kRecipesMax)
+    std::cerr << "Only the first " << NodeStatus::kRecipesMax
+              << " are shown.\n";
+  return true;
+}
+
 }  // namespace
 
 void CollectEvent(const Arguments& arguments, const std::string& node,
@@ -244,6 +252,31 @@ Answer ShowMetrics(Client& client, const Arguments& arguments) {
   const absl::StatusOr<NodeStatus> status = client.Status(arguments.node);
   if (status.ok()) std::cout << Metrics(*status);
   return Yes(status.status());
+}
+
+Answer ShowQueues(Client& client, const Arguments&) {
+  const absl::StatusOr<NodeStatus> status = client.Status();
+  if (!status.ok()) return status.status();
+  std::vector<Row> rows = {
+      {"QUEUE", "READY", "RUNNING", "DELAYED", "DEAD", "OLDEST"}};
+  for (const QueueStatus& each : status->queues) {
+    rows.push_back({Printable(each.name), absl::StrCat(each.ready),
+                    absl::StrCat(each.running), absl::StrCat(each.delayed),
+                    absl::StrCat(each.dead), dashboard::Age(each.oldest_age)});
+  }
+  return ShowRecipes(rows);
+}
+
+Answer ShowLocks(Client& client, const Arguments&) {
+  const absl::StatusOr<NodeStatus> status = client.Status();
+  if (!status.ok()) return status.status();
+  std::vector<Row> rows = {{"LOCK", "TOKEN", "WAITERS", "HOLDER"}};
+  for (const LockStatus& each : status->locks) {
+    rows.push_back({Printable(each.name), absl::StrCat(each.token),
+                    absl::StrCat(each.waiters),
+                    Printable(dashboard::HolderOf(each))});
+  }
+  return ShowRecipes(rows);
 }
 
 Answer Explain(Client& client, const Arguments&) {

@@ -247,6 +247,8 @@ class CommandLine {
     info.add_option("SECTION", a_.other,
                     "memory, replication, slowlog, ...; default: all");
     info.add_option("--node", a_.node, "Default: the master");
+    Add(app_, "queues", "Show the job queues that have jobs", ShowQueues);
+    Add(app_, "locks", "Show who holds the locks, and who leads", ShowLocks);
     Add(app_, "explain",
         "Explain the last failover, and who could be master next", Explain);
     Add(app_, "metrics", "Print a node's metrics in Prometheus' text format",

@@ -16,6 +16,7 @@
 #include "vigil/testing.h"
 #include "vigil/testing/group_network.h"
 #include "vigil/testing/incarnation.h"
+#include "vigil/testing/test_clock.h"
 
 namespace vigil::testing {
 namespace {
@@ -60,9 +61,11 @@ struct Group::Parts {
   struct Member {
     Options options;
     Incarnation* latest = nullptr;
+    std::unique_ptr<TestClock> clock = std::make_unique<TestClock>();
   };
 
   ~Parts() {
+    for (Member& each : members) each.clock->SetPaused(false);
     // First all of them: a callback of one node may call another.
     for (Incarnation& each : incarnations) each.Kill();
     clients.clear();
@@ -82,17 +85,18 @@ struct Group::Parts {
   void ApplyCuts(std::optional<int> unplugged = {}) {
     for (int a = kClients; a < size(); ++a) {
       for (int b = a + 1; b < size(); ++b) {
-        network.SetCut(
+        network.SetFaults(
             AddressOf(a), AddressOf(b),
-            a == unplugged || b == unplugged || cuts.contains({a, b}));
+            {a == unplugged || b == unplugged || cuts.contains({a, b}),
+             paused.contains(a) || paused.contains(b), delays[{a, b}]});
       }
     }
   }
 
   void Start(int node) {
     Incarnation& next = incarnations.emplace_back();
-    const absl::Status started =
-        next.Start(at(node).options, network, options.procedures);
+    const absl::Status started = next.Start(
+        at(node).options, network, *at(node).clock, options.procedures);
     if (!started.ok())
       Throw(
           absl::StrCat("node ", node, " does not start: ", started.ToString()));
@@ -105,7 +109,7 @@ struct Group::Parts {
   // Whether WaitForMaster may return it. A master that is cut off still has the role.
   bool Leads(int node) {
     const Node& candidate = at(node).latest->node();
-    if (!at(node).latest->running() ||
+    if (!at(node).latest->running() || paused.contains(node) ||
         candidate.role().role != NodeRole::kMaster)
       return false;
     // Replicas never reach the very end of a log that grows all the time.
@@ -118,8 +122,8 @@ struct Group::Parts {
           std::ranges::find(status.members, NameOf(other), &MemberStatus::name);
       if (member == status.members.end()) continue;
       const Incarnation& peer = *at(other).latest;
-      const bool in_reach =
-          peer.running() && !cuts.contains(std::minmax(node, other));
+      const bool in_reach = peer.running() && !paused.contains(other) &&
+                            !cuts.contains(std::minmax(node, other));
       if (in_reach && other != node &&
           !Follows(peer.node().status(), status, index))
         return false;
@@ -133,6 +137,8 @@ struct Group::Parts {
   std::string directory;
   GroupNetwork network;
   std::set<std::pair<int, int>> cuts;  // the lower number first
+  std::map<std::pair<int, int>, absl::Duration> delays;  // likewise
+  std::set<int> paused;
   std::vector<Member> members;
   std::list<Incarnation> incarnations;
   std::vector<std::unique_ptr<Client>> clients;
@@ -200,22 +206,28 @@ int Group::WaitForMaster() {
   std::string why =
       "no master after " + absl::FormatDuration(parts_->options.timeout);
   for (int node = 0; node < size(); ++node)
-    absl::StrAppend(&why, "\nnode ", node, ": ",
-                    parts_->at(node).latest->running()
-                        ? (*this)[node].status().unavailable_reason
-                        : "down",
-                    "\n", log(node));
+    absl::StrAppend(
+        &why, "\nnode ", node, ": ",
+        parts_->at(node).latest->running() && !parts_->paused.contains(node)
+            ? (*this)[node].status().unavailable_reason
+            : "down or paused",
+        "\n", log(node));
   Throw(why);
 }
 
 void Group::Kill(int node) {
   Incarnation& victim = *parts_->at(node).latest;
   parts_->ApplyCuts(/*unplugged=*/node);
+  parts_->at(node).clock->SetPaused(false);
+  parts_->paused.erase(node);
   victim.Kill();
   parts_->ApplyCuts();  // the host is up, and refuses connections
 }
 
-void Group::Stop(int node) { parts_->at(node).latest->Stop(); }
+void Group::Stop(int node) {
+  Resume(node);
+  parts_->at(node).latest->Stop();
+}
 
 void Group::Restart(int node) {
   Stop(node);
@@ -240,7 +252,30 @@ void Group::Cut(int node, int other) {
   parts_->ApplyCuts();
 }
 
+void Group::Delay(int node, int other, Duration delay) {
+  if (&parts_->at(node) == &parts_->at(other)) return;
+  parts_->delays[std::minmax(node, other)] = delay;
+  parts_->ApplyCuts();
+}
+
+void Group::Pause(int node) {
+  TestClock& clock = *parts_->at(node).clock;
+  parts_->paused.insert(node);
+  parts_->ApplyCuts();
+  clock.SetPaused(true);
+}
+
+void Group::Resume(int node) {
+  parts_->at(node).clock->SetPaused(false);
+  if (parts_->paused.erase(node) != 0) parts_->ApplyCuts();
+}
+
+void Group::MoveClock(int node, Duration by) {
+  parts_->at(node).clock->Move(by);
+}
+
 void Group::Heal() {
+  parts_->delays.clear();
   parts_->cuts.clear();
   parts_->ApplyCuts();
 }

@@ -107,8 +107,9 @@ class AdminCalls final : public admin::AdminTransport {
 
 class GroupNetwork::NodeEnd final : public NodeNetwork {
  public:
-  NodeEnd(GroupNetwork& network, const std::string& address)
+  NodeEnd(GroupNetwork& network, const std::string& address, const Clock& clock)
       : network_(network),
+        clock_(clock),
         address_(address),
         streams_(network.streams_.From(address)),
         to_master_(network.writes_, address),
@@ -123,8 +124,8 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
   absl::Status Listen(const Handlers& handlers) override {
     listens_ = true;
     network_.streams_.Listen(address_, handlers.replicator);
-    network_.writes_.Listen(address_, handlers);
-    network_.questions_.Listen(address_, handlers);
+    network_.writes_.Listen(address_, handlers, clock_);
+    network_.questions_.Listen(address_, handlers, clock_);
     return absl::OkStatus();
   }
   void Shutdown() override {
@@ -138,6 +139,7 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
 
  private:
   GroupNetwork& network_;
+  const Clock& clock_;
   const std::string address_;
   const std::unique_ptr<replication::Transport> streams_;
   ForwardCalls to_master_;
@@ -145,8 +147,9 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
   bool listens_ = false;
 };
 
-std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address) {
-  return std::make_unique<NodeEnd>(*this, address);
+std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address,
+                                                   const Clock& clock) {
+  return std::make_unique<NodeEnd>(*this, address, clock);
 }
 
 ClientNetwork GroupNetwork::ForClient(const std::string& address) {
@@ -154,12 +157,13 @@ ClientNetwork GroupNetwork::ForClient(const std::string& address) {
           .to_master = std::make_unique<ForwardCalls>(writes_, address)};
 }
 
-void GroupNetwork::SetCut(const std::string& a, const std::string& b,
-                          bool cut) {
-  streams_.Refuse(a, b, cut);
-  if (cut) streams_.Cut(a, b);
-  writes_.SetCut(a, b, cut);
-  questions_.SetCut(a, b, cut);
+void GroupNetwork::SetFaults(const std::string& a, const std::string& b,
+                             const Faults& faults) {
+  streams_.Refuse(a, b, faults.cut || faults.paused);
+  streams_.Delay(a, b, faults.delay);
+  if (faults.cut) streams_.Cut(a, b);
+  writes_.SetFaults(a, b, faults.cut, faults.delay);
+  questions_.SetFaults(a, b, faults.cut, faults.delay);
 }
 
 }  // namespace vigil

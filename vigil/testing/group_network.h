@@ -16,15 +16,21 @@ namespace vigil {
 
 class GroupNetwork {
  public:
-  std::unique_ptr<NodeNetwork> ForNode(const std::string& address);
+  std::unique_ptr<NodeNetwork> ForNode(const std::string& address,
+                                       const Clock& clock);
   // Calls to a node that has opened wait for this.
   void Admit(const std::string& address) {
     writes_.Admit(address);
     questions_.Admit(address);
   }
   ClientNetwork ForClient(const std::string& address);
-  // A cut breaks the connections between two addresses, and prevents new ones.
-  void SetCut(const std::string& a, const std::string& b, bool cut);
+  struct Faults {
+    bool cut = false;     // it breaks the connections, and prevents new ones
+    bool paused = false;  // one end is, so whoever began a stream would hang
+    absl::Duration delay = {};
+  };
+  void SetFaults(const std::string& a, const std::string& b,
+                 const Faults& faults);
 
  private:
   class NodeEnd;

@@ -18,7 +18,7 @@ class Pipe {
     MutexLock lock(mu_);
     while (messages_.size() >= kRoom && !cut_) changed_.Wait(mu_);
     if (cut_) return false;
-    messages_.push_back(message);
+    messages_.emplace_back(SystemClock().Mono(), message);
     changed_.NotifyAll();
     return true;
   }
@@ -32,8 +32,10 @@ class Pipe {
   std::optional<Message> Pop() {
     MutexLock lock(mu_);
     while ((messages_.empty() || frozen_) && !cut_) changed_.Wait(mu_);
+    while (!cut_ && SystemClock().Mono() < messages_.front().first + delay_)
+      changed_.WaitUntil(mu_, messages_.front().first + delay_);
     if (cut_) return std::nullopt;
-    Message message = std::move(messages_.front());
+    Message message = std::move(messages_.front().second);
     messages_.pop_front();
     changed_.NotifyAll();
     return message;
@@ -51,10 +53,18 @@ class Pipe {
     changed_.NotifyAll();
   }
 
+  void Delay(absl::Duration delay) {
+    MutexLock lock(mu_);
+    delay_ = delay;
+    changed_.NotifyAll();
+  }
+
  private:
   Mutex mu_;
   CondVar changed_;
-  std::deque<Message> messages_ ABSL_GUARDED_BY(mu_);
+  std::deque<std::pair<MonoTime, Message>> messages_
+      ABSL_GUARDED_BY(mu_);  // by when each was sent
+  absl::Duration delay_ ABSL_GUARDED_BY(mu_);
   bool cut_ ABSL_GUARDED_BY(mu_) = false;
   bool frozen_ ABSL_GUARDED_BY(mu_) = false;
 };
@@ -76,6 +86,11 @@ class Stream {
   void Cut() {
     up.Cut();
     down.Cut();
+  }
+
+  void Delay(absl::Duration delay) {
+    up.Delay(delay);
+    down.Delay(delay);
   }
 
   void StartDialler(LinkId link, LinkHandler& handler, const char* refusal) {
@@ -215,6 +230,7 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
     const auto acceptor = acceptors_.find(to);
     if (acceptor != acceptors_.end() &&
         !refused_.contains(Unordered(from, to))) {
+      stream->Delay(delays_[Unordered(from, to)]);
       stream->down.Freeze(frozen_.contains(from));
       stream->up.Freeze(frozen_.contains(to));
       const LinkId accepted =
@@ -253,6 +269,15 @@ void InProcessNetwork::Refuse(const std::string& a, const std::string& b,
   } else {
     refused_.erase(Unordered(a, b));
   }
+}
+
+void InProcessNetwork::Delay(const std::string& a, const std::string& b,
+                             absl::Duration delay) {
+  MutexLock lock(mu_);
+  delays_[Unordered(a, b)] = delay;
+  for (const auto& stream : streams_)
+    stream->Delay(
+        delays_[Unordered(stream->dialler_address, stream->acceptor_address)]);
 }
 
 void InProcessNetwork::Freeze(const std::string& address, bool frozen) {

@@ -49,6 +49,8 @@ class InProcessNetwork {
   // While `frozen` is true, nothing arrives at this node, and no peer is
   // notified. Senders block once their stream is full.
   void Freeze(const std::string& address, bool frozen);
+  // Each message between `a` and `b` takes so long, from now on.
+  void Delay(const std::string& a, const std::string& b, absl::Duration delay);
 
  private:
   friend class InProcessPort;
@@ -64,6 +66,7 @@ class InProcessNetwork {
   Mutex mu_;
   std::map<std::string, LinkAcceptor*> acceptors_ ABSL_GUARDED_BY(mu_);
   std::set<Pair> refused_ ABSL_GUARDED_BY(mu_);
+  std::map<Pair, absl::Duration> delays_ ABSL_GUARDED_BY(mu_);
   std::set<std::string> frozen_ ABSL_GUARDED_BY(mu_);
   std::list<std::shared_ptr<Stream>> streams_ ABSL_GUARDED_BY(mu_);
 };

@@ -10,7 +10,7 @@
 namespace vigil {
 
 absl::Status Incarnation::Start(
-    Options options, GroupNetwork& network,
+    Options options, GroupNetwork& network, const Clock& clock,
     const std::map<std::string, Procedure>& procedures) {
   if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
   options.logger = [this, next = options.logger](LogSeverity severity,
@@ -28,7 +28,8 @@ absl::Status Incarnation::Start(
   };
   const std::string address = AddressOf(options, options.node_id);
   auto node = NodeImpl::Open(options, {.timeout = absl::InfiniteDuration()},
-                             open_storage, network.ForNode(address));
+                             open_storage, network.ForNode(address, clock),
+                             nullptr, &clock);
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
   running_ = true;

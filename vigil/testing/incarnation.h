@@ -25,7 +25,7 @@ class Incarnation {
   ~Incarnation() { Kill(); }
 
   // Call it once. Errors: those of Node::Open and RegisterProcedure.
-  absl::Status Start(Options options, GroupNetwork& network,
+  absl::Status Start(Options options, GroupNetwork& network, const Clock& clock,
                      const std::map<std::string, Procedure>& procedures);
   // Both do nothing unless it is running.
   void Stop();

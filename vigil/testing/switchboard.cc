@@ -18,9 +18,9 @@ uint64_t Switchboard::Caller::Call(const std::string& to,
     board_.Fail(call, Fault::kRefused);
   } else {
     Listener& listener = *board_.listeners_.at(to);
-    listener.thread.Post(std::bind_front(&Switchboard::Deliver, &board_, call,
-                                         std::move(request),
-                                         std::cref(listener)));
+    board_.Carry(address_, to, listener.thread,
+                 std::bind_front(&Switchboard::Deliver, &board_, call,
+                                 std::move(request), std::cref(listener)));
     if (timeout != absl::InfiniteDuration())
       thread_.PostAfter(timeout, [this, call] { Cancel(call); });
   }
@@ -56,9 +56,10 @@ void Switchboard::Caller::Close() {
 }
 
 void Switchboard::Listen(const std::string& address,
-                         const NodeNetwork::Handlers& handlers) {
+                         const NodeNetwork::Handlers& handlers,
+                         const Clock& clock) {
   MutexLock lock(mu_);
-  listeners_[address].reset(new Listener{handlers});
+  listeners_[address].reset(new Listener{handlers, clock});
 }
 
 void Switchboard::Admit(const std::string& address) {
@@ -73,9 +74,11 @@ void Switchboard::Unlisten(const std::string& address) {
   Lose([&](const OpenCall& call) { return call.to == address; });
 }
 
-void Switchboard::SetCut(const std::string& a, const std::string& b, bool cut) {
+void Switchboard::SetFaults(const std::string& a, const std::string& b,
+                            bool cut, absl::Duration delay) {
   const auto ends = std::minmax(a, b);
   MutexLock lock(mu_);
+  delays_[ends] = delay;
   if (cut) {
     cuts_.insert(ends);
     Lose([&](const OpenCall& call) {
@@ -90,8 +93,16 @@ bool Switchboard::IsCut(const std::string& a, const std::string& b) const {
   return cuts_.contains(std::minmax(a, b));
 }
 
+void Switchboard::Carry(const std::string& from, const std::string& to,
+                        Executor& thread, std::function<void()> task) {
+  const absl::Duration delay = delays_[std::minmax(from, to)];
+  delay > absl::ZeroDuration() ? thread.PostAfter(delay, std::move(task))
+                               : thread.Post(std::move(task));
+}
+
 void Switchboard::Deliver(uint64_t call, const Request& request,
                           const Listener& listener) {
+  listener.clock.Mono();
   if (MutexLock lock(mu_); !calls_.contains(call)) return;
   request(listener.handlers, [this, call](std::function<void()> tell) {
     MutexLock lock(mu_);
@@ -115,14 +126,16 @@ void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
 void Switchboard::End(uint64_t call, bool is_fault,
                       std::function<void()> tell) {
   Caller& caller = calls_.at(call).caller;
+  const std::string from = is_fault ? caller.address_ : calls_.at(call).to;
   calls_.erase(call);
   caller.untold_faults_ += is_fault;
-  caller.thread_.Post([this, &caller, is_fault, tell = std::move(tell)] {
-    tell();
-    MutexLock lock(mu_);
-    caller.untold_faults_ -= is_fault;
-    if (--caller.unended_ == 0) ended_.NotifyAll();
-  });
+  Carry(from, caller.address_, caller.thread_,
+        [this, &caller, is_fault, tell = std::move(tell)] {
+          tell();
+          MutexLock lock(mu_);
+          caller.untold_faults_ -= is_fault;
+          if (--caller.unended_ == 0) ended_.NotifyAll();
+        });
 }
 
 }  // namespace vigil

@@ -6,7 +6,7 @@
 //
 // Thread-safety: thread-safe. Lifetime: it must outlive its callers.
 // Invariants: a call ends exactly once. Requests to one address arrive in order, and
-// calls that fail together are told in order.
+// calls that fail together are told in order; unless a delay is shortened.
 #ifndef VIGIL_TESTING_SWITCHBOARD_H_
 #define VIGIL_TESTING_SWITCHBOARD_H_
 
@@ -65,17 +65,19 @@ class Switchboard {
     Executor thread_{{.thread = "vigil-net"}};
   };
 
-  // Requests wait until Admit().
-  void Listen(const std::string& address,
-              const NodeNetwork::Handlers& handlers);
+  // Requests wait until Admit(), and while `clock` does not answer.
+  void Listen(const std::string& address, const NodeNetwork::Handlers& handlers,
+              const Clock& clock);
   void Admit(const std::string& address);
   // Fails the calls to `address`, and waits for the request that is running.
   void Unlisten(const std::string& address);
-  void SetCut(const std::string& a, const std::string& b, bool cut);
+  void SetFaults(const std::string& a, const std::string& b, bool cut,
+                 absl::Duration delay);
 
  private:
   struct Listener {
     NodeNetwork::Handlers handlers;
+    const Clock& clock;
     Executor thread{{.thread = "vigil-net", .begun = false}};
   };
   struct OpenCall {
@@ -86,6 +88,9 @@ class Switchboard {
 
   bool IsCut(const std::string& a, const std::string& b) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Has `thread` run `task` when it has travelled from one address to the other.
+  void Carry(const std::string& from, const std::string& to, Executor& thread,
+             std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver(uint64_t call, const Request& request, const Listener& listener);
   void Fail(uint64_t call, Fault fault) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Lose(absl::FunctionRef<bool(const OpenCall&)> which)
@@ -98,6 +103,8 @@ class Switchboard {
   std::map<std::string, std::unique_ptr<Listener>> listeners_
       ABSL_GUARDED_BY(mu_);
   std::set<std::pair<std::string, std::string>> cuts_ ABSL_GUARDED_BY(mu_);
+  std::map<std::pair<std::string, std::string>, absl::Duration> delays_
+      ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);
   uint64_t last_call_ ABSL_GUARDED_BY(mu_) = 0;
 };

@@ -1,5 +1,5 @@
 // What the handles of all types have in common. A handle is only the name of a key on a
-// Node, a Client, a Transaction or Node::async(). To make one reads and creates nothing.
+// Node, a Client, a Transaction or Store::async(). To make one reads and creates nothing.
 //
 //   auto cart = node->Hash("cart:42");            // {"cart:42", 3} for database 3
 //   auto set = cart.Set("apple", "3", {.ack = vigil::Ack::kQuorum});
@@ -84,28 +84,6 @@ struct Sender {
 
 }  // namespace internal
 
-// What a handle of Node::async() returns in place of absl::StatusOr<T>. It has a copy of
-// the arguments. Nothing happens before Then(), which is a call as those of async.h.
-template <typename T>
-class [[nodiscard]] Deferred {
- public:
-  Deferred(Async& async, internal::Request&& request)
-      : async_(async),
-        key_(request.command().key.name),
-        request_(std::move(request)) {}
-
-  AsyncOperation Then(Async::Done<T> done) const {
-    internal::Request request = request_;
-    request.command().key.name = key_;
-    return internal::Sender::Begin(async_, std::move(request), std::move(done));
-  }
-
- private:
-  Async& async_;
-  std::string key_;
-  internal::Request request_;
-};
-
 // What a read of a handle returns, and a write.
 template <typename Target, typename T>
 using ReadOf = std::conditional_t<std::is_same_v<Target, Async>, Deferred<T>,
@@ -154,7 +132,13 @@ class Handle {
 
     template <typename T>
     operator Deferred<T>() && {  // NOLINT
-      return {target_, std::move(request_)};
+      const std::string key(request_.command().key.name);
+      return [&async = target_, key, saved = request_](Async::Done<T> done) {
+        internal::Request request = saved;
+        request.command().key.name = key;
+        return internal::Sender::Begin(async, std::move(request),
+                                       std::move(done));
+      };
     }
     template <typename T>
     [[gnu::flatten]] operator absl::StatusOr<T>() && {  // NOLINT

@@ -9,6 +9,7 @@
 #include "vigil/internal/client/client_parts.h"
 #include "vigil/internal/client/client_security.h"
 #include "vigil/internal/config/headroom.h"
+#include "vigil/internal/read/load_request.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/call_guard.h"
 
@@ -24,12 +25,13 @@ class ClientImpl final : public Client {
   ClientImpl(std::unique_ptr<ClientParts> parts, absl::Duration timeout)
       : parts_(parts.release()),
         timeout_(timeout),
-        exit_hook_([closed = parts_] { closed->Close(); }, timeout) {}
+        exit_hook_([closed = parts_] { closed->Halt(); }, timeout) {}
   ~ClientImpl() override {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
       // A callback has called exit(), which destroys a static owner of the client.
       if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
+      parts_->async().closing.request_stop();
       parts_->callbacks().PublishClose();
       delete parts_;
     });
@@ -121,6 +123,32 @@ class ClientImpl final : public Client {
       request.run = reply->run;
     }
   }
+
+  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
+                                        const Loader& loader,
+                                        const LoadOptions& options) override {
+    if (options.once_per_group || options.ttl <= absl::ZeroDuration() ||
+        !loader) {
+      return absl::InvalidArgumentError(
+          "a client's GetOrLoad needs a loader and a ttl above 0, and has no "
+          "once_per_group");
+    }
+    absl::StatusOr<Value> found = Get(key, {options.database});
+    if (found.ok()) return std::move(found->data);
+    if (!absl::IsNotFound(found.status())) return found.status();
+    const LoadRequest load{std::string(key), options};
+    const absl::StatusOr<Outcome> granted =
+        parts_->Execute(load.Acquire().command());
+    if (absl::IsInvalidArgument(granted.status())) return granted.status();
+    const uint64_t lease = LoadRequest::Grant::Of(granted).lease;
+    const absl::StatusOr<std::string> value = loader();
+    if (lease == 0) return value;
+    const auto filled = parts_->Execute(
+        load.Fill(lease, value.ok() ? &*value : nullptr).command());
+    if (!filled.ok() || !value.ok()) return value;
+    return filled->As<SetResult>().previous.value_or(Value{*value}).data;
+  }
+  Async& async() override { return parts_->async(); }
 
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {

@@ -33,6 +33,7 @@ class ClientCallbacks {
   void OnTopology(Topology topology);
   void OnEvents(const admin::PollReply& reply);
 
+  Executor& executor() { return executor_; }
   // As that of Executor.
   void PostAfter(absl::Duration delay, std::function<void()> task) {
     executor_.PostAfter(delay, std::move(task));

@@ -13,6 +13,7 @@
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
 #include "vigil/internal/rpc/grpc_admin.h"
+#include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/write_errors.h"
 
@@ -23,11 +24,6 @@ using Fate = admin::RpcResult::Fate;
 
 constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
 constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
-
-// A connection carries few calls at once (GrpcServer), and the others need room. Further
-// callers that wait ask at intervals.
-constexpr int kLongPollsMax = 24;
-constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
 
 absl::Status CheckTimeout(absl::Duration timeout) {
   if (timeout <= absl::ZeroDuration()) {
@@ -67,58 +63,48 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.timeout),
       default_ack_(options.default_ack),
       network_(std::move(network)),
-      forwarder_(
-          MakeForwarderOptions(), *network_.to_master, *this,
+      forwarder_(std::make_shared<Forwarder>(
+          MakeForwarderOptions(), *network_.to_master,
+          static_cast<ForwardHandler&>(*this),
           // There is no log here that would have to get the write.
           [](const Receipt&, bool, MonoTime,
              const std::function<void()>& then) { then(); },
-          clock_),
+          clock_)),
       callbacks_(options),
       poller_(options, *network_.to_nodes, callbacks_,
               [this](std::optional<ForwardRoute> route) {
                 watches_.SetMaster(route ? route->address : "");
-                forwarder_.SetRoute(std::move(route));
+                waits_->SetMaster(route ? route->address : "");
+                forwarder_->SetRoute(std::move(route));
               }) {}
 
 ClientParts::~ClientParts() {
-  Close();  // first: a callback may be waiting in a call
+  forwarder_->Drain(clock_.Mono() + absl::Seconds(1));
+  Close();  // a callback may be waiting in a call
+  async_.Stop();
   callbacks_.Stop();
 }
 
 void ClientParts::Close() {
   callbacks_.Mute();
   poller_.Stop();
-  forwarder_.Stop();
+  forwarder_->Stop();
+  waits_->Stop();
   network_.to_nodes->Close();
   network_.to_master->Close();
 }
 
-template <admin::Access kAccess>
-absl::StatusOr<bool> ClientParts::Await(const Command& command,
-                                        const WaitStep& step) {
-  const auto left = [&] {
-    return std::max(step.until - clock_.Mono(), absl::ZeroDuration());
+void ClientParts::Halt() {
+  const bool is_idle = async_.idle();
+  Close();
+  if (is_idle || callbacks_.IsCurrentThread()) return;
+  const auto stop = [this](const Limit&) {
+    return async_.Stop(), absl::OkStatus();
   };
-  if (step.is_pause) {
-    absl::SleepFor(left());
-    return true;
-  }
-  for (admin::AwaitRequest<kAccess> request{CopyCommand(command)};;) {
-    const bool is_long = ++long_polls_ <= kLongPollsMax;
-    if (!is_long) --long_polls_;
-    request.wait =
-        is_long ? std::min(left(), admin::kAwaitMax) : absl::ZeroDuration();
-    request.waited = clock_.Mono() - step.since;
-    const auto reply = Call({}, request, request.wait + timeout_);
-    if (is_long) --long_polls_;
-    const bool is_last = left() == absl::ZeroDuration();
-    if (reply.ok() && std::get<admin::AwaitReply>(*reply).ready) return true;
-    if (!reply.ok() && (is_last || !absl::IsUnavailable(reply.status())))
-      return reply.status();
-    if (is_last) return false;
-    if (!reply.ok() || !is_long)
-      absl::SleepFor(std::min(left(), kShortPollPause));
-  }
+  BlockingTask::Begin("vigil-end", "the end of the client", Limit::In(timeout_),
+                      stop)
+      ->Await()
+      .IgnoreError();
 }
 
 absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
@@ -129,8 +115,10 @@ absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
       command, clock_,
       [this](const Command& attempt) { return Execute(attempt); },
       [&](const WaitStep& step) {
-        return reads ? Await<admin::Access::kRead>(command, step)
-                     : Await<admin::Access::kWrite>(command, step);
+        OneShot<absl::StatusOr<bool>> again;
+        waits_->Begin(step.For(CopyCommand(command)),
+                      [&](auto ready) { again.Set(ready); });
+        return again.Get();
       });
 }
 
@@ -148,17 +136,27 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   return outcome;
 }
 
-absl::StatusOr<Outcome> ClientParts::Write(Command command) {
-  if (absl::Status s = CheckTimeout(command.timeout); !s.ok()) return s;
+AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
+  absl::Status valid = CheckTimeout(command.timeout);
   // A larger one would break the stream, and leave the other writes in doubt.
   if (const uint64_t most = poller_.command_bytes_max();
       most != 0 && BytesOf(command) > most) {
-    return absl::InvalidArgumentError(
+    valid.Update(absl::InvalidArgumentError(
         absl::StrCat("the write has ", BytesOf(command),
-                     " bytes; allowed in this group: ", most));
+                     " bytes; allowed in this group: ", most)));
   }
+  if (!valid.ok()) return done(valid), AsyncOperation();
   command.ack = command.ack.Or(default_ack_);
-  return forwarder_.Await(command);
+  return {forwarder_,
+          forwarder_->Begin(command, OnFull::kWait, std::move(done))};
+}
+
+absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
+  OneShot<absl::StatusOr<Outcome>> outcome;
+  BeginWrite(command, [&](auto answer) { outcome.Set(std::move(answer)); })
+      .status()
+      .IgnoreError();
+  return std::move(outcome.Get());
 }
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,

@@ -5,13 +5,13 @@
 //             GroupPoller ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
 //                 ▼ the address   │
 //   the rest ─▶ Call ─────────────┤
+//   waits ────▶ ClientWaits ──────┤
 //   Watch ────▶ ClientWatches ────┘
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -21,8 +21,10 @@
 #include "engine/base/clock.h"
 #include "replication/auth/credentials.h"
 #include "vigil/client.h"
+#include "vigil/internal/client/client_async.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/client_network.h"
+#include "vigil/internal/client/client_waits.h"
 #include "vigil/internal/client/client_watches.h"
 #include "vigil/internal/client/group_poller.h"
 #include "vigil/internal/forward/forwarder.h"
@@ -41,8 +43,13 @@ class ClientParts final : private ForwardHandler {
   // Cancels all calls, and ends all use of gRPC. The parts may still be called.
   // Idempotent.
   void Close();
+  // For a process that exits: Close(), and waits for the callbacks of the calls that this ends.
+  void Halt();
 
   absl::StatusOr<Outcome> Execute(const Command& command);
+  absl::StatusOr<Outcome> Read(const Command& command);
+  // Calls `done` exactly once, on any thread.
+  AsyncOperation BeginWrite(Command command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  TransactOptions options);
   absl::StatusOr<Subscription> Watch(const WatchOptions& options,
@@ -55,16 +62,15 @@ class ClientParts final : private ForwardHandler {
                                     const admin::Request& request,
                                     absl::Duration timeout);
 
+  ClientAsync& async() { return async_; }
+  const std::shared_ptr<ClientWaits>& waits() { return waits_; }
   GroupPoller& poller() { return poller_; }
   ClientCallbacks& callbacks() { return callbacks_; }
 
  private:
   // A client never becomes master, so the forwarder never calls this.
   void Serve(const ForwardRequest&, Answer answer) override { answer({}); }
-  absl::StatusOr<Outcome> Read(const Command& command);
-  absl::StatusOr<Outcome> Write(Command command);
-  template <admin::Access kAccess>
-  absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
+  absl::StatusOr<Outcome> Write(const Command& command);
   admin::RpcResult CallOnce(const CallTarget& target,
                             const std::string& address,
                             const admin::Request& request, MonoTime deadline);
@@ -73,11 +79,14 @@ class ClientParts final : private ForwardHandler {
   const Ack default_ack_;
   const SystemClock clock_;
   const ClientNetwork network_;
-  std::atomic<int> long_polls_{0};
-  Forwarder forwarder_;
+  // Shared with the handles of asynchronous operations.
+  const std::shared_ptr<Forwarder> forwarder_;
+  const std::shared_ptr<ClientWaits> waits_ =
+      std::make_shared<ClientWaits>(*network_.to_nodes, timeout_);
   ClientCallbacks callbacks_;
   ClientWatches watches_{*network_.to_nodes, callbacks_};
   GroupPoller poller_;
+  ClientAsync async_{*this, callbacks_.executor(), clock_};
 };
 
 }  // namespace vigil

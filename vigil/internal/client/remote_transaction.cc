@@ -18,7 +18,11 @@ RemoteTransaction::RemoteTransaction(Items<KeyName> keys,
 }
 
 absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
-  if (!Step({.reads = keys_})) return failure_;
+  // The body rarely reads a recipe's key, and must not depend on it.
+  std::vector<admin::NamedKey> reads = keys_;
+  std::erase_if(reads,
+                [](auto& key) { return key.database == kProtectedDatabase; });
+  if (!Step({.reads = reads})) return failure_;
   const absl::Status verdict = body(*this);
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
@@ -105,7 +109,8 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command,
   // What it writes comes back with it, so that no later read of that can fail.
   admin::DryRunRequest request{.step = CopyCommand(command)};
   ForEachKey(command, [&](const KeyName& key) {
-    if (writes) request.reads.push_back({std::string(key.name), key.database});
+    if (writes && !RunsOnMaster(command))
+      request.reads.push_back({std::string(key.name), key.database});
   });
   if (!Step(std::move(request))) return failure_;
   if (!last_.refusal.ok())

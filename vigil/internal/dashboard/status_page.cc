@@ -78,6 +78,21 @@ Json NodeJson(const Survey& survey, const TopologyNode& node) {
                        {"figures", status ? FiguresJson(*status) : Json()}});
 }
 
+Json QueueJson(const QueueStatus& queue) {
+  return Json::Object({{"name", queue.name},
+                       {"ready", queue.ready},
+                       {"running", queue.running},
+                       {"delayed", queue.delayed},
+                       {"dead", queue.dead},
+                       {"oldest", Age(queue.oldest_age)}});
+}
+
+Json LockJson(const LockStatus& lock) {
+  return Json::Object({{"name", lock.name},
+                       {"holder", HolderOf(lock)},
+                       {"waiters", lock.waiters}});
+}
+
 Json FailoverJson(const FailoverReport& report) {
   return Json::Object({{"epoch", report.epoch},
                        {"from", report.old_master},
@@ -117,6 +132,9 @@ void StatusPage::Refresh() {
   const auto failover = [](const auto& each) {
     return FailoverJson(each.second);
   };
+  const NodeStatus none{};
+  const NodeStatus* master = survey.Find(group.master);
+  if (master == nullptr) master = &none;
   const Json json =
       Json::Object({{"time_ms", absl::ToUnixMillis(survey.time)},
                     {"group", group.group},
@@ -127,6 +145,8 @@ void StatusPage::Refresh() {
                     {"refused", survey.Refused()},
                     {"remarks", Json::Array(survey.Remarks(), std::identity())},
                     {"nodes", Json::Array(group.nodes, node)},
+                    {"queues", Json::Array(master->queues, QueueJson)},
+                    {"locks", Json::Array(master->locks, LockJson)},
                     {"failovers", Json::Array(failovers_, failover)}});
   json_ = json.text();
   fresh_until_ = SystemClock().Mono() + kSurveyPause;

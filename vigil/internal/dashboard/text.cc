@@ -16,6 +16,17 @@ std::string Bytes(uint64_t bytes) {
   return absl::StrFormat("%.1f %ciB", amount, *unit);
 }
 
+std::string Age(absl::Duration age) {
+  return absl::FormatDuration(absl::Trunc(age, absl::Seconds(1)));
+}
+
+std::string HolderOf(const LockStatus& lock) {
+  if (lock.holder.empty()) return "-";
+  return lock.silence < lock.ttl
+             ? lock.holder
+             : lock.holder + " (silent for " + Age(lock.silence) + ")";
+}
+
 std::string JsonString(const std::string& text) {
   std::string json = "\"";
   for (const unsigned char c : text) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
@@ -127,6 +128,35 @@ void ExposeOperations(const NodeStatus& s, Exposition& out) {
   }
 }
 
+// A label must be UTF-8, or Prometheus drops the whole page.
+std::string LabelOf(const std::string& name) { return absl::CHexEscape(name); }
+
+void ExposeRecipes(const NodeStatus& s, Exposition& out) {
+  const Metric jobs = Gauge("queue_jobs", "Jobs of a queue that has any.");
+  for (const QueueStatus& each : s.queues) {
+    for (const auto& [state, count] : {std::pair("ready", each.ready),
+                                       {"running", each.running},
+                                       {"delayed", each.delayed},
+                                       {"dead", each.dead}})
+      out.Add(jobs.Where("state", state), count,
+              {{"queue", LabelOf(each.name)}});
+  }
+  for (const QueueStatus& each : s.queues) {
+    out.Add(Gauge("queue_oldest_age_seconds",
+                  "The longest that a job has been ready."),
+            each.oldest_age, {{"queue", LabelOf(each.name)}});
+  }
+  for (const LockStatus& each : s.locks) {
+    out.Add(Gauge("lock_held", "Whether a lock has a holder that renews it."),
+            each.silence < each.ttl,
+            {{"lock", LabelOf(each.name)}, {"holder", LabelOf(each.holder)}});
+  }
+  for (const LockStatus& each : s.locks) {
+    out.Add(Gauge("lock_waiters", "Callers that wait for a lock."),
+            each.waiters, {{"lock", LabelOf(each.name)}});
+  }
+}
+
 void ExposeSentinel(const NodeStatus& s, Exposition& out) {
   if (s.server.group.empty()) return;
   out.Add(Gauge("members", "Members that vote."),
@@ -165,6 +195,7 @@ std::string Metrics(const NodeStatus& status) {
       [&](const Metric& row, const auto& value) { out.Add(row, value); });
   ExposeData(status, out);
   ExposeOperations(status, out);
+  ExposeRecipes(status, out);
   ExposeSentinel(status, out);
   return out.Take();
 }

@@ -227,6 +227,8 @@ void VisitActivity(auto& s, auto&& row) {
   row("slow_log", s.slow_log);
   row("hot_keys", s.hot_keys);
   row("watchers", s.watchers);
+  row("queues", s.queues);
+  row("locks", s.locks);
 }
 
 void VisitGroup(auto& s, auto&& row) {

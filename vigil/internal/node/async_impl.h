@@ -18,15 +18,24 @@
 
 namespace vigil {
 
-class AsyncImpl final : public Async {
+class AsyncImpl final : public HookedAsync {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
-            Transactions& transactions, std::shared_ptr<ReadThrough> loads)
+            Transactions& transactions, std::shared_ptr<ReadThrough> loads,
+            std::string name = {})
       : commands_(commands),
         reader_(std::move(reader)),
         transactions_(transactions),
-        loads_(std::move(loads)) {}
+        loads_(std::move(loads)),
+        name_(std::move(name)) {}
 
+  AsyncOperation Execute(const Command& command, Done<Outcome> done,
+                         AckDelivery delivery) override {
+    return commands_.Begin(command, std::move(done), delivery);
+  }
+  AsyncOperation Await(const CallStep& step, Done<bool> done,
+                       AckDelivery delivery) override;
+  std::string name() const override { return name_; }
   AsyncOperation Update(Items<KeyName> keys, Body body,
                         const TransactOptions& options,
                         Done<Receipt> done) override {
@@ -40,15 +49,11 @@ class AsyncImpl final : public Async {
                       Duration timeout, Done<ReadPoint> done) override;
 
  private:
-  AsyncOperation ExecuteCommand(const Command& command,
-                                Done<Outcome> done) override {
-    return commands_.Begin(command, std::move(done));
-  }
-
   CommandExecutor& commands_;
   const std::shared_ptr<FreshReader> reader_;
   Transactions& transactions_;
   const std::shared_ptr<ReadThrough> loads_;
+  const std::string name_;
 };
 
 }  // namespace vigil

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "vigil/internal/node/waiting_call.h"
-#include "vigil/internal/write/transaction_impl.h"
 #include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
@@ -137,47 +135,36 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
   }
 }
 
-absl::Status CommandExecutor::AcquirePermit() {
-  if (TransactionImpl::RefusesCall()) return TransactionImpl::CalledFromBody();
-  return acks_->AcquirePermit();
-}
-
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done,
                                       AckDelivery delivery) {
   if (Lacks(command, default_ack_))
     return Begin(WithAck(command, default_ack_), std::move(done), delivery);
-  if (command.wait > absl::ZeroDuration()) {
-    const auto call =
-        std::make_shared<WaitingCall>(*this, clock_, command, std::move(done));
-    if (absl::Status s = call->Attempt(); !s.ok()) return AsyncOperation(s);
-    return {call, 0};
-  }
   if (forwarder_->draining()) {
     return AsyncOperation(absl::CancelledError(
         "the node is being destroyed; nothing was applied"));
   }
-  if (absl::Status permit = AcquirePermit(); !permit.ok())
+  if (absl::Status permit = acks_->AcquirePermit(delivery); !permit.ok())
     return AsyncOperation(std::move(permit));
   Outcome outcome;
   if (command.kind == Command::Kind::kRead) {
     acks_->AnswerWith(std::move(done),
-                      OrStatus(Read(command, outcome), outcome));
+                      OrStatus(Read(command, outcome), outcome), delivery);
     return AsyncOperation(absl::OkStatus());
   }
   absl::StatusOr<Written> written = writer_.Apply(
       command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
   if (forwarder_->Takes(written.status(), command.timeout)) {
-    auto answer = [acks = acks_, done = std::move(done)](
+    auto answer = [acks = acks_, delivery, done = std::move(done)](
                       absl::StatusOr<Outcome> forwarded) mutable {
-      acks->AnswerWith(std::move(done), std::move(forwarded));
+      acks->AnswerWith(std::move(done), std::move(forwarded), delivery);
     };
     const OnFull on_full =
         MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
     return {forwarder_, forwarder_->Begin(command, on_full, std::move(answer))};
   }
   if (!written.ok()) {
-    acks_->AnswerWith(std::move(done), written.status());
+    acks_->AnswerWith(std::move(done), written.status(), delivery);
     return AsyncOperation(absl::OkStatus());
   }
   auto answer = [done = std::move(done), command, outcome = std::move(outcome)](

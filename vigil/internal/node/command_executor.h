@@ -54,7 +54,7 @@ class CommandExecutor {
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
-  // As the methods of WriteCommands, and of Async.
+  // As the methods of WriteCommands, and as HookedAsync::Execute.
   absl::Status Execute(const Command& command, Outcome& outcome);
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
@@ -66,10 +66,6 @@ class CommandExecutor {
   // The end of Begin, for a write that was applied here. REQUIRES: a permit.
   AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done,
                              AckDelivery delivery = AckDelivery::kPosted);
-
-  // For every asynchronous call of the application: as AckWaiter::AcquirePermit,
-  // but refused in the body of a transaction.
-  absl::Status AcquirePermit();
 
   // Writes that wait at a bound are judged again.
   void SetBounds(const WriteBounds& bounds);

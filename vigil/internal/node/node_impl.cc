@@ -54,8 +54,9 @@ Value ToValue(engine::Entry&& entry) {
 }
 
 // Not inlined: g++ would take the destroying delete for a mismatch.
-[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options) {
-  return std::unique_ptr<NodeImpl>(::new NodeImpl(options));
+[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options,
+                                                    const Clock* clock) {
+  return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock));
 }
 
 }  // namespace
@@ -83,9 +84,9 @@ absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
 absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
     const Options& options, const WorkOptions& work, OpenStorage open_storage,
     std::unique_ptr<NodeNetwork> network,
-    std::shared_ptr<SharedPort> shared_port) {
+    std::shared_ptr<SharedPort> shared_port, const Clock* clock) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
-  auto node = NewNode(WithAbsolutePaths(options));
+  auto node = NewNode(WithAbsolutePaths(options), clock);
   node->parts_->network = std::move(network);
   node->parts_->shared_port = std::move(shared_port);
   const auto gate = node->parts_->callbacks.gate;

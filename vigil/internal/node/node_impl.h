@@ -32,14 +32,16 @@ namespace vigil {
 
 class NodeImpl final : public HookedNode {
  public:
-  // Implements Node::Open, with any storage and network (null: gRPC).
+  // Implements Node::Open, with any storage, network (null: gRPC) and clock (null: the system's).
   // REQUIRES: the options are valid.
   static absl::StatusOr<std::unique_ptr<Node>> Open(
       const Options& options, const WorkOptions& work, OpenStorage open_storage,
       std::unique_ptr<NodeNetwork> network = nullptr,
-      std::shared_ptr<SharedPort> shared_port = nullptr);
+      std::shared_ptr<SharedPort> shared_port = nullptr,
+      const Clock* clock = nullptr);
 
-  explicit NodeImpl(const Options& options) : parts_(new NodeParts(options)) {}
+  NodeImpl(const Options& options, const Clock* clock)
+      : parts_(new NodeParts(options, clock)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -138,7 +140,10 @@ class NodeImpl final : public HookedNode {
     return parts_->callbacks.closing.Subscribe(std::move(listener));
   }
   // Calls those listeners. Idempotent.
-  void AnnounceClose() { parts_->callbacks.closing.Publish(); }
+  void AnnounceClose() {
+    if (parts_->async) parts_->async->closing.request_stop();
+    parts_->callbacks.closing.Publish();
+  }
   NodeAdmin& admin() override { return admin_; }
   void SetHealth(const absl::Status& health) override {
     if (!guard_.refuses() && parts_->handovers)

@@ -373,7 +373,8 @@ void NodeParts::OpenOperations() {
           },
           [this](const Command& each) { return commands->Execute(each); },
           std::bind_front(&CommandExecutor::Send, &*commands)});
-  async.emplace(*commands, reader, *transactions, loads);
+  async.emplace(*commands, reader, *transactions, loads,
+                options.is_private() ? "" : options.node_id);
 }
 
 replication::Options NodeParts::ReplicationOptionsOf(

@@ -59,7 +59,10 @@ using OpenStorage =
 
 class NodeParts {
  public:
-  explicit NodeParts(const Options& valid) : options(valid), callbacks(valid) {}
+  NodeParts(const Options& valid, const Clock* other_clock)
+      : options(valid),
+        clock(other_clock ? *other_clock : system_clock),
+        callbacks(valid) {}
   // Ends all parts, however long the disk takes.
   ~NodeParts();
 
@@ -90,7 +93,8 @@ class NodeParts {
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
   // As at Open; only Start() changes them: it fills in a port of 0.
   Options options;
-  const SystemClock clock;
+  const SystemClock system_clock{};
+  const Clock& clock;
   NodeCallbacks callbacks;
   // Calls the parts below only once the node is open.
   admin::AdminServer admin_server{[this] { return CollectReport(*this); }};

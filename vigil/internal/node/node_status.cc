@@ -143,6 +143,28 @@ void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
   to.works = engine.tasks();
 }
 
+// `rule` describes the queue or lock whose key begins with `prefix`.
+template <typename Status>
+void ReportRecipes(engine::Engine& engine, const char* prefix,
+                   internal::RuleId rule, std::vector<Status>& to) {
+  for (const std::string& name :
+       engine.RecipeNames(prefix, NodeStatus::kRecipesMax)) {
+    const std::string key = prefix + name,
+                      owner = internal::kOwnerPrefix + name;
+    internal::Request read({.kind = Command::Kind::kRead,
+                            .rule = rule,
+                            .key = {key, kProtectedDatabase}});
+    if (std::is_same_v<Status, LockStatus>)
+      read.AddKey({owner, kProtectedDatabase});
+    Outcome outcome;
+    if (engine
+            .Execute(read.command(), outcome,
+                     {.mode = engine::TransactionScope::Mode::kRead})
+            .ok())
+      to.emplace_back(outcome.As<Status>()).name = name;
+  }
+}
+
 // REQUIRES: `to` has the engine's part, to which this adds.
 void ReportWrites(CommandExecutor& commands, NodeStatus& to) {
   to.unreplicated = commands.admission().unreplicated();
@@ -194,6 +216,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   static_cast<DroppedCounters&>(to) = from.dropped;
   ReportEngine(*parts.engine, to);
   ReportWrites(*parts.commands, to);
+  ReportRecipes(*parts.engine, internal::kQueuePrefix, "queue.status",
+                to.queues);
+  ReportRecipes(*parts.engine, internal::kLockPrefix, "lock.status", to.locks);
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
   to.memory.policy = NameOf(options->eviction_policy());

@@ -242,7 +242,7 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
 }
 
 // Owns the arguments of an Async::Update. On a replica each of its steps is an asynchronous
-// operation with a permit, as in WaitingCall, and owns it in turn.
+// operation with a permit, as in steps.cc, and owns it in turn.
 class Transactions::AsyncUpdate final
     : public Cancellable,
       public std::enable_shared_from_this<AsyncUpdate> {
@@ -303,7 +303,8 @@ class Transactions::AsyncUpdate final
   }
   // It is too short to need cancelling.
   void BackOff() {
-    if (absl::Status s = commands_.AcquirePermit(); !s.ok()) return Finish(s);
+    if (absl::Status s = commands_.acks()->AcquirePermit(); !s.ok())
+      return Finish(s);
     const WaitStep pause{
         .until = clock_.Mono() + loop_.Pause(RandomFromSystem()),
         .is_pause = true};
@@ -331,14 +332,7 @@ class Transactions::AsyncUpdate final
   Async& async_;
   Async::Body body_;
   const std::function<absl::Status(Transaction&)> guarded_ =
-      [this](Transaction& transaction) {
-        try {
-          return body_(transaction);
-        } catch (...) {
-          return absl::UnknownError(
-              "the body threw an exception; nothing was applied");
-        }
-      };
+      [this](Transaction& t) { return RunCatching(body_, t); };
   Async::Done<Receipt> done_;
   std::vector<std::string> names_;
   std::vector<KeyName> keys_;
@@ -358,7 +352,7 @@ AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
   CommandExecutor& commands = ports_.commands;
   const auto update = std::make_shared<AsyncUpdate>(
       *this, async, keys, std::move(body), options, std::move(done));
-  if (absl::Status permit = commands.AcquirePermit(); !permit.ok())
+  if (absl::Status permit = commands.acks()->AcquirePermit(); !permit.ok())
     return AsyncOperation(std::move(permit));
   const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
   Call& call = update->call();

@@ -21,6 +21,7 @@
 #include "vigil/dropped_writes.h"
 #include "vigil/freshness.h"
 #include "vigil/internal/command.h"
+#include "vigil/internal/steps.h"
 #include "vigil/operation.h"
 #include "vigil/options.h"
 #include "vigil/status.h"
@@ -149,8 +150,6 @@ struct KeyCountRequest {
   using Reply = KeyCountReply;
   int database = 0;
 };
-
-using SharedCommand = std::shared_ptr<const internal::Command>;  // may be null
 
 struct QueryReply {
   std::string result;

@@ -25,6 +25,15 @@ struct RpcResult {
   absl::StatusOr<Reply> reply;
   // Of a failure: the host has no endpoint yet, or one that has not been tried.
   bool tentative = false;
+
+  // Of a failure: whether the same read may succeed later. kCancelled: the node is closing.
+  bool MayPass() const {
+    const absl::Status& error = reply.status();
+    if (absl::IsUnauthenticated(error) || absl::IsUnimplemented(error))
+      return false;
+    return fate != Fate::kAnswered || absl::IsCancelled(error) ||
+           absl::IsUnavailable(error);
+  }
 };
 
 class AdminTransport {

@@ -96,6 +96,10 @@ VIGIL_FIELDS(SlowOperation, F(id), F(ended), F(took), F(operation), F(key),
              F(key_bytes), F(value_bytes))
 VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(share_max))
 VIGIL_FIELDS(BigKey, F(database), F(key), F(bytes))
+VIGIL_FIELDS(QueueStatus, F(name), F(ready), F(running), F(delayed), F(dead),
+             F(oldest_age))
+VIGIL_FIELDS(LockStatus, F(name), F(holder), F(token), F(waiters), F(silence),
+             F(ttl))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))

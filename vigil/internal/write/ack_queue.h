@@ -30,12 +30,10 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "vigil/internal/steps.h"
 #include "vigil/internal/write/ack.h"
 
 namespace vigil {
-
-// kInline: the thread that finds the wait ended may call `done` itself (WaitInline).
-enum class AckDelivery { kPosted, kInline };
 
 class AckQueue {
  public:

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/fork.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
 
@@ -18,14 +19,16 @@ AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
       permits_(permits),
       worker_(thread, [this] { return Run(); }) {}
 
-absl::Status AckWaiter::AcquirePermit() {
+absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
   if (forked()) return OpenedBeforeFork();
+  if (RunningTransaction::RefusesCall())
+    return RunningTransaction::CalledFromBody();
   MutexLock lock(mu_);
   if (stopped_) {
     return absl::CancelledError(
         "the node is being destroyed; nothing was applied");
   }
-  if (outstanding_ >= permits_) {
+  if (outstanding_ >= permits_ && delivery == AckDelivery::kPosted) {
     return absl::ResourceExhaustedError(
         absl::StrCat("async_operations_max operations (", permits_,
                      ") are outstanding; nothing was applied"));
@@ -44,8 +47,9 @@ void AckWaiter::Began() {
   if (--beginning_ == 0) settled_.NotifyAll();
 }
 
-void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result) {
-  AckQueue::Answer answer{std::move(done), std::move(result)};
+void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result,
+                       AckDelivery delivery) {
+  AckQueue::Answer answer{std::move(done), std::move(result), delivery};
   MutexLock lock(mu_);
   Add(answer);
   Began();
@@ -54,7 +58,7 @@ void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result) {
 uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
                           AckDelivery delivery) {
   if (ack.reached()) {
-    Answer(std::move(done), AnswerOf(ack));
+    Answer(std::move(done), AnswerOf(ack), delivery);
     return 0;
   }
   uint64_t number = 0;
@@ -62,7 +66,7 @@ uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
   {
     MutexLock lock(mu_);
     if (stopped_) {
-      AckQueue::Answer answer{std::move(done), Cancelled(ack)};
+      AckQueue::Answer answer{std::move(done), Cancelled(ack), delivery};
       Add(answer);
       Began();
       return 0;
@@ -166,6 +170,7 @@ MonoTime AckWaiter::Run() {
 }
 
 void AckWaiter::Add(AckQueue::Answer& answer) {
+  if (answer.delivery == AckDelivery::kInline) return Call(answer);
   answers_.push_back(std::move(answer));
   if (BeginDelivering()) PostDeliver();
 }

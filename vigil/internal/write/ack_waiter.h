@@ -20,7 +20,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -53,22 +55,36 @@ class AckWaiter final : public Cancellable {
   // the permit. On an error the operation must not begin, and is never answered:
   //   kResourceExhausted  no permit is left, or no thread for the answer
   //   kCancelled          Stop() was called
-  absl::Status AcquirePermit();
+  //   kFailedPrecondition in a forked child, or in the body of a transaction
+  // There is always one for a kInline, which must not depend on slow callbacks.
+  absl::Status AcquirePermit(AckDelivery delivery = AckDelivery::kPosted);
   // Call exactly one of these for each permit: Answer() with the result, or
   // Await() with the Ack that the operation waits for. Await() returns the
   // number for Cancel().
-  void Answer(Done done, absl::StatusOr<Receipt> result);
+  void Answer(Done done, absl::StatusOr<Receipt> result,
+              AckDelivery delivery = AckDelivery::kPosted);
   uint64_t Await(PendingAck ack, MonoTime deadline, Done done,
                  AckDelivery delivery = AckDelivery::kPosted);
   // As Answer(), for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
-  void AnswerWith(Callback done, Result result) {
+  void AnswerWith(Callback done, Result result,
+                  AckDelivery delivery = AckDelivery::kPosted) {
     Answer(
         [done = std::move(done),
          result = std::move(result)](const absl::StatusOr<Receipt>&) mutable {
           if (done) done(std::move(result));
         },
-        Receipt{});
+        Receipt{}, delivery);
+  }
+  // Returns a copyable function that is AnswerWith for `done`.
+  template <typename Result>
+  auto Answering(absl::AnyInvocable<void(Result)> done,
+                 AckDelivery delivery = AckDelivery::kPosted) {
+    return [this, delivery,
+            shared = std::make_shared<decltype(done)>(std::move(done))](
+               std::type_identity_t<Result> result) {
+      AnswerWith(std::move(*shared), std::move(result), delivery);
+    };
   }
 
   // Answers kCancelled if the operation still waits.

@@ -64,6 +64,11 @@ bool IsPop(const Command& command) {
   return rule != nullptr && rule->has(engine::Rule::kPops);
 }
 
+bool RunsOnMaster(const Command& command) {
+  const engine::Rule* const rule = engine::FindRule(command.rule);
+  return rule != nullptr && rule->has(engine::Rule::kOnMaster);
+}
+
 absl::Status Conclude(const Command& command,
                       const absl::StatusOr<Receipt>& receipt,
                       Outcome& outcome) {

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "engine/draft/limits.h"
 #include "vigil/internal/requests.h"
+#include "vigil/internal/steps.h"
 
 namespace vigil {
 
@@ -24,9 +25,8 @@ using internal::Outcome;
 
 // A command as it is sent: a tuple of its members.
 std::string EncodeCommand(const Command& command);
-// These two return a command that owns its bytes. Null: `bytes` is not one.
-std::shared_ptr<const Command> DecodeCommand(std::string bytes);
-std::shared_ptr<const Command> CopyCommand(const Command& command);
+// Null: `bytes` is not one.
+SharedCommand DecodeCommand(std::string bytes);
 // At least the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);
 
@@ -35,6 +35,8 @@ void ForEachKey(const Command& command,
                 absl::FunctionRef<void(const KeyName&)> visit);
 // Whether its result is what it takes away (engine::Rule::kPops).
 bool IsPop(const Command& command);
+// Whether a dry run leaves it to the master (engine::Rule::kOnMaster).
+bool RunsOnMaster(const Command& command);
 
 // Completes `outcome` for the caller, when the wait for the Ack has ended with `receipt`.
 // A pop returns its elements in any case, since it may yet be committed. A transaction that

@@ -68,7 +68,8 @@ absl::Status ProposalLoop::Late() const {
     return absl::UnavailableError(
         "the transaction could not read its data in time; nothing was applied");
   return absl::AbortedError(
-      "until the time-out, others changed what the transaction had read; "
+      "until the time-out, others changed what the transaction had read, or "
+      "this node's wall clock had it expire early; "
       "nothing was applied. Try again, or call a procedure");
 }
 

@@ -107,6 +107,16 @@ class TransactionImpl final : public RunningTransaction {
   std::optional<TransactResult> committed_;
 };
 
+// For a body that does not run on its caller's thread.
+inline absl::Status RunCatching(Async::Body& body, Transaction& transaction) {
+  try {
+    return body(transaction);
+  } catch (...) {
+    return absl::UnknownError(
+        "the body threw an exception; nothing was applied");
+  }
+}
+
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_

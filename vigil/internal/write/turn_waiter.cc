@@ -15,17 +15,13 @@ constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
 }  // namespace
 
-absl::Status TurnWaiter::Cancelled() {
-  return absl::CancelledError("the wait was cancelled; nothing was applied");
-}
-
 uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
                            Done done) {
   std::shared_ptr<const Command> copy = CopyCommand(command);
   absl::Status begun = CheckDatabase(command.key.database, databases_);
   if (begun.ok()) {
     const MutexLock lock(mu_);
-    begun = stopped_ ? Cancelled() : thread_.Hold();
+    begun = stopped_ ? WaitCancelled() : thread_.Hold();
     if (begun.ok()) {
       waits_.emplace(++numbers_, Wait{std::move(copy), step, std::move(done)});
       Wake(numbers_);
@@ -112,7 +108,7 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
     return false;
   };
   if (!wait.done) return false;
-  if (cancelled) return end(Cancelled());
+  if (cancelled) return end(WaitCancelled());
   const bool has_time = clock_.Mono() < wait.step.until;
   if (wait.step.is_pause) return has_time || end(true);
   if (!wait.ticket) {

@@ -30,7 +30,7 @@
 
 namespace vigil {
 
-class TurnWaiter {
+class TurnWaiter final : public Cancellable {
  public:
   // True: try again. False: the time is up. It must not block.
   using Done = std::function<void(absl::StatusOr<bool>)>;
@@ -47,10 +47,9 @@ class TurnWaiter {
   uint64_t Begin(const Command& command, const WaitStep& step, Done done);
   absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
 
-  // These two answer Cancelled(); Stop() also to all later waits.
-  void Cancel(uint64_t number);
+  // These two answer kCancelled; Stop() also to all later waits.
+  void Cancel(uint64_t number) override;
   void Stop();
-  static absl::Status Cancelled();
 
   // For the thread: serves the waits that are due, and returns when the next one is.
   MonoTime Run();

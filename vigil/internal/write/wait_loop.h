@@ -26,7 +26,16 @@ struct WaitStep {
   MonoTime since;  // the call began; this decides its place in a queue
   MonoTime until;
   bool is_pause = false;
+
+  CallStep For(SharedCommand command) const {
+    return {is_pause ? CallStep::kPause : CallStep::kAwait, std::move(command),
+            until, since};
+  }
 };
+
+inline absl::Status WaitCancelled() {
+  return absl::CancelledError("the wait was cancelled; nothing was applied");
+}
 
 class WaitLoop {
  public:

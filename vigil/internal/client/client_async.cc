@@ -1,0 +1,91 @@
+#include "vigil/internal/client/client_async.h"
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "vigil/internal/client/client_parts.h"
+#include "vigil/internal/write/transaction_impl.h"
+
+namespace vigil {
+namespace {
+
+struct PooledCall final : Cancellable {
+  void Cancel(uint64_t) override { cancelled = true; }
+  std::atomic<bool> cancelled{false};
+};
+
+}  // namespace
+
+ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks,
+                         const Clock& clock)
+    : parts_(parts),
+      answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
+               Options().async_operations_max) {}
+
+template <typename Result>
+AsyncOperation ClientAsync::Post(
+    std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
+    Done<Result> done, AckDelivery delivery) {
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
+    return AsyncOperation(s);
+  const auto state = std::make_shared<PooledCall>();
+  const auto answer = answers_.Answering(std::move(done), delivery);
+  const absl::Status posted =
+      pool_.TryPost([=, call = std::move(call)]() mutable {
+        absl::StatusOr<Result> result = WaitCancelled();
+        if (!state->cancelled) result = call(state->cancelled);
+        call = nullptr;  // what it holds ends before the answer
+        answer(std::move(result));
+      });
+  if (!posted.ok()) answer(posted);
+  return {state, 0};
+}
+
+AsyncOperation ClientAsync::Execute(const Command& command, Done<Outcome> done,
+                                    AckDelivery delivery) {
+  if (command.kind == Command::Kind::kRead) {
+    return Post<Outcome>([this, copy = CopyCommand(command)](
+                             const auto&) { return parts_.Read(*copy); },
+                         std::move(done), delivery);
+  }
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
+    return AsyncOperation(s);
+  return parts_.BeginWrite(command,
+                           answers_.Answering(std::move(done), delivery));
+}
+
+AsyncOperation ClientAsync::Await(const CallStep& step, Done<bool> done,
+                                  AckDelivery delivery) {
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
+    return AsyncOperation(s);
+  return {parts_.waits(),
+          parts_.waits()->Begin(step,
+                                answers_.Answering(std::move(done), delivery))};
+}
+
+AsyncOperation ClientAsync::Update(Items<KeyName> keys, Body body,
+                                   const TransactOptions& options,
+                                   Done<Receipt> done) {
+  std::vector<admin::NamedKey> names;
+  for (const KeyName& key : keys)
+    names.push_back({std::string(key.name), key.database});
+  auto update =
+      [this, names, options, body = std::make_shared<Body>(std::move(body))](
+          const std::atomic<bool>& cancelled) -> absl::StatusOr<Receipt> {
+    if (!*body) return absl::InvalidArgumentError("the body is empty");
+    std::vector<KeyName> declared;
+    for (const auto& [name, database] : names)
+      declared.emplace_back(name, database);
+    return parts_.Update(
+        declared,
+        [&](Transaction& t) {
+          return cancelled ? WaitCancelled() : RunCatching(*body, t);
+        },
+        options);
+  };
+  return Post<Receipt>(std::move(update), std::move(done),
+                       AckDelivery::kPosted);
+}
+
+}  // namespace vigil

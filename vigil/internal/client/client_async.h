@@ -1,0 +1,64 @@
+// ClientAsync: implements Client::async(). Writes and waits need no thread. Reads and
+// transactions are the blocking calls, on a few threads of their own.
+//
+// Thread-safety: thread-safe. Lifetime: it is one of the `parts`.
+#ifndef VIGIL_INTERNAL_CLIENT_CLIENT_ASYNC_H_
+#define VIGIL_INTERNAL_CLIENT_CLIENT_ASYNC_H_
+
+#include <functional>
+#include <string>
+
+#include "engine/base/executor.h"
+#include "engine/base/signal.h"
+#include "vigil/internal/steps.h"
+#include "vigil/internal/write/ack_waiter.h"
+#include "vigil/internal/write/command.h"
+
+namespace vigil {
+
+class ClientParts;
+
+class ClientAsync final : public HookedAsync {
+ public:
+  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock);
+
+  AsyncOperation Execute(const Command& command, Done<Outcome> done,
+                         AckDelivery delivery) override;
+  AsyncOperation Await(const CallStep& step, Done<bool> done,
+                       AckDelivery delivery) override;
+  AsyncOperation Update(Items<KeyName> keys, Body body,
+                        const TransactOptions& options,
+                        Done<Receipt> done) override;
+  AsyncOperation GetOrLoad(std::string_view, Loader, const LoadOptions&,
+                           Done<std::string>) override {
+    return OnlyOnANode();
+  }
+  AsyncOperation Read(const Freshness&, std::function<void()>, Duration,
+                      Done<ReadPoint>) override {
+    return OnlyOnANode();
+  }
+
+  // Returns when every call has been answered. REQUIRES: the parts are closed.
+  void Stop() { answers_.Stop(); }
+  bool idle() const { return answers_.outstanding() == 0; }
+
+ private:
+  static AsyncOperation OnlyOnANode() {
+    return AsyncOperation(absl::UnimplementedError(
+        "a client has this call only in its blocking form; a node has both"));
+  }
+  // Runs call(whether it was cancelled) on a thread of the pool.
+  template <typename Result>
+  AsyncOperation Post(
+      std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
+      Done<Result> done, AckDelivery delivery);
+
+  ClientParts& parts_;
+  Signal no_disk_;
+  AckWaiter answers_;
+  Executor pool_{{.thread = "vigil-call", .threads_max = 8}};
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CLIENT_CLIENT_ASYNC_H_

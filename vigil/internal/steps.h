@@ -1,0 +1,92 @@
+// Calls of several steps, such as a pop that waits. A pure StepMachine decides what comes next,
+// and HookedAsync carries it out: on the caller's thread, or on the callback thread.
+//
+//   Start ─▶ CallStep ─┬─ kExecute ──────▶ OnOutcome ─┬─▶ the next CallStep
+//                  ├─ kAwait, kPause ─▶ OnWaited ──┘
+//                  └─ kEnd
+#ifndef VIGIL_INTERNAL_STEPS_H_
+#define VIGIL_INTERNAL_STEPS_H_
+
+#include <memory>
+#include <stop_token>
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "engine/base/clock.h"
+#include "vigil/async.h"
+#include "vigil/internal/command.h"
+
+namespace vigil {
+
+// A command that owns its bytes.
+using SharedCommand = std::shared_ptr<const internal::Command>;
+SharedCommand CopyCommand(const internal::Command& command);
+
+// kInline: `done` runs on any thread, perhaps under locks. It must only signal.
+enum class AckDelivery { kPosted, kInline };
+
+struct CallStep {
+  enum Kind {
+    kEnd,
+    kExecute,
+    kAwait,  // until `command` would have a result; it is not executed
+    kPause,
+  };
+  Kind kind = kEnd;
+  SharedCommand command = nullptr;
+  MonoTime until = {};
+  MonoTime since =
+      {};  // the call began; this decides its place among those who wait
+  bool cancellable = true;
+  // It is sent first, and nobody waits for it. It takes back what an earlier step may have done.
+  SharedCommand undo = nullptr;
+};
+
+// It keeps its own result.
+class StepMachine {
+ public:
+  virtual ~StepMachine() = default;
+  virtual CallStep Start(MonoTime now) = 0;
+  virtual CallStep OnOutcome(absl::StatusOr<internal::Outcome> outcome,
+                             MonoTime now) = 0;
+  // `ready` is false if the time of a kAwait is up.
+  virtual CallStep OnWaited(bool ready, MonoTime now) = 0;
+  // Instead of the step that it has asked for, or of the end of a wait. Returns a kEnd.
+  virtual CallStep Abort(absl::Status why) = 0;
+};
+
+// The async() of every node and client is one. Thread-safe.
+class HookedAsync : public Async {
+ public:
+  // One attempt, whatever command.wait says.
+  virtual AsyncOperation Execute(const internal::Command& command,
+                                 Done<internal::Outcome> done,
+                                 AckDelivery delivery) = 0;
+  // For a kAwait or a kPause. kUnavailable: no node could be asked until the end.
+  virtual AsyncOperation Await(const CallStep& step, Done<bool> done,
+                               AckDelivery delivery) = 0;
+  // Of the node; empty: it has none.
+  virtual std::string name() const { return {}; }
+
+  // Runs `machine` to its end, without the callback thread. `cancel` ends it with kCancelled.
+  void Run(StepMachine& machine, const std::stop_token& cancel);
+  // Likewise, but returns at once. If the call is accepted, `ended` runs on the callback thread.
+  AsyncOperation Start(std::shared_ptr<StepMachine> machine,
+                       absl::AnyInvocable<void()> ended);
+  // Executes `command`, and blocks. After `cancel` it waits only for a moment, but the
+  // command stays under way.
+  absl::StatusOr<internal::Outcome> Finish(const internal::Command& command,
+                                           const std::stop_token& cancel);
+
+  // Stopped before the listeners of Store::OnClose are called.
+  std::stop_source closing;
+
+ private:
+  AsyncOperation ExecuteCommand(const internal::Command& command,
+                                Done<internal::Outcome> done) final;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_STEPS_H_

@@ -1,0 +1,186 @@
+#include "vigil/internal/steps.h"
+
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "engine/base/mutex.h"
+#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/tasks/one_shot.h"
+#include "vigil/internal/write/wait_loop.h"
+
+namespace vigil {
+namespace {
+
+// Sends the step's undo, and returns the step; or, if `cancelled`, the end.
+CallStep Prepared(HookedAsync& async, StepMachine& machine, CallStep step,
+                  bool cancelled) {
+  if (step.undo)
+    async.Execute(*step.undo, nullptr, AckDelivery::kInline)
+        .status()
+        .IgnoreError();
+  if (!cancelled || step.kind == CallStep::kEnd) return step;
+  return Prepared(async, machine, machine.Abort(WaitCancelled()), false);
+}
+
+CallStep NextAfter(StepMachine& machine, absl::StatusOr<Outcome> outcome) {
+  return machine.OnOutcome(std::move(outcome), SystemClock().Mono());
+}
+CallStep NextAfter(StepMachine& machine, const absl::StatusOr<bool>& ready) {
+  if (ready.ok()) return machine.OnWaited(*ready, SystemClock().Mono());
+  // Nobody could be asked, so the command would have failed likewise.
+  return absl::IsUnavailable(ready.status())
+             ? machine.OnOutcome(ready.status(), SystemClock().Mono())
+             : machine.Abort(ready.status());
+}
+
+// Begins `step`. `done` takes the answer to either kind.
+AsyncOperation BeginStep(HookedAsync& async, const CallStep& step, auto done,
+                         AckDelivery delivery) {
+  return step.kind == CallStep::kExecute
+             ? async.Execute(*step.command, std::move(done), delivery)
+             : async.Await(step, std::move(done), delivery);
+}
+CallStep NextAfterRefusal(StepMachine& machine, const CallStep& step,
+                          const absl::Status& why) {
+  return step.kind == CallStep::kExecute
+             ? NextAfter(machine, absl::StatusOr<Outcome>(why))
+             : machine.Abort(why);
+}
+
+// Each step is an asynchronous operation with a permit, and owns this object in turn. So the
+// call has ended before its store does.
+class SteppedCall final : public Cancellable,
+                          public std::enable_shared_from_this<SteppedCall> {
+ public:
+  SteppedCall(HookedAsync& async, std::shared_ptr<StepMachine> machine,
+              absl::AnyInvocable<void()> ended)
+      : async_(async), machine_(std::move(machine)), ended_(std::move(ended)) {}
+
+  // Returns whether the step was accepted.
+  absl::Status Begin(const CallStep& step) {
+    const auto done = [self = shared_from_this()](auto answer) {
+      self->Continue(NextAfter(*self->machine_, std::move(answer)));
+    };
+    const MutexLock lock(
+        mu_);  // the next step must not be noted before this one
+    const AsyncOperation begun =
+        BeginStep(async_, step, done, AckDelivery::kPosted);
+    present_ = step.cancellable ? begun : AsyncOperation();
+    if (cancelled_) present_.Cancel();
+    return begun.status();
+  }
+  void Cancel(uint64_t) override {
+    cancelled_ = true;
+    const MutexLock lock(mu_);
+    present_.Cancel();
+  }
+
+ private:
+  void Continue(CallStep step) {
+    while ((step = Prepared(async_, *machine_, step, cancelled_)).kind !=
+           CallStep::kEnd) {
+      const absl::Status accepted = Begin(step);
+      if (accepted.ok()) return;
+      step = NextAfterRefusal(*machine_, step, accepted);
+    }
+    // What `ended_` holds is destroyed here, too, and not on another thread.
+    std::exchange(ended_, nullptr)();
+  }
+
+  HookedAsync& async_;
+  const std::shared_ptr<StepMachine> machine_;
+  absl::AnyInvocable<void()> ended_;
+  std::atomic<bool> cancelled_{false};
+  Mutex mu_;
+  AsyncOperation present_ ABSL_GUARDED_BY(mu_);
+};
+
+// The WaitLoop of a command.
+struct WaitingCommand final : StepMachine {
+  explicit WaitingCommand(const Command& command)
+      : attempt{.kind = CallStep::kExecute,
+                .command = CopyCommand(WaitLoop::AttemptOf(command)),
+                .cancellable = false},
+        loop(SystemClock().Mono(), command.wait) {}
+
+  CallStep Start(MonoTime) override { return attempt; }
+  CallStep OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) override {
+    result = std::move(outcome);
+    const std::optional<WaitStep> wait = loop.After(result, now);
+    return wait ? wait->For(attempt.command) : CallStep{};
+  }
+  CallStep OnWaited(bool ready, MonoTime) override {
+    return ready ? attempt : CallStep{};
+  }
+  CallStep Abort(absl::Status why) override {
+    return result = std::move(why), CallStep{};
+  }
+
+  const CallStep attempt;
+  const WaitLoop loop;
+  absl::StatusOr<Outcome> result;
+};
+
+}  // namespace
+
+void AsyncOperation::Cancel() const {
+  const auto waits = waits_.lock();
+  if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
+}
+
+void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
+  CallStep step = machine.Start(SystemClock().Mono());
+  while (
+      (step = Prepared(*this, machine, step, cancel.stop_requested())).kind !=
+      CallStep::kEnd) {
+    OneShot<absl::AnyInvocable<CallStep()>> next;
+    const auto done = [&](auto answer) {
+      next.Set([&machine, answer = std::move(answer)]() mutable {
+        return NextAfter(machine, std::move(answer));
+      });
+    };
+    const AsyncOperation begun =
+        BeginStep(*this, step, done, AckDelivery::kInline);
+    const std::stop_callback on_cancel(
+        step.cancellable ? cancel : std::stop_token(), [&] { begun.Cancel(); });
+    step = begun.accepted() ? next.Get()()
+                            : NextAfterRefusal(machine, step, begun.status());
+  }
+}
+
+AsyncOperation HookedAsync::Start(std::shared_ptr<StepMachine> machine,
+                                  absl::AnyInvocable<void()> ended) {
+  const CallStep first = machine->Start(SystemClock().Mono());
+  const auto call = std::make_shared<SteppedCall>(*this, std::move(machine),
+                                                  std::move(ended));
+  if (absl::Status s = call->Begin(first); !s.ok()) return AsyncOperation(s);
+  return {call, 0};
+}
+
+absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command,
+                                            const std::stop_token& cancel) {
+  constexpr absl::Duration kAfterCancel = absl::Milliseconds(150);
+  const auto answer = std::make_shared<OneShot<absl::StatusOr<Outcome>>>();
+  const AsyncOperation begun = Execute(
+      command, [answer](auto outcome) { answer->Set(std::move(outcome)); },
+      AckDelivery::kInline);
+  if (!begun.accepted()) return begun.status();
+  if (answer->Await(Limit::In(absl::InfiniteDuration(), cancel)) ||
+      answer->Await(Limit::In(kAfterCancel)))
+    return std::move(answer->Get());
+  return absl::CancelledError(
+      "the wait for the write was cancelled: its outcome is unknown");
+}
+
+AsyncOperation HookedAsync::ExecuteCommand(const Command& command,
+                                           Done<Outcome> done) {
+  if (command.wait <= absl::ZeroDuration())
+    return Execute(command, std::move(done), AckDelivery::kPosted);
+  const auto call = std::make_shared<WaitingCommand>(command);
+  return Start(call, [call, done = std::move(done)]() mutable {
+    if (done) done(std::move(call->result));
+  });
+}
+
+}  // namespace vigil
