@@ -9,49 +9,32 @@
 #include <asio/use_awaitable.hpp>
 #include <chrono>
 #include <iostream>
-#include <memory>
 #include <string>
 #include <utility>
 
 using namespace std::chrono_literals;
 
-// Awaits `begin(done)`, which may make any call of vigil::Async. The coroutine goes on in
-// its own loop, not on the node's callback thread.
-template <typename T, typename Begin>
-asio::awaitable<absl::StatusOr<T>> Await(Begin begin) {
-  const auto start = [begin](auto handler) {
-    const auto work = asio::make_work_guard(handler);
-    const auto resume = std::make_shared<decltype(handler)>(std::move(handler));
-    const auto done = [work, resume](absl::StatusOr<T> result) {
-      asio::post(work.get_executor(), [resume, result] { (*resume)(result); });
-    };
-    const vigil::AsyncOperation call = begin(done);
-    if (!call.accepted()) done(call.status());
-  };
-  return asio::async_initiate<decltype(asio::use_awaitable),
-                              void(absl::StatusOr<T>)>(start,
-                                                       asio::use_awaitable);
-}
-
-// Serves a cached page, twice an hour at most.
-asio::awaitable<std::string> Serve(vigil::Async& store) {
-  const auto count = [&](auto done) {
-    return store.Increment("visits", 1, {.ttl = 1h, .max = 2}, done);
-  };
-  const auto visit = co_await Await<vigil::IncrementResult>(count);
+// Serves a cached page, twice an hour at most. After each call the coroutine goes on in its
+// own loop, not on the node's callback thread.
+asio::awaitable<std::string> Serve(vigil::Store& store) {
+  const vigil::RateLimiter visits(store, "visits", {.limit = 2, .window = 1h});
+  const auto visit =
+      co_await vigil::Await(visits.async().Take("ann"), asio::use_awaitable);
   if (!visit.ok()) co_return visit.status().ToString();
-  if (!visit->applied) co_return "too many visits";
+  if (!visit->allowed) co_return "too many visits";
 
   const auto load = [&](auto done) {
     // A real loader would start a request, and call `loaded` with its answer.
-    return store.GetOrLoad(
-        "page", [](auto loaded) { loaded("welcome"); }, {.ttl = 10min}, done);
+    return store.async().GetOrLoad(
+        "page", [](auto loaded) { loaded("welcome"); }, {.ttl = 10min},
+        std::move(done));
   };
-  const auto page = co_await Await<std::string>(load);
+  const auto page =
+      co_await vigil::Await<std::string>(load, asio::use_awaitable);
   co_return page.ok() ? *page : page.status().ToString();
 }
 
-asio::awaitable<void> Visit(vigil::Async& store) {
+asio::awaitable<void> Visit(vigil::Store& store) {
   for (int i = 0; i < 3; ++i) {
     const std::string answer = co_await Serve(store);
     std::cout << answer << "\n";
@@ -61,7 +44,7 @@ asio::awaitable<void> Visit(vigil::Async& store) {
 int main() {
   asio::io_context loop;  // outlives the node, whose callbacks post to it
   auto node = vigil::Node::Open({}).value();
-  asio::co_spawn(loop, Visit(node->async()), asio::detached);
+  asio::co_spawn(loop, Visit(*node), asio::detached);
   loop.run();
   return node->Close().ok() ? 0 : 1;
 }

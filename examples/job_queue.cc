@@ -1,32 +1,29 @@
 // A job queue with two workers. If a worker dies, another gets its job. In a group
 // (see counter.cc) the producer and the workers can be on any nodes or clients.
-#include <vigil/node.h>
-#include <vigil/recipes/queue.h>
+#include <vigil/vigil.h>
 
-#include <future>
 #include <iostream>
+#include <latch>
 #include <string>
-
-// Until no job has come for a second.
-absl::Status Work(const vigil::Queue& queue, const std::string& name) {
-  for (;;) {
-    auto job = queue.Pop(absl::Seconds(1));
-    if (absl::IsNotFound(job.status())) return absl::OkStatus();
-    if (!job.ok()) return job.status();
-    std::cout << name + " resizes " + job->data + "\n";
-    if (absl::Status done = queue.Done(*job); !done.ok()) return done;
-  }
-}
+#include <thread>
 
 absl::Status Run(vigil::Store& store) {
-  auto queue = vigil::Queue::Open(store, "thumbnails");
-  if (!queue.ok()) return queue.status();
+  const vigil::Queue queue(store, "thumbnails");
   for (const char* image : {"a.png", "b.png", "c.png"}) {
-    if (absl::Status pushed = queue->Push(image); !pushed.ok()) return pushed;
+    if (absl::Status pushed = queue.Push(image); !pushed.ok()) return pushed;
   }
-  auto ann = std::async(std::launch::async, Work, *queue, "ann");
-  const absl::Status bob = Work(*queue, "bob");
-  return bob.ok() ? ann.get() : bob;
+  std::latch resized(3);
+  const auto work = [&](const std::stop_token& stop, const std::string& name) {
+    const auto resize = [&](const vigil::Job& job) {
+      std::cout << name + " resizes " + job.data + "\n";
+      resized.count_down();
+      return absl::OkStatus();  // after an error the job would be retried
+    };
+    queue.Work(resize, stop).IgnoreError();
+  };
+  const std::jthread ann(work, "ann"), bob(work, "bob");
+  resized.wait();
+  return absl::OkStatus();  // stops both workers
 }
 
 int main() {

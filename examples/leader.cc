@@ -1,18 +1,18 @@
 // A job for the leader alone. If every process of a group (see counter.cc) runs
 // this, one of them ticks. When it ends or dies, the next one takes over.
-#include <vigil/node.h>
-#include <vigil/recipes/leader.h>
+#include <vigil/vigil.h>
 
 #include <iostream>
 #include <thread>
 
 absl::Status Run(vigil::Store& store) {
-  return vigil::WhileLeader(store, "cron", [](std::stop_token stop, uint64_t) {
-    for (int tick = 1; tick <= 3 && !stop.stop_requested(); ++tick) {
-      std::cout << "tick " << tick << std::endl;
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
-  });
+  return vigil::LeaderElection(store, "cron")
+      .WhileLeader([](std::stop_token stop, uint64_t) {
+        for (int tick = 1; tick <= 3 && !stop.stop_requested(); ++tick) {
+          std::cout << "tick " << tick << std::endl;
+          std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        }
+      });
 }
 
 int main() {

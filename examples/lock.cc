@@ -1,14 +1,12 @@
 // Two workers take turns with a lock. In a group (see counter.cc) they can be on
 // any nodes or clients.
-#include <vigil/node.h>
-#include <vigil/recipes/lock.h>
+#include <vigil/vigil.h>
 
 #include <future>
 #include <iostream>
 
 absl::Status Print(vigil::Store& store, const char* name) {
-  auto lock =
-      vigil::Lock::Acquire(store, "printer", {.wait = absl::Minutes(1)});
+  auto lock = vigil::Lock(store, "printer").Acquire(absl::Minutes(1));
   if (!lock.ok()) return lock.status();
   for (int page = 1; page <= 2 && lock->held(); ++page)
     std::cout << name << " prints page " << page << "\n";

@@ -1,7 +1,6 @@
 // Each user may try to log in twice an hour. In a group (see counter.cc) the
 // limit holds for all nodes together.
-#include <vigil/node.h>
-#include <vigil/recipes/rate_limiter.h>
+#include <vigil/vigil.h>
 
 #include <iostream>
 

@@ -1,6 +1,5 @@
 // Typed sessions that end after half an hour without use.
-#include <vigil/node.h>
-#include <vigil/recipes/table.h>
+#include <vigil/vigil.h>
 
 #include <iostream>
 #include <optional>

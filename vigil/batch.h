@@ -134,6 +134,7 @@ class Batch {
 
  private:
   friend class Async;
+  friend class LockGuard;
   friend class WriteCommands;
 
   WriteOptions Here() const { return {.database = database_}; }
@@ -142,13 +143,19 @@ class Batch {
     ++size_;
     return *this;
   }
-  internal::Request RequestWith(const WriteOptions& options) const {
+  internal::Request RequestWith(WriteOptions options) const {
+    if (IsQuorum(fence_ack_) && options.ack.level != Ack::kReplicas) {
+      const bool durable =
+          options.ack == Ack::kDisk || options.ack == Ack::kQuorumDurable;
+      options.ack = durable ? Ack::kQuorumDurable : fence_ack_;
+    }
     return internal::Request(
         internal::CommandOf(internal::kBatchRule, options, {}, commands_));
   }
 
   int database_ = 0;
   size_t size_ = 0;
+  Ack fence_ack_ = Ack::kMemory;  // see LockGuard::Fenced
   std::string commands_;
 };
 

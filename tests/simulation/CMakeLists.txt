@@ -1,6 +1,6 @@
 # Everything but a main: the group, what goes wrong, what must hold.
 vigil_library(vigil_simulation SOURCES simulation.cc */*.cc EXCEPT "_test.cc$|/servers/"
-  LINK vigil_collection_checks vigil_memory_storage vigil_front vigil_sentinel)
+  LINK vigil_collection_checks vigil_memory_storage vigil_recipes vigil_sentinel)
 # Its using-directive is not meant for the other files.
 set_source_files_properties(node/member.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

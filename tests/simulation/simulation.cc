@@ -60,6 +60,7 @@ Outcome Simulation::Run() {
     witnesses_.emplace_back(world_, calls_, i).Restart();
   clients_.Start(3);
   if (world_.profile.collections) collection_clients_.Start();
+  if (world_.profile.collections) recipe_clients_.Start();
   subscribers_.Start(4);
   if (world_.profile.script != Script::kNone) {
     Scripts(world_, processes_, clients_, witnesses_).Play();
@@ -79,6 +80,8 @@ Outcome Simulation::Run() {
       .changes = subscribers_.delivered(),
       .messages = subscribers_.messages(),
       .jobs = world_.checks.jobs.delivered(),
+      .recipe_jobs = recipe_clients_.jobs(),
+      .grants = recipe_clients_.grants(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
       .promotions = world_.checks.promotions,
@@ -467,7 +470,8 @@ void Simulation::CheckAtEnd() {
     if (!process->alive() || !process->member().core().is_settled_master())
       continue;
     subscribers_.CheckAtEnd(process->member().branch());
-    return world_.checks.CheckAtEnd(process->member().branch());
+    world_.checks.CheckAtEnd(process->member().branch());
+    return recipe_clients_.CheckAtEnd(*process);
   }
   world_.checks.Fail("5: the master that had settled is gone");
 }

@@ -21,6 +21,7 @@
 #include "tests/simulation/world/clients.h"
 #include "tests/simulation/world/collection_clients.h"
 #include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/recipe_clients.h"
 #include "tests/simulation/world/rogue_leaders.h"
 #include "tests/simulation/world/subscribers.h"
 #include "tests/simulation/world/virtual_witness.h"
@@ -35,6 +36,8 @@ struct Outcome {
   uint64_t changes = 0;       // that subscribers were told
   uint64_t messages = 0;      // likewise
   uint64_t jobs = 0;          // that consumers got
+  uint64_t recipe_jobs = 0;   // that were done
+  uint64_t grants = 0;        // of the lock
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
   uint64_t acknowledged = 0;
@@ -98,6 +101,7 @@ class Simulation {
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};
   CollectionClients collection_clients_{world_, processes_};
+  RecipeClients recipe_clients_{world_, processes_, collection_clients_};
   Subscribers subscribers_{world_, processes_};
   RogueLeaders rogue_leaders_{world_, processes_};
   int storm_ = 0;  // faults of this storm that are still to come

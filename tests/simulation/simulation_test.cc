@@ -93,15 +93,19 @@ TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
 
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   constexpr uint64_t kRuns = kSlow ? 10 : 30;
-  uint64_t jobs = 0;
+  uint64_t jobs = 0, recipe_jobs = 0, grants = 0;
   uint64_t rewinds = 0;
   RunSeeds(kRuns,
            {"collections", "wrong_clocks", "partitions", "broken_streams"},
            [&](const Outcome& outcome) {
              jobs += outcome.jobs;
+             recipe_jobs += outcome.recipe_jobs;
+             grants += outcome.grants;
              rewinds += outcome.rewinds;
            });
   EXPECT_GT(jobs, 5 * kRuns);
+  EXPECT_GT(recipe_jobs, 2 * kRuns);
+  EXPECT_GT(grants, 2 * kRuns);
   EXPECT_GT(rewinds, 0u);
 }
 

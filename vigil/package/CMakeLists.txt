@@ -53,7 +53,7 @@ endforeach()
 # The inline functions of the API need these.
 install(FILES ../internal/bytes.h ../internal/command.h ../internal/requests.h ../internal/tuple.h
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/internal)
-foreach(recipe IN ITEMS leader lock queue rate_limiter table)
+foreach(recipe IN ITEMS leader lock queue rate_limiter table target)
   install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)
 endforeach()
 install(TARGETS vigil vigil_testing EXPORT vigilTargets

@@ -1,71 +1,80 @@
 #include "vigil/recipes/contender.h"
 
 #include <algorithm>
-#include <stop_token>
-#include <utility>
-
-#include "vigil/recipes/checks.h"
-#include "vigil/recipes/lease_keeper.h"
 
 namespace vigil::recipes {
-namespace {
 
-absl::Status WaitCancelled() {
-  return absl::CancelledError(
-      "the wait for the lock was cancelled, or the node was closed");
+CallStep Contender::Start(MonoTime now) {
+  since_ = now;
+  deadline_ = now + wait_;
+  return Ask(now);
 }
 
-}  // namespace
-
-absl::StatusOr<Grant> Contender::Run() {
-  const auto cancel = [this] {
-    cancelled_ = true;
-    wake_.Notify();
-  };
-  const std::stop_callback on_cancel(keys_.options().cancel, cancel);
-  const Subscription on_close = keys_.store().OnClose(cancel);
-  for (uint64_t seen = wake_.Seen(); !cancelled_; seen = wake_.Seen()) {
-    absl::StatusOr<Grant> grant = Attempt();
-    const MonoTime now = clock_.Mono();
-    if (!IsTransient(grant.status()) || now >= deadline_) return grant;
-    wake_.WaitPast(seen, std::min(now + kBackOff, deadline_));
-  }
-  return WaitCancelled();
+CallStep Contender::Ask(MonoTime now) {
+  grant_ = random_();
+  sent_ = lease_clock_();
+  waits_ = now < deadline_;
+  return {CallStep::kExecute,
+          commands_.Make(
+              {.rule = "lock.acquire"}, caller_, commands_.options.ttl, grant_,
+              waits_, now >= free_at_ ? beat_ : 0, commands_.options.holder)};
 }
 
-absl::StatusOr<Grant> Contender::Attempt() {
-  for (;;) {
-    const absl::StatusOr<uint64_t> heartbeat = AwaitHolder();
-    if (!heartbeat.ok()) return heartbeat.status();
-    const Lease lease(keys_.options().ttl, LeaseKeeper::Now());
-    const absl::StatusOr<uint64_t> token = keys_.Take(*heartbeat);
-    if (absl::IsAborted(token.status())) continue;  // another was first
-    if (!token.ok()) return token.status();
-    if (lease.ValidAt(LeaseKeeper::Now())) return Grant{*token, lease};
-    return absl::DeadlineExceededError(
-        "the lock was lost before the master's answer came; raise its ttl");
+CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
+  if (!outcome.ok()) return TryAgain(outcome.status(), now);
+  internal::TupleReader answer(outcome->tuple.view());
+  if (!answer.Bool()) return OnHeartbeat(answer, now);
+  const Lease lease(commands_.options.ttl, sent_);
+  if (lease.ValidAt(lease_clock_())) {
+    result = LockGrant{caller_, grant_, outcome->receipt.index, lease};
+    return {};
   }
+  const absl::Status late = absl::DeadlineExceededError(
+      "the lock was lost before the master's answer came; raise its ttl");
+  const SharedCommand release = Abort(late).undo;
+  CallStep next = TryAgain(late, now);
+  next.undo = release;
+  caller_ =
+      random_() |
+      1;  // however late that release comes, it must not end a later grant
+  return next;
 }
 
-absl::StatusOr<uint64_t> Contender::AwaitHolder() {
-  for (uint64_t seen = wake_.Seen(); !cancelled_; seen = wake_.Seen()) {
-    const auto heartbeat = keys_.ReadHeartbeat();
-    if (!heartbeat.ok()) return heartbeat.status();
-    const LockWaiter::Action action = waiter_.OnRead(*heartbeat, clock_.Mono());
-    if (action == LockWaiter::Action::kTake) return heartbeat->version;
-    if (action == LockWaiter::Action::kGiveUp)
-      return absl::AbortedError("somebody else holds the lock");
-    if (heartbeats_) {
-      wake_.WaitPast(seen, waiter_.wake_at());
-      continue;
-    }
-    // It reads again before it waits: the release may have come just now.
-    auto subscribed = keys_.store().Subscribe(
-        keys_.beat(), [this](std::string_view) { wake_.Notify(); });
-    if (!subscribed.ok()) return subscribed.status();
-    heartbeats_ = *std::move(subscribed);
+CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
+  const uint64_t beat = answer.Unsigned();
+  const auto ttl = answer.Read<absl::Duration>(),
+             age = answer.Read<absl::Duration>();
+  if (beat != beat_) {
+    free_at_ = beat == 0 ? MonoTime::InfiniteFuture() : now + ttl;
+    // Or else callers that do not wait would never get the lock of a dead holder.
+    deadline_ = since_ + wait_;
+    if (beat_ == 0 && beat != 0 && age >= ttl)
+      deadline_ = std::max(deadline_, free_at_);
+    beat_ = beat;
   }
-  return WaitCancelled();
+  if (now >= deadline_ && !waits_) {
+    result = absl::AbortedError(
+        "somebody else holds the lock, or has waited for longer");
+    return {};
+  }
+  const absl::Duration own = commands_.options.ttl;
+  const MonoTime again =
+      now + Lease::Period(beat == 0 ? own : std::min(own, ttl));
+  return {CallStep::kAwait,
+          commands_.Make({.kind = Command::Kind::kRead, .rule = "lock.turn"},
+                         caller_),
+          std::min({again, free_at_, deadline_}), since_};
+}
+
+CallStep Contender::TryAgain(const absl::Status& error, MonoTime now) {
+  if (!IsTransient(error) || now >= deadline_) return Abort(error);
+  return {.kind = CallStep::kPause,
+          .until = std::min(now + kBackOff, deadline_)};
+}
+
+CallStep Contender::Abort(absl::Status why) {
+  result = std::move(why);
+  return {.undo = commands_.Release(caller_, 0, kUndoTimeout)};
 }
 
 }  // namespace vigil::recipes

@@ -1,47 +1,97 @@
 // Contender: one call of Lock::Acquire.
 //
-// Thread-safety: thread-compatible. Lifetime: the keys outlive it.
+//   ask ─┬─ taken ─▶ the grant
+//    ▲   └─ in the line, behind heartbeat 7 ─▶ wait for its turn, or for a fifth of the ttl
+//    └───────────────────────────────────────────┘
+//
+// Each asking keeps its place in the line. Once it has seen the same heartbeat for the holder's
+// whole ttl, it names that heartbeat, and the master frees the lock (lease.h).
+//
+// Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_RECIPES_CONTENDER_H_
 #define VIGIL_RECIPES_CONTENDER_H_
 
-#include <atomic>
 #include <cstdint>
-#include <optional>
+#include <functional>
+#include <string>
+#include <utility>
 
-#include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/signal.h"
+#include "vigil/recipes/calls.h"
 #include "vigil/recipes/lease.h"
-#include "vigil/recipes/lock_keys.h"
+#include "vigil/recipes/lock.h"
 
 namespace vigil::recipes {
 
-struct Grant {
+// The commands of engine/types/recipes/lock.cc.
+struct LockCommands {
+  SharedCommand Renew(uint64_t grant) const {
+    return Make({.rule = "lock.renew"}, grant);
+  }
+  SharedCommand Release(uint64_t caller, uint64_t grant,
+                        absl::Duration timeout) const {
+    return Make({.rule = "lock.release", .timeout = timeout}, caller, grant);
+  }
+  // Fills in the keys and the Ack, and the time-out unless `command` has one.
+  SharedCommand Make(Command command, const auto&... arguments) const {
+    const std::string key = internal::kLockPrefix + name;
+    command.key = {key, kProtectedDatabase};
+    command.ack = options.ack;
+    if (command.timeout == absl::ZeroDuration())
+      command.timeout = options.timeout;
+    internal::Request request(command, arguments...);
+    request.AddKey({internal::kOwnerPrefix + name, kProtectedDatabase});
+    return CopyCommand(request.command());
+  }
+
+  std::string name;
+  LockOptions options;
+};
+
+struct LockGrant {
+  uint64_t caller;
+  uint64_t grant;
   uint64_t token;
   Lease lease;
 };
 
-class Contender {
+class Contender final : public StepMachine {
  public:
-  explicit Contender(const LockKeys& keys)
-      : keys_(keys),
-        deadline_(clock_.Mono() + keys.options().wait),
-        waiter_(deadline_) {}
+  // `random` never returns the same number twice, in any process.
+  Contender(LockCommands commands, absl::Duration wait,
+            std::function<uint64_t()> random,
+            std::function<MonoTime()> lease_clock)
+      : commands_(std::move(commands)),
+        wait_(wait),
+        random_(std::move(random)),
+        lease_clock_(std::move(lease_clock)) {}
 
-  absl::StatusOr<Grant> Run();
+  CallStep Start(MonoTime now) override;
+  CallStep OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) override;
+  CallStep OnWaited(bool, MonoTime now) override { return Ask(now); }
+  CallStep Abort(absl::Status why) override;
+
+  const LockCommands& commands() const { return commands_; }
+  absl::StatusOr<LockGrant> result;
 
  private:
-  absl::StatusOr<Grant> Attempt();
-  // Returns the version of the heartbeat at which the lock may be taken.
-  absl::StatusOr<uint64_t> AwaitHolder();
+  CallStep Ask(MonoTime now);
+  CallStep OnHeartbeat(internal::TupleReader& answer, MonoTime now);
+  CallStep TryAgain(const absl::Status& error, MonoTime now);
 
-  const LockKeys& keys_;
-  const SystemClock clock_{};
-  const MonoTime deadline_;
-  LockWaiter waiter_;
-  Signal wake_;
-  std::atomic<bool> cancelled_ = false;
-  std::optional<Subscription> heartbeats_;
+  const LockCommands commands_;
+  const absl::Duration wait_;
+  const std::function<uint64_t()> random_;
+  const std::function<MonoTime()> lease_clock_;
+  MonoTime since_;
+  MonoTime deadline_;
+  uint64_t caller_ = random_() | 1;
+  // Of the last asking.
+  uint64_t grant_ = 0;
+  MonoTime sent_;
+  bool waits_ = false;
+  // The holder's last heartbeat, and when it will have stood for its ttl.
+  uint64_t beat_ = 0;
+  MonoTime free_at_ = MonoTime::InfiniteFuture();
 };
 
 }  // namespace vigil::recipes

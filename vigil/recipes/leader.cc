@@ -1,26 +1,35 @@
 #include "vigil/recipes/leader.h"
 
+#include "vigil/recipes/calls.h"
+
 namespace vigil {
 
-absl::Status WhileLeader(
-    Store& store, std::string_view name,
-    const std::function<absl::Status(std::stop_token, uint64_t)>& job,
-    const LeaderOptions& options) {
-  for (;;) {
-    const auto lock = Lock::Acquire(store, name,
-                                    {.ttl = options.ttl,
-                                     .wait = absl::InfiniteDuration(),
-                                     .cancel = options.cancel,
-                                     .ack = options.ack});
-    if (!lock.ok()) return lock.status();
+absl::Status LeaderElection::WhileLeader(const Job& job,
+                                         const std::stop_token& cancel) const {
+  const absl::StatusOr<HookedAsync*> hooks = recipes::HooksOf(*store_);
+  if (!hooks.ok()) return hooks.status();
+  const recipes::CloseGuard ending(*store_, **hooks, cancel);
+  while (!ending.token().stop_requested()) {
+    const auto guard = lock_.Acquire(absl::InfiniteDuration(), ending.token());
+    if (!guard.ok()) return guard.status();
     std::stop_source stop;
     const auto stop_job = [&] { stop.request_stop(); };
-    const std::stop_callback on_loss(lock->lost(), stop_job);
-    const std::stop_callback on_cancel(options.cancel, stop_job);
-    if (stop.stop_requested() || !lock->held()) continue;
-    absl::Status result = job(stop.get_token(), lock->token());
+    const std::stop_callback on_loss(guard->lost(), stop_job);
+    const std::stop_callback on_end(ending.token(), stop_job);
+    if (stop.stop_requested() || !guard->held()) continue;
+    absl::Status result = job(stop.get_token(), guard->token());
     if (!stop.stop_requested()) return result;
   }
+  return absl::CancelledError(
+      "the call was cancelled, or the store was closed");
+}
+
+absl::StatusOr<std::string> LeaderElection::Leader() const {
+  absl::StatusOr<LockStatus> status = lock_.Status();
+  if (!status.ok()) return status.status();
+  if (status->silence >= status->ttl)
+    return absl::NotFoundError("nobody leads");
+  return std::move(status->holder);
 }
 
 }  // namespace vigil

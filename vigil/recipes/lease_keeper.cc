@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdlib>
 #include <ctime>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -29,8 +30,8 @@ MonoTime LeaseKeeper::Now() {
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
+  if (entry.lease.renew_at() < timer_at_) timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
-  timer_.Wake();
   return last_id_;
 }
 
@@ -51,7 +52,8 @@ bool LeaseKeeper::Remove(Id id) {
   }
   lost.request_stop();
   MutexLock lock(mu_);
-  while (entries_.contains(id) && entries_.at(id).renewing) renewed_.Wait(mu_);
+  while (entries_.contains(id) && sending_.contains(entries_.at(id).store))
+    sent_.Wait(mu_);
   if (entries_.erase(id) == 0) return false;
   timer_.Release();
   return true;
@@ -73,57 +75,89 @@ MonoTime LeaseKeeper::OnTimer() {
   {
     MutexLock lock(mu_);
     const MonoTime now = Now();
-    std::map<const void*, std::vector<Id>> due;
     for (const auto& [id, entry] : entries_) {
       if (!entry.lease.ValidAt(now)) {
-        lost.push_back(entry.lost);
+        if (!entry.lost.stop_requested()) lost.push_back(entry.lost);
         continue;
       }
-      next = std::min(next, entry.lease.ends_at());
-      if (entry.lease.renew_at() > now) {
-        next = std::min(next, entry.lease.renew_at());
-      } else if (!busy_stores_.contains(entry.store)) {
-        due[entry.store].push_back(id);
-      }
+      const bool waits = !entry.under_way && entry.lease.renew_at() > now;
+      next = std::min(
+          {next, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
+      if (waits || entry.under_way || sending_.contains(entry.store)) continue;
+      // Otherwise the timer tries again within Worker::kLinger.
+      if (senders_
+              .TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store))
+              .ok())
+        sending_.insert(entry.store);
     }
-    for (const auto& [store, ids] : due) StartRenewals(store, ids);
+    timer_at_ = next;
   }
   for (std::stop_source& each : lost) each.request_stop();
   return next == Worker::kIdle ? next : SystemClock().Mono() + (next - Now());
 }
 
-void LeaseKeeper::StartRenewals(const void* store, const std::vector<Id>& ids) {
-  const absl::Status started = renewals_.TryPost([this, store, ids] {
-    for (const Id id : ids) Renew(id);
-    MutexLock lock(mu_);
-    busy_stores_.erase(store);
-    timer_.Wake();
-  });
-  // Otherwise the timer tries again within Worker::kLinger.
-  if (started.ok()) busy_stores_.insert(store);
+void LeaseKeeper::Renew(HookedAsync* store) {
+  const MonoTime sent = Now();
+  for (const Renewals& each : TakeDue(store, sent)) {
+    const auto done =
+        std::bind_front(&LeaseKeeper::OnRenewed, this, each.ids, sent);
+    const AsyncOperation begun = store->Execute({.rule = internal::kBatchRule,
+                                                 .value = each.commands,
+                                                 .ack = each.ack,
+                                                 .timeout = each.timeout},
+                                                done, AckDelivery::kInline);
+    if (!begun.accepted()) done(begun.status());
+  }
+  MutexLock lock(mu_);
+  sending_.erase(store);
+  sent_.NotifyAll();
+  timer_.Wake();
 }
 
-void LeaseKeeper::Renew(Id id) {
-  const MonoTime sent = Now();
-  Entry* entry = nullptr;
-  {
-    MutexLock lock(mu_);
-    if (!entries_.contains(id)) return;
-    entry = &entries_.at(id);
-    if (!entry->lease.ValidAt(sent)) return;
-    entry->renewing = true;
-  }
-  const absl::Status status = entry->renew();
+auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now)
+    -> std::vector<Renewals> {
+  // A batch locks most shards, for about a tenth of a millisecond.
+  constexpr size_t kLeasesPerBatch = 64, kBatchBytes = 16 << 10;
+  std::vector<Renewals> batches;
   MutexLock lock(mu_);
-  if (status.ok()) {
-    entry->lease.OnRenewed(sent, Now());
-  } else if (absl::IsAborted(status)) {
-    entry->lease.End();
-  } else {
-    entry->lease.OnFailed(sent);
+  for (auto& [id, entry] : entries_) {
+    if (entry.store != store || entry.under_way ||
+        entry.lease.early_at() > now || !entry.lease.ValidAt(now))
+      continue;
+    const internal::Command& renewal = *entry.renewal;
+    if (batches.empty() || batches.back().ack != renewal.ack ||
+        batches.back().ids.size() == kLeasesPerBatch ||
+        batches.back().commands.size() > kBatchBytes)
+      batches.push_back({{}, {}, renewal.ack, renewal.timeout});
+    Renewals& batch = batches.back();
+    batch.ids.push_back(id);
+    internal::TupleWriter(batch.commands).Add(renewal);
+    // Short enough to try again within the lease.
+    batch.timeout =
+        std::min(batch.timeout, (entry.lease.ends_at() - now) * 2 / 3);
+    entry.under_way = true;
   }
-  entry->renewing = false;
-  renewed_.NotifyAll();
+  return batches;
+}
+
+void LeaseKeeper::OnRenewed(const std::vector<Id>& ids, MonoTime sent,
+                            const absl::StatusOr<internal::Outcome>& outcome) {
+  internal::TupleReader results(outcome.ok() ? outcome->tuple.view() : "");
+  MutexLock lock(mu_);
+  for (const Id id : ids) {
+    const bool holds = internal::TupleReader(results.String()).Bool();
+    if (!entries_.contains(id)) continue;
+    Entry& entry = entries_.at(id);
+    entry.under_way = false;
+    if (!outcome.ok()) {
+      entry.lease.OnFailed(sent);
+    } else if (holds) {
+      entry.lease.OnRenewed(sent, Now());
+    } else {
+      entry.lease.End();
+    }
+  }
+  timer_.Wake();
 }
 
 }  // namespace vigil::recipes

@@ -1,17 +1,18 @@
-// LeaseKeeper: renews the leases of all locks of this process, and reports their loss.
+// LeaseKeeper: renews the leases of all locks and jobs of this process, and reports their loss.
 //
-// Its timer never calls a store, so a store that hangs delays no report. Renewals block; they
-// take a thread for each store that has some due, so that stores do not delay each other.
+// Renewals that are due at about the same time share a batch, and nobody waits for its answer.
+// The timer never calls a store, so a store that hangs delays no report. Each store has its own
+// thread for sending, so that stores do not delay each other.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_RECIPES_LEASE_KEEPER_H_
 #define VIGIL_RECIPES_LEASE_KEEPER_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <set>
 #include <stop_token>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,6 +20,7 @@
 #include "engine/base/fork.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
+#include "vigil/internal/steps.h"
 #include "vigil/recipes/lease.h"
 
 namespace vigil::recipes {
@@ -27,16 +29,14 @@ class LeaseKeeper {
  public:
   struct Entry {
     Lease lease;
-    const void* store;
-    std::function<absl::Status()> renew;  // kAborted: the lock is gone
+    HookedAsync* store;
+    SharedCommand renewal;  // its result is whether the lease still holds
     std::stop_source lost;
-    bool renewing = false;
+    bool under_way = false;
   };
   using Id = uint64_t;
 
-  ~LeaseKeeper() { timer_.Stop(); }  // it uses the pool
-
-  // This one is never destroyed, since a lock may be a static object.
+  // It is never destroyed, since a lock may be a static object.
   static LeaseKeeper& OfThisProcess();
   // The clock of leases. Unlike SystemClock, it goes on while the machine is suspended.
   static MonoTime Now();
@@ -44,25 +44,34 @@ class LeaseKeeper {
   // kResourceExhausted: no thread can be started.
   absl::StatusOr<Id> Add(Entry entry);
   bool IsValid(Id id);
-  // Ends the lease, reports that, and waits for its last renewal. False: it was removed
-  // before, or belongs to the parent of this process.
+  // Ends the lease, reports that, and returns when its store is no longer used for it. False:
+  // it was removed before, or belongs to the parent of this process.
   bool Remove(Id id);
 
  private:
+  struct Renewals {
+    std::vector<Id> ids;
+    std::string commands;
+    Ack ack;
+    absl::Duration timeout;
+  };
+
   void RemoveAll();
   MonoTime OnTimer();
-  void Renew(Id id);
-  void StartRenewals(const void* store, const std::vector<Id>& ids)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Renew(HookedAsync* store);
+  std::vector<Renewals> TakeDue(HookedAsync* store, MonoTime now);
+  void OnRenewed(const std::vector<Id>& ids, MonoTime sent,
+                 const absl::StatusOr<internal::Outcome>& outcome);
 
   const ForkDetector fork_;
   Mutex mu_;  // Now() is read under it, so that a loss is final
-  CondVar renewed_;
+  CondVar sent_;
   Id last_id_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<Id, Entry> entries_ ABSL_GUARDED_BY(mu_);
-  std::set<const void*> busy_stores_ ABSL_GUARDED_BY(mu_);
+  std::set<HookedAsync*> sending_ ABSL_GUARDED_BY(mu_);
+  MonoTime timer_at_ ABSL_GUARDED_BY(mu_) = Worker::kIdle;
   Worker timer_{"vigil-lease", [this] { return OnTimer(); }};
-  Executor renewals_{
+  Executor senders_{
       {.thread = "vigil-renew", .threads_max = SIZE_MAX, .queues = false}};
 };
 

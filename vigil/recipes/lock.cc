@@ -1,95 +1,179 @@
 #include "vigil/recipes/lock.h"
 
-#include <utility>
+#include <unistd.h>
 
-#include "vigil/operation.h"
-#include "vigil/recipes/checks.h"
+#include <algorithm>
+
+#include "engine/base/random.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/lease_keeper.h"
-#include "vigil/recipes/lock_keys.h"
 
 namespace vigil {
 namespace recipes {
 
-// The state of a Lock, at an address that does not change.
+// The state of a LockGuard, at an address that does not change.
 class Holder {
  public:
-  explicit Holder(LockKeys keys) : keys_(std::move(keys)) {}
+  Holder(Store& store, LockCommands commands, const LockGrant& grant,
+         std::stop_token cancel)
+      : store_(store),
+        commands_(std::move(commands)),
+        grant_(grant),
+        cancel_(std::move(cancel)) {}
   ~Holder() { Release().IgnoreError(); }
 
-  absl::Status Acquire() {
-    const absl::StatusOr<Grant> grant = Contender(keys_).Run();
-    if (!grant.ok()) return grant.status();
-    token_ = grant->token;
-    const auto id =
-        keeper_.Add({.lease = grant->lease,
-                     .store = &keys_.store(),
-                     .renew = [this] { return keys_.Renew(token_); },
-                     .lost = lost_});
+  static absl::StatusOr<LockGuard> Of(Store& store, const Contender& contender,
+                                      const std::stop_token& cancel) {
+    if (!contender.result.ok()) return contender.result.status();
+    auto holder = std::make_shared<Holder>(store, contender.commands(),
+                                           *contender.result, cancel);
+    if (absl::Status s = holder->Keep(); !s.ok()) return s;
+    return LockGuard(std::move(holder));
+  }
+
+  // Ends the lease. The call is an error if that was done before.
+  OneCall<Receipt> End() {
+    const bool held = keeper_.IsValid(id_);
+    const absl::Status lost =
+        absl::AbortedError("the lock had been lost, or released before");
+    if (!keeper_.Remove(id_)) return {lost, nullptr};
+    // Even after a loss, since it may spare the next holder its wait.
+    return {ReleaseCommand(),
+            [held, lost](const Outcome& outcome) -> absl::StatusOr<Receipt> {
+              if (!held || !outcome.As<bool>()) return lost;
+              return outcome.receipt;
+            }};
+  }
+  absl::Status Release() {
+    const OneCall<Receipt> call = End();
+    if (!call.command.ok() || !cancel_.stop_possible())
+      return call.Run(store_).status();
+    const auto outcome = (*HooksOf(store_))->Finish(**call.command, cancel_);
+    return outcome.ok() ? call.convert(*outcome).status() : outcome.status();
+  }
+
+ private:
+  friend class vigil::AsyncLock;
+  friend class vigil::LockGuard;
+
+  absl::Status Keep() {
+    const auto id = keeper_.Add(
+        {grant_.lease, *HooksOf(store_), commands_.Renew(grant_.grant), lost_});
     if (!id.ok()) {
-      keys_.Release(token_).IgnoreError();
+      OneCall<bool>{ReleaseCommand(), &Outcome::As<bool>}
+          .Run(store_)
+          .IgnoreError();
       return id.status();
     }
     id_ = *id;
     // No release: the application may still be at work.
-    on_close_ = keys_.store().OnClose([this] { keeper_.Remove(id_); });
+    on_close_ = store_.OnClose([this] { keeper_.Remove(id_); });
     return absl::OkStatus();
   }
-
-  absl::Status Release() {
-    const bool held = keeper_.IsValid(id_);
-    if (keeper_.Remove(id_)) {
-      // Even after a loss, since it may spare the next holder its wait.
-      absl::Status released = keys_.Release(token_);
-      if (held && !absl::IsAborted(released)) return released;
-    }
-    return absl::AbortedError("the lock had been lost, or released before");
+  // After a ttl, others need no release.
+  SharedCommand ReleaseCommand() const {
+    const LockOptions& options = commands_.options;
+    return commands_.Release(grant_.caller, grant_.grant,
+                             std::min(options.ttl, options.timeout));
   }
 
- private:
-  friend class vigil::Lock;
-
-  const LockKeys keys_;
+  Store& store_;
+  const LockCommands commands_;
+  const std::string owner_ = internal::kOwnerPrefix + commands_.name;
+  const LockGrant grant_;
+  const std::stop_token cancel_;
   LeaseKeeper& keeper_ = LeaseKeeper::OfThisProcess();
   LeaseKeeper::Id id_ = 0;
-  uint64_t token_ = 0;
   std::stop_source lost_;
   Subscription on_close_;
 };
 
+namespace {
+
+std::string ProcessName() {
+  char host[128] = {};
+  gethostname(host, sizeof host - 1);
+  return host + ("/" + std::to_string(getpid()));
+}
+
+absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store,
+                                                        LockCommands commands,
+                                                        absl::Duration wait) {
+  LockOptions& options = commands.options;
+  if (options.ttl < absl::Milliseconds(100) || options.ttl > absl::Hours(24))
+    return InvalidOption("ttl", absl::FormatDuration(options.ttl),
+                         "100ms to 24h");
+  if (options.holder.size() > 256)
+    return InvalidOption("holder", "too long", "up to 256 bytes");
+  if (!IsQuorum(options.ack))
+    return InvalidOption("ack", "one that a failover can lose",
+                         "kQuorum, kQuorumDurable");
+  if (options.timeout <= absl::ZeroDuration())
+    return InvalidOption("timeout", absl::FormatDuration(options.timeout),
+                         "more than 0");
+  const absl::StatusOr<HookedAsync*> hooks = HooksOf(store);
+  if (!hooks.ok()) return hooks.status();
+  if (options.holder.empty()) options.holder = (*hooks)->name();
+  if (options.holder.empty()) options.holder = ProcessName();
+  return std::make_shared<Contender>(std::move(commands), wait,
+                                     RandomFromSystem, LeaseKeeper::Now);
+}
+
+}  // namespace
 }  // namespace recipes
 
-absl::StatusOr<Lock> Lock::Acquire(Store& store, std::string_view name,
-                                   const LockOptions& options) {
-  if (options.ttl < absl::Milliseconds(100) || options.ttl > absl::Hours(24)) {
-    return recipes::InvalidOption("ttl", absl::FormatDuration(options.ttl),
-                                  "100ms to 24h");
-  }
-  if (!IsQuorum(options.ack)) {
-    return recipes::InvalidOption("ack", "one that a failover can lose",
-                                  "kQuorum, kQuorumDurable");
-  }
-  auto holder = std::make_unique<recipes::Holder>(
-      recipes::LockKeys(store, name, options));
-  if (absl::Status s = holder->Acquire(); !s.ok()) return s;
-  return Lock(std::move(holder));
+absl::StatusOr<LockGuard> Lock::Acquire(Duration wait,
+                                        const std::stop_token& cancel) const {
+  const auto contender =
+      recipes::NewContender(*store_, {name_, options_}, wait);
+  if (!contender.ok()) return contender.status();
+  (*recipes::HooksOf(*store_))->Run(**contender, cancel);
+  return recipes::Holder::Of(*store_, **contender, cancel);
 }
 
-Lock::Lock(std::unique_ptr<recipes::Holder> holder)
-    : holder_(std::move(holder)) {}
-Lock::Lock(Lock&&) noexcept = default;
-Lock& Lock::operator=(Lock&&) noexcept = default;
-Lock::~Lock() = default;
+// As a write that changes nothing, so that the master answers, by its clock.
+absl::StatusOr<LockStatus> Lock::Status() const {
+  const recipes::LockCommands commands{
+      name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
+  const SharedCommand command = commands.Make({.rule = "lock.status"});
+  auto status =
+      recipes::OneCall<LockStatus>{command, &internal::Outcome::As<LockStatus>}
+          .Run(*store_);
+  if (status.ok()) status->name = name_;
+  return status;
+}
 
-bool Lock::held() const { return holder_->keeper_.IsValid(holder_->id_); }
-std::stop_token Lock::lost() const { return holder_->lost_.get_token(); }
-uint64_t Lock::token() const { return holder_->token_; }
-KeyName Lock::key() const {
-  return {holder_->keys_.owner(), kProtectedDatabase};
+Deferred<LockGuard> AsyncLock::Acquire(Duration wait) const {
+  return [lock = lock_, wait](Async::Done<LockGuard> done) {
+    Store& store = *lock.store_;
+    const auto made =
+        recipes::NewContender(store, {lock.name_, lock.options_}, wait);
+    if (!made.ok()) return AsyncOperation(made.status());
+    return (*recipes::HooksOf(store))
+        ->Start(*made,
+                [&store, contender = *made, done = std::move(done)]() mutable {
+                  absl::StatusOr<LockGuard> guard =
+                      recipes::Holder::Of(store, *contender, {});
+                  if (done) done(std::move(guard));
+                });
+  };
 }
-Batch Lock::Fenced() const {
-  return Batch().In(key().database).Check(key().name, token()).In(0);
+
+Deferred<Receipt> AsyncLock::Release(LockGuard guard) {
+  return [holder = std::move(guard.holder_)](Async::Done<Receipt> done) {
+    return holder->End().Defer(&holder->store_).Then(std::move(done));
+  };
 }
-absl::Status Lock::Release() { return holder_->Release(); }
+
+bool LockGuard::held() const { return holder_->keeper_.IsValid(holder_->id_); }
+std::stop_token LockGuard::lost() const { return holder_->lost_.get_token(); }
+uint64_t LockGuard::token() const { return holder_->grant_.token; }
+KeyName LockGuard::key() const { return {holder_->owner_, kProtectedDatabase}; }
+Batch LockGuard::Fenced() const {
+  Batch batch = Batch().In(key().database).Check(key().name, token()).In(0);
+  batch.fence_ack_ = holder_->commands_.options.ack;
+  return batch;
+}
+absl::Status LockGuard::Release() { return holder_->Release(); }
 
 }  // namespace vigil

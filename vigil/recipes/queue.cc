@@ -1,140 +1,259 @@
 #include "vigil/recipes/queue.h"
 
 #include <algorithm>
-#include <climits>
+#include <cmath>
+#include <exception>
+#include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/base/clock.h"
-#include "vigil/recipes/checks.h"
-#include "vigil/recipes/queue_keys.h"
+#include "engine/base/random.h"
+#include "vigil/recipes/lease_keeper.h"
+#include "vigil/recipes/queue_commands.h"
 
 namespace vigil {
 namespace {
 
-using recipes::InvalidOption;
-using recipes::QueueKeys;
+using internal::Command;
+using internal::Outcome;
+using recipes::OneCall;
+using recipes::QueueCommands;
 
-// They take some milliseconds together.
-constexpr int kLossesMax = 3;
+PushOptions WithId(PushOptions options) {
+  if (options.id.empty())
+    options.id = absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
+  return options;
+}
 
-// Workers do the housekeeping, so a queue needs no thread.
-absl::StatusOr<Queue::Job> TryPop(Store& store, const QueueKeys& keys) {
-  for (;;) {
-    bool moved = false;
-    absl::Status error;
-    const auto move = [&](absl::Status (QueueKeys::*step)() const) {
-      int runs = 0;
-      const absl::Status status = keys.Update(store, [&](const QueueKeys& t) {
-        // In a busy queue this may go on losing. That must not hold up ready jobs.
-        if (++runs > kLossesMax &&
-            t.Count().value_or(Queue::Counts{}).ready > 0)
-          return absl::NotFoundError("");
-        return (t.*step)();
-      });
-      moved |= status.ok();
-      if (!absl::IsNotFound(status)) error.Update(status);
-    };
-    if (keys.FindExpired().ok()) move(&QueueKeys::RequeueExpired);
-    if (keys.FindDue().ok()) move(&QueueKeys::PromoteDue);
-    // In spite of an error: a store that is full must still be drained.
-    absl::StatusOr<Queue::Job> job = keys.Take();
-    if (!absl::IsNotFound(job.status())) return job;
-    if (!error.ok()) return error;
-    if (!moved) return job;
+// For the calls that only a store has.
+template <typename T>
+OneCall<T> OnStore(const StoreOrTransaction& target, OneCall<T> call) {
+  if (absl::Status s = target.RequireStore(); !s.ok()) call.command = s;
+  return call;
+}
+template <typename T>
+absl::StatusOr<T> Query(const StoreOrTransaction& target,
+                        absl::StatusOr<SharedCommand> command) {
+  return OnStore<T>(target, {std::move(command), &Outcome::As<T>})
+      .Run(target.commands());
+}
+Deferred<Receipt> Defer(const StoreOrTransaction& target,
+                        OneCall<Receipt> call) {
+  return OnStore(target, std::move(call)).Defer(target.store);
+}
+
+absl::StatusOr<HookedAsync*> HooksToPop(const StoreOrTransaction& target,
+                                        const QueueCommands& queue) {
+  if (absl::Status s = target.RequireStore(); !s.ok()) return s;
+  if (!queue.valid.ok()) return queue.valid;
+  return recipes::HooksOf(*target.store);
+}
+
+// Not beyond those that are dead at first: a job may die again at once.
+absl::StatusOr<uint64_t> MoveDeadLetters(const StoreOrTransaction& target,
+                                         const QueueCommands& queue,
+                                         bool removes,
+                                         std::optional<std::string_view> id) {
+  uint64_t moved = 0;
+  for (uint64_t left = id ? 1 : UINT64_MAX; left > 0;) {
+    const auto turn = Query<std::pair<uint64_t, uint64_t>>(
+        target, queue.Make({.rule = "queue.redrive"}, removes, left, id));
+    if (!turn.ok()) return turn.status();
+    moved += turn->first;
+    left = turn->first == 0 ? 0 : std::min(left - turn->first, turn->second);
+  }
+  return moved;
+}
+
+absl::Status RunHandler(const Queue::Handler& handler, const Job& job,
+                        std::stop_token stop) {
+  try {
+    return handler(job, std::move(stop));
+  } catch (const std::exception& thrown) {
+    return absl::UnknownError(
+        absl::StrCat("the handler threw: ", thrown.what()));
+  } catch (...) {
+    return absl::UnknownError("the handler threw");
   }
 }
 
-absl::Status CheckJobDelay(absl::Duration delay) {
-  if (delay != absl::InfiniteDuration()) return absl::OkStatus();
-  return InvalidOption("delay", "infinite", "a finite one");
+// Exponential, with "equal jitter", so that jobs that failed together do not return together.
+absl::Duration BackoffAfter(int attempt, const QueueOptions& options) {
+  const absl::Duration most = std::min<absl::Duration>(
+      options.backoff * std::exp2(std::min(attempt - 1, 62)),
+      options.backoff_max);
+  return most * (0.5 + static_cast<double>(RandomFromSystem() % 1000) / 2000);
+}
+
+absl::Status WorkOn(const recipes::Popper& popper,
+                    const Queue::Handler& handler, const QueueCommands& queue,
+                    Store& store, HookedAsync& hooks,
+                    const std::stop_token& ending) {
+  recipes::LeaseKeeper& keeper = recipes::LeaseKeeper::OfThisProcess();
+  const Job& job = *popper.result;
+  const MonoTime sent = keeper.Now() + (popper.sent - SystemClock().Mono());
+  std::stop_source stop;
+  const auto id = keeper.Add({recipes::Lease(queue.options.lease, sent), &hooks,
+                              *queue.Extend(job).command, stop});
+  if (!id.ok()) return id.status();
+  // The handler may outlast the store. That cannot end while `using_store` is held.
+  Mutex using_store;
+  bool closed = false;
+  const Subscription on_close = store.OnClose([&] {
+    keeper.Remove(*id);
+    const MutexLock lock(using_store);
+    closed = true;
+  });
+  const std::stop_callback on_end(ending, [&] { stop.request_stop(); });
+  const absl::Status result = ending.stop_requested()
+                                  ? absl::CancelledError("")
+                                  : RunHandler(handler, job, stop.get_token());
+  const SharedCommand end =
+      *(result.ok() ? queue.Done(job)
+        : ending.stop_requested()
+            ? queue.GiveBack(job)
+            : queue.Retry(job, BackoffAfter(job.attempt, queue.options),
+                          result.ToString()))
+           .command;
+  // If all this fails, the job comes back when its lease ends.
+  const MutexLock lock(using_store);
+  while (!closed && recipes::IsTransient(hooks.Finish(*end, ending).status()) &&
+         !stop.stop_requested())
+    absl::SleepFor(recipes::kBackOff);
+  keeper.Remove(*id);
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<Queue> Queue::Open(Store& store, std::string_view name,
-                                  const QueueOptions& options) {
-  if (options.lease < absl::Milliseconds(1) || options.lease > absl::Hours(24))
-    return InvalidOption("lease", absl::FormatDuration(options.lease),
-                         "1ms to 24h");
-  if (options.attempts_max < 1)
-    return InvalidOption("attempts_max", std::to_string(options.attempts_max),
-                         "1 or more");
-  // A pop must know which Ack it has to reach.
-  if (options.ack.is_default)
-    return InvalidOption("ack", "Ack::Default()", "any other");
-  return Queue(store, name, options);
+Queue::Queue(StoreOrTransaction target, std::string_view name,
+             const QueueOptions& options)
+    : target_(target),
+      commands_(std::make_shared<QueueCommands>(name, options)) {}
+
+Queue Queue::In(Transaction& transaction) const {
+  QueueOptions options = commands_->options;
+  options.timeout = QueueOptions().timeout;  // that of the transaction counts
+  return Queue(transaction, commands_->name, options);
 }
 
-absl::Status Queue::Push(std::string_view data, Duration delay) const {
-  if (absl::Status s = CheckJobDelay(delay); !s.ok()) return s;
-  // Or a client could not move it in a transaction.
-  if (data.size() > kJobBytesMax)
-    return InvalidOption("the size of the job", std::to_string(data.size()),
-                         "up to 256 KiB");
-  const QueueKeys keys(*store_, name_, options_);
-  if (delay <= absl::ZeroDuration()) return keys.Add(data, 1);
-  return keys.Update(*store_,
-                     [&](const QueueKeys& t) { return t.Add(data, 1, delay); });
+KeyName Queue::key() const { return {commands_->key, kProtectedDatabase}; }
+
+absl::Status Queue::Push(std::string_view data,
+                         const PushOptions& options) const {
+  OneCall<Receipt> call = commands_->Push(data, WithId(options));
+  if (target_.transaction != nullptr)
+    call.convert = &Outcome::As<Receipt>;  // there is no result
+  return call.Run(target_.commands()).status();
 }
 
-absl::StatusOr<Queue::Job> Queue::Pop(Duration wait,
-                                      const std::stop_token& cancel) const {
-  const QueueKeys keys(*store_, name_, options_);
-  const SystemClock clock;
-  const MonoTime deadline = clock.Mono() + wait;
-  // Nothing interrupts a blocking read.
-  const absl::Duration slice = cancel.stop_possible()
-                                   ? absl::Milliseconds(250)
-                                   : absl::InfiniteDuration();
-  while (!cancel.stop_requested()) {
-    absl::StatusOr<Job> job = TryPop(*store_, keys);
-    if (job.ok()) job->queue = name_;
-    const absl::Duration left = deadline - clock.Mono();
-    if (job.ok() || left <= absl::ZeroDuration()) return job;
-    const absl::Status status = absl::IsNotFound(job.status())
-                                    ? keys.Await(std::min(left, slice))
-                                    : job.status();
-    if (status.ok()) continue;
-    // kNotFound: this replica does not have the consumer group yet.
-    if (!recipes::IsTransient(status) && !absl::IsNotFound(status))
-      return status;
-    absl::SleepFor(std::min(recipes::kBackOff, left));
+absl::Status Queue::Work(const Handler& handler,
+                         const std::stop_token& cancel) const {
+  const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
+  if (!hooks.ok()) return hooks.status();
+  const recipes::CloseGuard ending(*target_.store, **hooks, cancel);
+  while (!ending.token().stop_requested()) {
+    recipes::Popper popper(commands_, absl::InfiniteDuration(),
+                           RandomFromSystem);
+    (*hooks)->Run(popper, ending.token());
+    const absl::StatusOr<Job>& job = popper.result;
+    if (!job.ok()) return job.status();
+    const absl::Status worked = WorkOn(popper, handler, *commands_,
+                                       *target_.store, **hooks, ending.token());
+    if (!worked.ok()) return GiveBack(*job).IgnoreError(), worked;
   }
-  return absl::CancelledError("the wait for a job was cancelled");
+  return absl::CancelledError(
+      "the call was cancelled, or the store was closed");
 }
 
-// Ids are times, so another queue may well have a job with the same one.
-absl::Status Queue::CheckOwns(const Job& job) const {
-  if (job.queue == name_) return absl::OkStatus();
-  return InvalidOption("the queue of the job", job.queue, name_.c_str());
+absl::StatusOr<Job> Queue::Pop(Duration wait,
+                               const std::stop_token& cancel) const {
+  const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
+  if (!hooks.ok()) return hooks.status();
+  recipes::Popper popper(commands_, wait, RandomFromSystem);
+  (*hooks)->Run(popper, cancel);
+  return std::move(popper.result);
 }
 
 absl::Status Queue::Done(const Job& job) const {
-  if (absl::Status s = CheckOwns(job); !s.ok()) return s;
-  return QueueKeys(*store_, name_, options_).Remove(job.id);
+  return commands_->Done(job).Run(target_.commands()).status();
 }
-
-absl::Status Queue::Retry(const Job& job, Duration delay) const {
-  if (absl::Status s = CheckJobDelay(delay); !s.ok()) return s;
-  if (absl::Status s = CheckOwns(job); !s.ok()) return s;
-  const QueueKeys keys(*store_, name_, options_);
-  return keys.Update(*store_,
-                     [&](const QueueKeys& t) { return t.Fail(job.id, delay); });
+absl::Status Queue::Retry(const Job& job, Duration delay,
+                          std::string_view error) const {
+  return commands_->Retry(job, delay, error).Run(target_.commands()).status();
 }
-
+absl::Status Queue::GiveBack(const Job& job) const {
+  return commands_->GiveBack(job).Run(target_.commands()).status();
+}
 absl::Status Queue::Extend(const Job& job) const {
-  if (absl::Status s = CheckOwns(job); !s.ok()) return s;
-  return QueueKeys(*store_, name_, options_).Extend(job.id);
+  return OnStore(target_, commands_->Extend(job))
+      .Run(target_.commands())
+      .status();
 }
 
-Queue Queue::DeadLetters() const {
-  Queue dead(*store_, name_ + recipes::kDeadLettersSuffix, options_);
-  dead.options_.attempts_max = INT_MAX;
-  return dead;
+absl::Status Queue::Cancel(std::string_view id) const {
+  const auto removed =
+      Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id));
+  if (!removed.ok() || *removed) return removed.status();
+  return absl::FailedPreconditionError(
+      "the job is running; nothing was applied");
+}
+absl::Status Queue::Clear() const {
+  return Query<Receipt>(target_, commands_->Make({.rule = "key.delete"}))
+      .status();
 }
 
-absl::StatusOr<Queue::Counts> Queue::Count() const {
-  return QueueKeys(*store_, name_, options_).Count();
+absl::StatusOr<std::vector<Job>> Queue::DeadLetters(size_t count,
+                                                    size_t skip) const {
+  return Query<std::vector<Job>>(
+      target_, commands_->Make(
+                   {.kind = Command::Kind::kRead, .rule = "queue.dead_letters"},
+                   count, skip));
+}
+absl::StatusOr<uint64_t> Queue::Redrive(std::string_view id) const {
+  return MoveDeadLetters(target_, *commands_, /*removes=*/false,
+                         id.empty() ? std::nullopt : std::optional(id));
+}
+absl::StatusOr<uint64_t> Queue::ClearDeadLetters() const {
+  return MoveDeadLetters(target_, *commands_, /*removes=*/true, std::nullopt);
+}
+
+absl::StatusOr<QueueStatus> Queue::Status() const {
+  auto status = Query<QueueStatus>(
+      target_,
+      commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.status"}));
+  if (status.ok()) status->name = commands_->name;
+  return status;
+}
+
+Deferred<Job> AsyncQueue::Pop(Duration wait) const {
+  return [queue = queue_, wait](Async::Done<Job> done) {
+    const absl::StatusOr<HookedAsync*> hooks =
+        HooksToPop(queue.target_, *queue.commands_);
+    if (!hooks.ok()) return AsyncOperation(hooks.status());
+    const auto popper = std::make_shared<recipes::Popper>(queue.commands_, wait,
+                                                          RandomFromSystem);
+    return (*hooks)->Start(popper, [popper, done = std::move(done)]() mutable {
+      if (done) done(std::move(popper->result));
+    });
+  };
+}
+Deferred<Receipt> AsyncQueue::Push(std::string_view data,
+                                   const PushOptions& options) const {
+  return Defer(queue_.target_, queue_.commands_->Push(data, WithId(options)));
+}
+Deferred<Receipt> AsyncQueue::Done(const Job& job) const {
+  return Defer(queue_.target_, queue_.commands_->Done(job));
+}
+Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay,
+                                    std::string_view error) const {
+  return Defer(queue_.target_, queue_.commands_->Retry(job, delay, error));
+}
+Deferred<Receipt> AsyncQueue::GiveBack(const Job& job) const {
+  return Defer(queue_.target_, queue_.commands_->GiveBack(job));
+}
+Deferred<Receipt> AsyncQueue::Extend(const Job& job) const {
+  return Defer(queue_.target_, queue_.commands_->Extend(job));
 }
 
 }  // namespace vigil

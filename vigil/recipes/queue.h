@@ -1,107 +1,188 @@
 // Queue: jobs that workers on any nodes and clients share.
 //
-//   auto queue = vigil::Queue::Open(store, "thumbnails");
-//   queue->Push("17.png");
-//   auto job = queue->Pop(absl::Seconds(30));
-//   if (job.ok() && Resize(job->data)) queue->Done(*job);
+//   vigil::Queue queue(store, "thumbnails");
+//   queue.Push("17.png");
+//   queue.Work([](const vigil::Job& job) { return Resize(job.data); }, stop_token);
 //
 // A job stays in the store until it is done. If its worker says nothing for a lease, the job
 // goes to the back of the queue. So a job runs at least once: make it safe to repeat.
-// Jobs are neither evicted nor flushed (kProtectedDatabase).
+// Jobs are neither evicted nor flushed (kProtectedDatabase). In a full store only Push fails.
+// target.h says what all recipes share.
 //
-// Time: leases and delays go by wall clocks. If those differ, a job is early or late by the
-// difference, but never lost.
-// Thread-safety: thread-safe. Lifetime: the store outlives it.
-// Errors: also those of Store::Update. If the outcome of a Pop is unknown, its job comes back.
+// Time: leases and delays go by the master's wall clock, and end up to a tenth of a second late.
+// Errors: also those of all writes.
 #ifndef VIGIL_RECIPES_QUEUE_H_
 #define VIGIL_RECIPES_QUEUE_H_
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/duration.h"
-#include "vigil/store.h"
-#include "vigil/types/stream_values.h"
+#include "vigil/recipes/target.h"
+#include "vigil/status.h"
+
+namespace vigil::recipes {
+struct QueueCommands;
+}
 
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Give all workers of a queue the same options.
+// Those of the worker that has popped a job count for that attempt.
 struct QueueOptions {
-  // How long a job belongs to its worker after Pop or Extend: the visibility time-out.
-  // Range: 1 ms to 24 hours.
+  // How long a worker may keep a job without a word. Range: 1 ms to 24 hours.
   Duration lease = absl::Seconds(30);
-  // A job that has failed so often moves to DeadLetters(). Range: positive.
+  // A job that has failed so often becomes a dead letter. Range: positive.
   int attempts_max = 5;
+  // Work() delays a job by half to all of `backoff` after its first failure, and by twice as much
+  // after each further one, up to `backoff_max`. Range: finite, and not negative.
+  Duration backoff = absl::Seconds(1);
+  Duration backoff_max = absl::Minutes(10);
   // With a weaker Ack, a failover can lose jobs.
   Ack ack = Ack::kQuorum;
   Duration timeout = absl::Seconds(5);  // of each write
 };
 
+struct PushOptions {
+  // While the queue has a job with this id, a push adds no other, unless that one is a dead
+  // letter. Empty: a random id. Range: up to 256 bytes.
+  std::string id = {};
+  // No worker gets the job before this has passed. Range: finite.
+  Duration delay = {};
+  // Of the ready jobs, those with the highest go first. Range: -100 to 100.
+  int priority = 0;
+};
+
+struct Job {
+  std::string data;
+  std::string id = {};
+  int attempt = 1;
+  std::string error = {};  // why the last attempt has failed: its first KiB
+  uint64_t token = 0;      // names this attempt
+
+  static auto Members(auto& self) {
+    return std::tie(self.data, self.id, self.attempt, self.error);
+  }
+};
+
+class AsyncQueue;
+
 class Queue {
  public:
   static constexpr size_t kJobBytesMax = 256 << 10;
+  using Job = vigil::Job;
+  using Handler =
+      std::function<absl::Status(const Job& job, std::stop_token stop)>;
 
-  struct Job {
-    std::string data;
-    int attempt = 1;
-    // These two identify the attempt.
-    StreamId id = {};
-    std::string queue = {};
-  };
-  struct Counts {
-    uint64_t ready = 0;
-    uint64_t running = 0;
-    uint64_t delayed = 0;
-    bool operator==(const Counts&) const = default;
-  };
+  Queue(StoreOrTransaction target, std::string_view name,
+        const QueueOptions& options = {});
 
-  // Writes nothing. kInvalidArgument: an option is out of range.
-  static absl::StatusOr<Queue> Open(Store& store, std::string_view name,
-                                    const QueueOptions& options = {});
+  // --- Transactions and procedures. Declare key(), and call Push, Done, Retry or GiveBack on
+  // In(transaction). They take effect with its other writes, or not at all, and never make it run
+  // again, however busy the queue is. If one of them fails on the master, so does the whole
+  // transaction: with kNotFound, if the attempt is over. A Push whose id is taken is no failure there.
+  Queue In(Transaction& transaction) const;
+  KeyName key() const;  // Lifetime: this queue's
 
-  // Adds a job, which no worker gets before `delay` has passed.
-  // kInvalidArgument: `data` has more than kJobBytesMax bytes, or `delay` is infinite.
-  absl::Status Push(std::string_view data, Duration delay = {}) const;
-  // Takes the job at the front. `wait` may be infinite, and outlasts a failover.
-  // kNotFound: no job came in that time. kCancelled: `cancel` was requested, which ends
-  // the wait within a quarter of a second; or the store was closed.
+  // kAlreadyExists: the id is taken. kInvalidArgument: `data` has more than kJobBytesMax bytes.
+  absl::Status Push(std::string_view data,
+                    const PushOptions& options = {}) const;
+
+  // Runs `handler` on this thread for job after job, and extends the lease meanwhile. For more
+  // workers, call it on more threads. If the handler returns OK, the job is done. If it returns an
+  // error or throws, the job is retried after a back-off. It may end the attempt itself.
+  //
+  // `stop` is requested when the lease may be lost, at `cancel`, and when the store closes, which
+  // waits for the handler for up to five seconds. An error after one of the last two gives the job
+  // back. Returns kCancelled then; or an error of Pop that waiting does not cure.
+  absl::Status Work(const Handler& handler,
+                    const std::stop_token& cancel = {}) const;
+  // For a handler that is never stopped.
+  template <std::invocable<const Job&> Function>
+  absl::Status Work(Function&& handler,
+                    const std::stop_token& cancel = {}) const {
+    return Work(
+        Handler([&](const Job& job, std::stop_token) { return handler(job); }),
+        cancel);
+  }
+
+  // Begins an attempt at the first job. `wait` may be infinite, and outlasts a failover. While it
+  // waits, it writes nothing. If its outcome is unknown, it gives the job back if it can.
+  // kNotFound: no job came in that time. kCancelled: `cancel` was requested, which ends the call
+  // at once; or the store was closed.
   absl::StatusOr<Job> Pop(Duration wait = {},
                           const std::stop_token& cancel = {}) const;
 
-  // These three are kNotFound, and change nothing, if the attempt is over: it was ended by
-  // Done or Retry, or its lease ran out and the job was queued again.
-  // kInvalidArgument: the job is from another queue.
+  // These four are kNotFound, and change nothing, if the attempt is over: it was ended, or its
+  // lease ran out.
 
   // Removes the job.
   absl::Status Done(const Job& job) const;
   // The attempt has failed. The next one may begin after `delay`, which is finite.
-  absl::Status Retry(const Job& job, Duration delay = {}) const;
+  absl::Status Retry(const Job& job, Duration delay = {},
+                     std::string_view error = {}) const;
+  // Makes the job ready again. This attempt does not count.
+  absl::Status GiveBack(const Job& job) const;
   // Begins the lease anew, for a job that takes long.
   absl::Status Extend(const Job& job) const;
 
-  // The queue NAME:dead, with the jobs that have failed too often. It has no limit on attempts.
-  Queue DeadLetters() const;
-  // For monitoring: the numbers are not from one moment. A job whose lease or delay is
-  // over counts as before until a Pop notices that.
-  absl::StatusOr<Counts> Count() const;
+  // Removes a job that waits, or a dead letter. kNotFound: there is none with this id.
+  // kFailedPrecondition: it is running.
+  absl::Status Cancel(std::string_view id) const;
+  // Removes all jobs, also the running ones and the dead letters.
+  absl::Status Clear() const;
+
+  // The jobs that have failed too often, the oldest first. A read, as Store::Get.
+  absl::StatusOr<std::vector<Job>> DeadLetters(size_t count = 100,
+                                               size_t skip = 0) const;
+  // Queues one dead letter again, or without an id all, with new attempts. Returns how many. It
+  // takes a write for every few dozen, so after an error some may be left.
+  absl::StatusOr<uint64_t> Redrive(std::string_view id = {}) const;
+  // Likewise, but removes them all.
+  absl::StatusOr<uint64_t> ClearDeadLetters() const;
+
+  // Counts the jobs. A read, as Store::Get.
+  absl::StatusOr<QueueStatus> Status() const;
+  AsyncQueue async() const;
 
  private:
-  Queue(Store& store, std::string_view name, const QueueOptions& options)
-      : store_(&store), name_(name), options_(options) {}
+  friend class AsyncQueue;
 
-  absl::Status CheckOwns(const Job& job) const;
-
-  Store* store_;
-  std::string name_;
-  QueueOptions options_;
+  StoreOrTransaction target_;
+  std::shared_ptr<const recipes::QueueCommands> commands_;
 };
+
+// The calls of a queue for event loops.
+class AsyncQueue {
+ public:
+  explicit AsyncQueue(Queue queue) : queue_(std::move(queue)) {}
+
+  Deferred<Receipt> Push(std::string_view data,
+                         const PushOptions& options = {}) const;
+  Deferred<Job> Pop(Duration wait = {}) const;
+  Deferred<Receipt> Done(const Job& job) const;
+  Deferred<Receipt> Retry(const Job& job, Duration delay = {},
+                          std::string_view error = {}) const;
+  Deferred<Receipt> GiveBack(const Job& job) const;
+  Deferred<Receipt> Extend(const Job& job) const;
+
+ private:
+  Queue queue_;
+};
+
+inline AsyncQueue Queue::async() const { return AsyncQueue(*this); }
 
 }  // namespace vigil
 #pragma GCC visibility pop

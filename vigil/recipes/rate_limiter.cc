@@ -2,50 +2,65 @@
 
 #include <algorithm>
 
-#include "absl/time/clock.h"
-#include "vigil/operation.h"
-#include "vigil/recipes/checks.h"
+#include "absl/strings/str_cat.h"
+#include "vigil/recipes/calls.h"
 
 namespace vigil {
+namespace {
 
-absl::StatusOr<RateLimiter::Decision> RateLimiter::Take(std::string_view key,
-                                                        int64_t cost) const {
-  const int64_t limit = options_.limit;
-  const absl::Duration window = options_.window;
+using recipes::InvalidOption;
+using Decision = RateLimiter::Decision;
+
+recipes::OneCall<Decision> TakeCall(const std::string& name,
+                                    const RateLimiterOptions& options,
+                                    std::string_view key, int64_t cost) {
+  const int64_t limit = options.limit;
+  const std::string window = absl::FormatDuration(options.window);
   if (limit < 1)
-    return recipes::InvalidOption("limit", std::to_string(limit), "1 or more");
-  if (window <= absl::ZeroDuration())
-    return recipes::InvalidOption("window", absl::FormatDuration(window),
-                                  "more than 0");
+    return {InvalidOption("limit", std::to_string(limit), "1 or more"),
+            nullptr};
+  if (options.window <= absl::ZeroDuration())
+    return {InvalidOption("window", window, "more than 0"), nullptr};
   if (cost < 1 || cost > limit)
-    return recipes::InvalidOption("cost", std::to_string(cost),
-                                  "1 to the limit");
+    return {InvalidOption("cost", std::to_string(cost), "1 to the limit"),
+            nullptr};
 
-  const std::string name = "rate:" + prefix_ + std::string(key);
-  const auto used = store_->Increment(name, cost,
-                                      {.ttl = window,
-                                       .max = limit,
-                                       .ack = options_.ack,
-                                       .timeout = options_.timeout,
-                                       .database = kProtectedDatabase});
-  if (!used.ok()) return used.status();
-  // A limiter with an infinite window has set the counter. This window must end.
-  if (used->expires_at == absl::InfiniteFuture() &&
-      window != absl::InfiniteDuration()) {
-    const auto expired = store_->Expire(name, window,
-                                        {.when = ExpireIf::kNever,
-                                         .ack = options_.ack,
-                                         .timeout = options_.timeout,
-                                         .database = kProtectedDatabase});
-    if (!expired.ok()) return expired.status();
-  }
-  // The window may have ended while the answer was under way.
-  const absl::Duration rest = std::max(
-      std::min(used->expires_at - absl::Now(), window), absl::Milliseconds(1));
-  return Decision{
-      .allowed = used->applied,
-      .remaining = limit - std::clamp<int64_t>(used->value, 0, limit),
-      .retry_after = used->applied ? absl::ZeroDuration() : rest};
+  // With the name's size, so that no two pairs of a name and a key meet.
+  const std::string counter =
+      absl::StrCat(internal::kRatePrefix, window, ":", name.size(), ":", name)
+          .append(key);
+  internal::Request request({.rule = "rate.take",
+                             .key = {counter, kProtectedDatabase},
+                             .ack = options.ack,
+                             .timeout = options.timeout},
+                            cost, limit, options.window);
+  const auto convert =
+      [limit](const internal::Outcome& outcome) -> absl::StatusOr<Decision> {
+    const auto [has_room, allowed, used, rest] =
+        outcome.As<std::tuple<bool, bool, int64_t, absl::Duration>>();
+    if (!has_room) {
+      return absl::ResourceExhaustedError(
+          "the counters of rate limiters take a quarter of max_memory, so this "
+          "key gets none "
+          "until other windows end; nothing was applied");
+    }
+    return Decision{allowed, limit - std::min(used, limit),
+                    allowed ? absl::ZeroDuration() : rest};
+  };
+  return {CopyCommand(request.command()), convert};
+}
+
+}  // namespace
+
+absl::StatusOr<Decision> RateLimiter::Take(std::string_view key,
+                                           int64_t cost) const {
+  return TakeCall(name_, options_, key, cost).Run(*store_);
+}
+
+Deferred<Decision> AsyncRateLimiter::Take(std::string_view key,
+                                          int64_t cost) const {
+  return TakeCall(limiter_.name_, limiter_.options_, key, cost)
+      .Defer(limiter_.store_);
 }
 
 }  // namespace vigil

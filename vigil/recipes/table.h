@@ -7,7 +7,8 @@
 //
 // T is a Protocol Buffers message. For another type, give a codec like MessageCodec.
 //
-// Thread-safety: thread-safe. Lifetime: the store outlives it.
+// target.h says what all recipes share.
+//
 // Errors: those of Store, and the codec's. kDataLoss: a stored value does not parse.
 // kInvalidArgument: a new value would not parse, so it is not stored.
 #ifndef VIGIL_RECIPES_TABLE_H_
@@ -26,8 +27,7 @@
 #include "vigil/duration.h"
 #include "vigil/freshness.h"
 #include "vigil/reason.h"
-#include "vigil/store.h"
-#include "vigil/types/key.h"
+#include "vigil/recipes/target.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -35,15 +35,30 @@ namespace vigil {
 struct TableOptions {
   // A value expires this long after its last Set or Modify. Range: positive.
   Duration ttl = absl::InfiniteDuration();
-  // Get begins the ttl anew, too. It is then a write, which sends the master only the key.
+  // Get begins the ttl anew, too. It sends the master the key for that, and does not wait for the
+  // answer. So a node that is cut off still returns its value, but renews nothing.
   bool sliding = false;
   Ack ack = Ack::Default();
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
+namespace internal {
+void RenewTtl(Store& store, std::string_view name, const TableOptions& options);
+}
+
 template <typename T>
 struct MessageCodec {
+  static_assert(
+      requires(const T& message, std::string* bytes) {
+        message.SerializeToString(bytes);
+      },
+      "vigil::Table<T> needs a codec unless T is a Protocol Buffers message. "
+      "Write "
+      "Table<T, MyCodec>, with: struct MyCodec { static std::string "
+      "Encode(const T&); "
+      "static std::optional<T> Decode(std::string_view); };");
+
   // A codec that cannot fail may return std::string.
   static absl::StatusOr<std::string> Encode(const T& message) {
     std::string bytes;
@@ -62,35 +77,65 @@ struct MessageCodec {
 
 template <typename T, typename Codec = MessageCodec<T>>
 class Table {
+  static_assert(sizeof(Codec) > 0);  // so that its error comes first
+
  public:
-  Table(Store& store, std::string_view prefix, const TableOptions& options = {})
-      : store_(&store), prefix_(prefix), options_(options) {}
+  // The name of a key, which converts to a KeyName.
+  struct Key {
+    operator KeyName() const { return {name, database}; }  // NOLINT
+    std::string name;
+    int database;
+  };
+
+  Table(StoreOrTransaction target, std::string_view prefix,
+        const TableOptions& options = {})
+      : target_(target), prefix_(prefix), options_(options) {}
+
+  // For a transaction or procedure, which must declare the key() of each value that it uses.
+  // Get, Set, Modify and Delete work there.
+  Table In(Transaction& transaction) const {
+    Table table(transaction, prefix_, options_);
+    table.options_.timeout =
+        TableOptions().timeout;  // that of the transaction counts
+    return table;
+  }
+  Key key(std::string_view id) const { return {NameOf(id), options_.database}; }
 
   // kNotFound: no such key.
   absl::StatusOr<T> Get(std::string_view key) const {
-    const std::string name = NameOf(key);
-    if (!options_.sliding) return Read(name);
-    if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
-      return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
-    const auto bytes =
-        store_->Key({name, options_.database})
-            .GetAndExpire(options_.ttl, {options_.ack, options_.timeout});
-    if (!bytes.ok()) return bytes.status();
-    if (!bytes->value) return NoSuchKey();
-    return Decode(name, *bytes->value);
+    return Slide(NameOf(key), Read(NameOf(key)));
   }
   // As fresh as `freshness` asks for. It renews no ttl.
   absl::StatusOr<T> Get(std::string_view key,
                         const Freshness& freshness) const {
+    if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const std::string name = NameOf(key);
-    const auto value =
-        store_->Get(name, freshness, {options_.database}, options_.timeout);
+    const auto value = target_.store->Get(name, freshness, {options_.database},
+                                          options_.timeout);
     if (!value.ok()) return value.status();
     return Decode(name, value->data);
   }
+  // Get; but if there is no such key, what `loader` returns is stored, as by Store::GetOrLoad.
+  absl::StatusOr<T> GetOrLoad(
+      std::string_view key,
+      absl::FunctionRef<absl::StatusOr<T>()> loader) const {
+    if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
+    const std::string name = NameOf(key);
+    const auto load = [&]() -> absl::StatusOr<std::string> {
+      const absl::StatusOr<T> loaded = loader();
+      return loaded.ok() ? Encode(name, *loaded) : loaded.status();
+    };
+    const auto bytes =
+        target_.store->GetOrLoad(name, load,
+                                 {.ttl = options_.ttl,
+                                  .timeout = options_.timeout,
+                                  .database = options_.database});
+    if (!bytes.ok()) return bytes.status();
+    return Slide(name, Decode(name, *bytes));
+  }
 
   absl::StatusOr<Receipt> Set(std::string_view key, const T& value) const {
-    return Write(*store_, NameOf(key), value);
+    return Write(target_.commands(), NameOf(key), value);
   }
 
   // Calls change(T&) and stores the result, atomically; returns the new value. If the key
@@ -114,17 +159,22 @@ class Table {
       }
       return Write(t, name, *value).status();
     };
-    const auto updated =
-        store_->Update({KeyName(name, options_.database)}, body,
-                       {.ack = options_.ack, .timeout = options_.timeout});
+    if (target_.transaction != nullptr) {
+      if (absl::Status s = body(*target_.transaction); !s.ok()) return s;
+      return value;
+    }
+    const auto updated = target_.store->Update(
+        {KeyName(name, options_.database)}, body,
+        {.ack = options_.ack, .timeout = options_.timeout});
     if (!updated.ok()) return updated.status();
     return value;
   }
 
   absl::StatusOr<DeleteResult> Delete(std::string_view key) const {
-    return store_->Delete(NameOf(key), {.ack = options_.ack,
-                                        .timeout = options_.timeout,
-                                        .database = options_.database});
+    return target_.commands().Delete(NameOf(key),
+                                     {.ack = options_.ack,
+                                      .timeout = options_.timeout,
+                                      .database = options_.database});
   }
 
   // Visits the values in the order of their keys, which lack the prefix. It is Store::Keys
@@ -132,7 +182,8 @@ class Table {
   // Collections and values that do not parse are passed over, and reported at the end.
   absl::Status ForEach(
       absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
-    const auto names = store_->Keys(prefix_, {options_.database});
+    if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
+    const auto names = target_.store->Keys(prefix_, {options_.database});
     if (!names.ok()) return names.status();
     absl::Status unparsed;
     for (const std::string& name : *names) {
@@ -163,21 +214,45 @@ class Table {
     return std::string(prefix_).append(key);
   }
 
+  static absl::StatusOr<std::string> Encode(const std::string& name,
+                                            const T& value) {
+    absl::StatusOr<std::string> bytes = Codec::Encode(value);
+    if (!bytes.ok() || Codec::Decode(*bytes)) return bytes;
+    return absl::InvalidArgumentError(
+        "the value for " + name +
+        " would not parse again; is a string not UTF-8?");
+  }
+
   absl::StatusOr<T> Read(const std::string& name) const {
-    const auto value = store_->Get(name, ReadOptions{options_.database});
-    if (!value.ok()) return value.status();
-    return Decode(name, value->data);
+    const ReadOptions in{options_.database};
+    if (target_.transaction != nullptr) {
+      const auto view = target_.transaction->Get(name, in);
+      return view ? Decode(name, view->data) : NoSuchKey();
+    }
+    const auto value = target_.store->Get(name, in);
+    return value.ok() ? Decode(name, value->data) : value.status();
+  }
+
+  // Returns `found`.
+  absl::StatusOr<T> Slide(const std::string& name,
+                          absl::StatusOr<T> found) const {
+    if (!options_.sliding || !found.ok()) return found;
+    if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
+      return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
+    if (target_.store != nullptr) {
+      internal::RenewTtl(*target_.store, name, options_);
+    } else {
+      target_.transaction
+          ->Expire(name, options_.ttl, {.database = options_.database})
+          .IgnoreError();
+    }
+    return found;
   }
 
   absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name,
                                 const T& value) const {
-    const absl::StatusOr<std::string> bytes = Codec::Encode(value);
+    const absl::StatusOr<std::string> bytes = Encode(name, value);
     if (!bytes.ok()) return bytes.status();
-    if (!Codec::Decode(*bytes)) {
-      return absl::InvalidArgumentError(
-          "the value for " + name +
-          " would not parse again; is a string not UTF-8?");
-    }
     const auto set = target.Set(name, *bytes,
                                 {.ttl = options_.ttl,
                                  .ack = options_.ack,
@@ -187,7 +262,7 @@ class Table {
     return set->receipt;
   }
 
-  Store* store_;
+  StoreOrTransaction target_;
   std::string prefix_;
   TableOptions options_;
 };

@@ -31,9 +31,8 @@ void CompeteForLock(const std::stop_token& stop, Store* store,
                     absl::Duration ttl) {
   const std::string name = "lock-" + absl::FormatDuration(ttl);
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    const auto lock = Lock::Acquire(
-        *store, name,
-        {.ttl = ttl, .wait = absl::InfiniteDuration(), .cancel = stop});
+    const auto lock = Lock(*store, name, {.ttl = ttl})
+                          .Acquire(absl::InfiniteDuration(), stop);
     if (!lock.ok()) continue;
     Held held{name, lock->token(), MachineNanos()};
     for (int step = 0; step < StepsOfHolder(held.token, ttl); ++step) {
@@ -58,7 +57,8 @@ void CompeteForLead(const std::stop_token& stop, Store* store) {
     campaign = MachineNanos();
   };
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    WhileLeader(*store, "leader", job, {.ttl = kLeaderTtl, .cancel = stop})
+    LeaderElection(*store, "leader", {.ttl = kLeaderTtl})
+        .WhileLeader(job, stop)
         .IgnoreError();
   }
 }

@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/chaos/lock_users.h"
+#include "tests/cluster/chaos/queue_users.h"
 #include "tests/support/process/line_codec.h"
 #include "tests/support/process/parent.h"
 
@@ -175,6 +176,8 @@ void Writers::Start() {
   for (const int ttl : {1, 2, 3})
     threads_.emplace_back(CompeteForLock, &node_, absl::Seconds(ttl));
   threads_.emplace_back(CompeteForLead, &node_);
+  threads_.emplace_back(PushJobs, &node_);
+  threads_.emplace_back(WorkOffJobs, &node_);
 }
 
 absl::Status Writers::Execute(std::string_view command) {

@@ -3,11 +3,6 @@
 #ifndef VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 
-#include <vigil/recipes/leader.h>
-#include <vigil/recipes/lock.h>
-#include <vigil/recipes/queue.h>
-#include <vigil/recipes/rate_limiter.h>
-#include <vigil/recipes/table.h>
 #include <vigil/redis.h>
 #include <vigil/testing.h>
 #include <vigil/vigil.h>
@@ -23,7 +18,9 @@ std::string Render(std::string_view path);
 void WriteReport(uint64_t fencing_token);
 std::string ReadSecret();
 void RunNextTask(uint64_t fencing_token);
-bool Resize(std::string_view image);
+absl::Status Resize(std::string_view image);
+absl::Status SendMail(std::string_view order);
+std::stop_token Shutdown();
 
 // As protoc would generate it.
 struct Session {
@@ -33,6 +30,8 @@ struct Session {
   int visits() const;
   void set_visits(int visits);
 };
+
+absl::StatusOr<Session> ReadSession(std::string_view id);
 
 vigil::LogPosition LoadPosition();
 void SavePosition(const vigil::LogPosition& position);

@@ -7,7 +7,7 @@
 //   3 also ConsentGiven
 //   changes: DeliveredChanges                  once: AppliedOnce
 //   messages: DeliveredMessages                serial: SerialTransactions
-//   jobs: DeliveredJobs, WaitPath
+//   jobs: DeliveredJobs, WaitPath, RecipeClients  lock: RecipeClients
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
@@ -203,6 +203,9 @@ class Checks {
     OnCommitted(at, in, durable);
   }
   bool Excused(const Position& at) const { return quorum_.Excused(at); }
+  bool HasExcusedAny() const {
+    return quorum_.HasExcusedAny() || !epochs_given_up_.empty();
+  }
   // A node with `branch` served a read that had to see the write at `session`.
   void OnSessionRead(const Position& session, const Branch& branch) {
     ++reads;

@@ -123,6 +123,7 @@ class QuorumSurvival {
                                  &History::Entry::epoch);
     });
   }
+  bool HasExcusedAny() const { return !excused_.empty(); }
   bool Excused(const Position& at) const { return excused_.contains(at); }
 
  private:

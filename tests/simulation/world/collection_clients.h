@@ -26,12 +26,15 @@ class CollectionClients {
                     std::vector<std::unique_ptr<Process>>& processes)
       : world_(world), processes_(processes) {}
 
-  void Start();
-
- private:
   using Answer = absl::StatusOr<internal::Outcome>;
   using Done = std::function<void(const Answer&)>;
 
+  void Start();
+  // As CommandExecutor does: here, or else forwarded.
+  void Execute(Process& process, const Command& command,
+               const std::string& name, const Done& done);
+
+ private:
   void Next();
   void Act(Process& process);
   void Produce(Process& process);
@@ -41,9 +44,6 @@ class CollectionClients {
   engine::MadeCall Numbered(engine::MadeCall call);
   WriteOptions AnyOptions();
   std::shared_ptr<const Command> CommandOf(const engine::MadeCall& call);
-  // As CommandExecutor does: here, or else forwarded.
-  void Execute(Process& process, const Command& command,
-               const std::string& name, const Done& done);
   void Execute(Process& process, const engine::MadeCall& rule,
                const Done& done) {
     const auto command = CommandOf(rule);

@@ -119,7 +119,7 @@ struct FaultProfile {
   bool slow_disks = false;
   bool failing_disks = false;  // with an error, or full
 
-  // CollectionClients run, too. Transactions use a list.
+  // CollectionClients and RecipeClients run, too. Transactions use a list.
   bool collections = false;
   bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;    // of load

@@ -1,118 +1,141 @@
-// No case depends on how quick the machine is: a ttl is either too long to end, or the case
-// holds whenever it ends.
 #include "vigil/recipes/lock.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <cstdlib>
+#include <future>
 #include <latch>
 #include <optional>
 #include <stdexcept>
 #include <thread>
 #include <vector>
 
-#include "vigil/operation.h"
-#include "vigil/recipes/contender.h"
-#include "vigil/recipes/leader.h"
-#include "vigil/recipes/lock_keys.h"
-#include "vigil/testing.h"
+#include "tests/vigil/recipes/waits.h"
+#include "vigil/vigil.h"
 
 namespace vigil {
 namespace {
 
-const LockOptions kTry{.ttl = absl::Hours(10)};
-const LockOptions kLong{.ttl = kTry.ttl, .wait = absl::InfiniteDuration()};
-const LockOptions kBrief{.ttl = absl::Milliseconds(300), .wait = kLong.wait};
+const LockOptions kLong{.ttl = absl::Hours(10), .timeout = absl::Hours(1)};
+const LockOptions kBrief{.ttl = absl::Milliseconds(300)};
 
-void AwaitStop(const std::stop_token& token) {
-  std::latch stopped(1);
-  const std::stop_callback on_stop(token, [&] { stopped.count_down(); });
-  stopped.wait();
+void AwaitWaiters(const Lock& lock, uint64_t count) {
+  while (lock.Status().value().waiters != count) std::this_thread::yield();
 }
 
 class Locks : public ::testing::Test {
  protected:
-  absl::Status Try(const LockOptions& options = kTry) {
-    return Lock::Acquire(*node_, "x", options).status();
-  }
-  Lock Acquire(const LockOptions& options = kTry) {
-    return Lock::Acquire(*node_, "x", options).value();
-  }
+  absl::Status Try() { return lock_.Acquire().status(); }
+
   std::unique_ptr<Node> node_ = Node::Open({}).value();
+  const Lock lock_{*node_, "x", kLong};
 };
 
 TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
-  Lock first = Acquire();
+  LockGuard first = lock_.Acquire().value();
   const Batch fenced = first.Fenced().Set("k", "v");
   EXPECT_TRUE(first.held());
   EXPECT_TRUE(node_->Write(fenced).ok());
-  EXPECT_TRUE(node_->Exists("k").value());
   EXPECT_TRUE(absl::IsAborted(Try()));
-  EXPECT_TRUE(absl::IsAborted(Try({.wait = absl::Milliseconds(5)})));
+  EXPECT_TRUE(absl::IsAborted(lock_.Acquire(kSoon).status()));
+  EXPECT_EQ(lock_.Status().value().token, first.token());
   EXPECT_EQ(first.Release(), absl::OkStatus());
   EXPECT_FALSE(first.held());
   EXPECT_TRUE(first.lost().stop_requested());
-  EXPECT_GT(Acquire().token(), first.token());
+  EXPECT_GT(lock_.Acquire().value().token(), first.token());
   EXPECT_TRUE(absl::IsAborted(node_->Write(fenced).status()));
-  EXPECT_EQ(Try(), absl::OkStatus());
+  EXPECT_EQ(node_->status().keys, 1u);
 }
 
 TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
-  EXPECT_TRUE(absl::IsInvalidArgument(Try({.ack = Ack::kMemory})));
-  EXPECT_TRUE(absl::IsInvalidArgument(Try({.ttl = absl::InfiniteDuration()})));
-  ASSERT_TRUE(
-      node_->Set("lock:beat:x", "junk", {.database = kProtectedDatabase}).ok());
-  EXPECT_TRUE(absl::IsDataLoss(Try()));
+  for (const LockOptions& options :
+       {LockOptions{.ack = Ack::kMemory}, {.ttl = kForever}})
+    EXPECT_TRUE(
+        absl::IsInvalidArgument(Lock(*node_, "x", options).Acquire().status()));
+}
+
+TEST_F(Locks, AreFreeInTheDataOfVersion02) {
+  ASSERT_TRUE(node_
+                  ->Write(Batch()
+                              .In(kProtectedDatabase)
+                              .Set("lock:beat:x", "10s 1 2")
+                              .Set("lock:owner:x", "2"))
+                  .ok());
+  EXPECT_EQ(Try(), absl::OkStatus());
+}
+
+TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
+  LockGuard first = lock_.Acquire().value();
+  std::vector<int> order;
+  std::vector<std::jthread> waiters;
+  for (int i = 0; i < 5; ++i) {
+    waiters.emplace_back([&, i](const std::stop_token& stop) {
+      if (const auto guard = lock_.Acquire(kForever, stop); guard.ok())
+        order.push_back(i);
+    });
+    AwaitWaiters(lock_, i + 1);
+  }
+  EXPECT_THAT(Metrics(node_->status()),
+              ::testing::HasSubstr("vigil_lock_waiters{lock=\"x\"} 5\n"));
+  for (const int i : {0, 2}) waiters[i] = {};
+  EXPECT_EQ(first.Release(), absl::OkStatus());
+  const LockGuard again = lock_.Acquire(kForever).value();
+  EXPECT_EQ(order, (std::vector{1, 3, 4}));
+}
+
+TEST_F(Locks, ThousandsAreRenewedByFewWrites) {
+  std::vector<LockGuard> guards;
+  for (int i = 0; i < 1000; ++i)
+    guards.push_back(Lock(*node_, std::to_string(i), {.ttl = absl::Seconds(10)})
+                         .Acquire()
+                         .value());
+  const auto version = [&] {
+    return node_->Inspect("lock:beat:999", {kProtectedDatabase})->version;
+  };
+  while (version() == guards.back().token()) std::this_thread::yield();
+  EXPECT_LT(version(), guards.back().token() + 200);
 }
 
 TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto program = [] {
-    static std::optional<Lock> lock;
+    static std::optional<LockGuard> guard;
     static std::unique_ptr<Node> node;
-    std::atexit([] { std::_Exit(lock->held()); });
+    std::atexit([] { std::_Exit(guard->held()); });
     node = Node::Open({}).value();
-    lock = Lock::Acquire(*node, "x", kTry).value();
+    guard = Lock(*node, "x", kLong).Acquire().value();
     std::exit(0);
   };
   EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
-TEST_F(Locks, SurviveLostAnswersAndLateWrites) {
-  const recipes::LockKeys keys(*node_, "x", kTry);
-  const uint64_t unheard = keys.Take(0).value();
-  const uint64_t token = recipes::Contender(keys).Run().value().token;
-  EXPECT_TRUE(absl::IsAborted(keys.Release(unheard)));
-  EXPECT_EQ(keys.Renew(token), absl::OkStatus());
-  EXPECT_TRUE(absl::IsAborted(keys.Take(token).status()));
-  EXPECT_EQ(keys.Release(token), absl::OkStatus());
-  EXPECT_TRUE(absl::IsAborted(keys.Renew(token)));
-}
-
 TEST_F(Locks, AndTheirWaitersEndWithTheNode) {
-  const Lock lock = Acquire();
-  std::jthread waiter([&] { EXPECT_TRUE(absl::IsCancelled(Try(kLong))); });
-  std::jthread([&](const std::stop_token& stop) {
-    EXPECT_TRUE(absl::IsCancelled(Try({.wait = kLong.wait, .cancel = stop})));
+  const LockGuard guard = lock_.Acquire().value();
+  std::jthread waiter([&] {
+    EXPECT_TRUE(absl::IsCancelled(lock_.Acquire(kForever).status()));
   });
   EXPECT_EQ(node_->Close(), absl::OkStatus());
   waiter.join();
   node_.reset();
-  EXPECT_FALSE(lock.held());
-  EXPECT_TRUE(lock.lost().stop_requested());
+  EXPECT_FALSE(guard.held());
+  EXPECT_TRUE(guard.lost().stop_requested());
 }
 
 TEST_F(Locks, LeaderGivesUpWhenItsJobEndsOrThrows) {
-  const LeaderOptions options{.ttl = kTry.ttl};
-  const auto job = [&](auto, auto) { EXPECT_TRUE(absl::IsAborted(Try())); };
-  EXPECT_EQ(WhileLeader(*node_, "x", job, options), absl::OkStatus());
+  const LeaderElection election(*node_, "x",
+                                {.ttl = kLong.ttl, .holder = "ann"});
+  const auto job = [&](auto, auto) {
+    EXPECT_TRUE(absl::IsAborted(Try()));
+    EXPECT_EQ(election.Leader().value(), "ann");
+  };
+  EXPECT_EQ(election.WhileLeader(job), absl::OkStatus());
   const auto error = [](auto, auto) { return absl::InternalError("job"); };
-  EXPECT_TRUE(absl::IsInternal(WhileLeader(*node_, "x", error, options)));
+  EXPECT_TRUE(absl::IsInternal(election.WhileLeader(error)));
   const auto fail = [](auto, auto) { throw std::runtime_error("job"); };
-  EXPECT_THROW(WhileLeader(*node_, "x", fail, options).IgnoreError(),
-               std::runtime_error);
-  EXPECT_EQ(Try(), absl::OkStatus());
+  EXPECT_THROW(election.WhileLeader(fail).IgnoreError(), std::runtime_error);
+  EXPECT_TRUE(absl::IsNotFound(election.Leader().status()));
 }
 
 TEST_F(Locks, LeaderIsStoppedByALossAndLeadsAgainUntilCancelled) {
@@ -128,22 +151,23 @@ TEST_F(Locks, LeaderIsStoppedByALossAndLeadsAgainUntilCancelled) {
     }
     AwaitStop(stop);
   };
-  EXPECT_TRUE(absl::IsCancelled(WhileLeader(
-      *node_, "x", job, {.ttl = kBrief.ttl, .cancel = cancel.get_token()})));
+  EXPECT_TRUE(absl::IsCancelled(LeaderElection(*node_, "x", kBrief)
+                                    .WhileLeader(job, cancel.get_token())));
   EXPECT_LT(tokens.at(0), tokens.at(1));
 }
 
 TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
   testing::Group group(3);
-  Store& replica = group[group.replicas()[0]];
-  // A waiter that misses a release in the failover looks again after the ttl.
-  const LockOptions options{.ttl = absl::Minutes(1), .wait = kLong.wait};
-  Lock first = Lock::Acquire(replica, "x", options).value();
+  const int replica = group.replicas()[0];
+  LockGuard first = Lock(group[replica], "x", kLong).Acquire(kForever).value();
+  EXPECT_EQ(Lock(group.Connect(), "x").Status().value().holder,
+            group.options(replica).node_id);
   std::atomic<uint64_t> last = first.token();
   const auto contend = [&](Store* store) {
     for (int i = 0; i < 5; ++i) {
-      const Lock lock = Lock::Acquire(*store, "x", options).value();
-      EXPECT_LT(last.exchange(lock.token()), lock.token());
+      const LockGuard guard =
+          Lock(*store, "x", kLong).Acquire(kForever).value();
+      EXPECT_LT(last.exchange(guard.token()), guard.token());
     }
   };
   const std::jthread on_client(contend, &group.Connect());
@@ -155,20 +179,138 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
 }
 
 TEST(LocksInAGroup, EndWithTheirClient) {
-  Lock lock = Lock::Acquire(testing::Group(1).Connect(), "x", kLong).value();
-  EXPECT_FALSE(lock.held());
-  EXPECT_TRUE(absl::IsAborted(lock.Release()));
+  LockGuard guard =
+      Lock(testing::Group(1).Connect(), "x", kLong).Acquire().value();
+  EXPECT_FALSE(guard.held());
+  EXPECT_TRUE(absl::IsAborted(guard.Release()));
 }
 
-TEST(LocksInAGroup, MasterThatIsCutOffLosesItsLockFirst) {
+TEST(LocksInAGroup, MasterThatIsPausedLosesItsLockFirst) {
   testing::Group group(3);
-  const Lock first = Lock::Acquire(group[group.master()], "x", kBrief).value();
-  group.Isolate(group.master());
-  const Lock second =
-      Lock::Acquire(group[group.replicas()[0]], "x", kBrief).value();
+  const int old = group.master();
+  const Lock other(group[group.replicas()[0]], "x", kBrief);
+  const LockGuard first =
+      Lock(group[old], "x", kBrief).Acquire(kForever).value();
+  group.Pause(old);
+  EXPECT_NE(group.WaitForMaster(), old);
+  const LockGuard second = other.Acquire(kForever).value();
   EXPECT_FALSE(first.held());
   EXPECT_GT(second.token(), first.token());
   AwaitStop(first.lost());
+  group.Resume(old);
+}
+
+TEST(LocksInAGroup, AMasterThatIsCutOffConfirmsNoFencedWriteAndNoLimit) {
+  testing::Group group(3, {.configure = NoFailover});
+  Node& master = group[group.master()];
+  const LockGuard guard =
+      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(1)})
+          .Acquire(kForever)
+          .value();
+  group.Isolate(group.master());
+  EXPECT_FALSE(
+      master.Write(guard.Fenced().Set("k", "v"), {.timeout = kSoon}).ok());
+  EXPECT_FALSE(RateLimiter(master, "r", {.timeout = kSoon}).Take("ann").ok());
+  group.Heal();
+}
+
+TEST(LocksInAGroup, NoWallClockFreesOneButAWaiterThatDiedIsSkipped) {
+  testing::Group group(3, {.configure = NoFailover});
+  const Lock lock(group[group.master()], "x", kLong);
+  LockGuard first = lock.Acquire().value();
+  const int dies = group.replicas()[0];
+  std::jthread waiter(
+      [&] { Lock(group[dies], "x", kLong).Acquire(kForever).IgnoreError(); });
+  AwaitWaiters(lock, 1);
+  group.Kill(dies);
+  group.MoveClock(group.master(), absl::Hours(9));
+  EXPECT_TRUE(absl::IsAborted(lock.Acquire().status()));
+  EXPECT_EQ(first.Release(), absl::OkStatus());
+  EXPECT_TRUE(lock.Acquire().ok());
+}
+
+TEST(LocksInAGroup, TheNextLeadsAsSoonAsTheJobOfAClosedNodeHasReturned) {
+  testing::Group group(3, {.configure = NoFailover});
+  const int leaves = group.replicas()[0];
+  std::latch leads(1);
+  const std::jthread leader([&] {
+    const auto job = [&](const std::stop_token& stop, uint64_t) {
+      leads.count_down();
+      AwaitStop(stop);
+    };
+    EXPECT_TRUE(absl::IsCancelled(
+        LeaderElection(group[leaves], "x", kLong).WhileLeader(job)));
+  });
+  leads.wait();
+  group.Stop(leaves);
+  EXPECT_TRUE(Lock(group.Connect(), "x", kLong).Acquire(kForever).ok());
+}
+
+// The time-outs are an hour, so only the tokens can end these calls.
+TEST(RecipesInAGroup, AStopTokenEndsThemWithoutAMaster) {
+  testing::Group group(3, {.configure = NoFailover});
+  const std::vector<Store*> stores = EachWay(group);
+  std::latch leading(std::ssize(stores));
+  std::vector<std::jthread> calls;
+  for (Store* const store : stores) {
+    calls.emplace_back([&, store, name = std::to_string(calls.size())](
+                           const std::stop_token& cancel) {
+      const auto job = [&](const std::stop_token& stop, uint64_t) {
+        leading.count_down();
+        AwaitStop(stop);
+      };
+      EXPECT_TRUE(absl::IsCancelled(
+          LeaderElection(*store, name, kLong).WhileLeader(job, cancel)));
+    });
+  }
+  leading.wait();
+  for (const int node : group.replicas())
+    group.Delay(group.master(), node, absl::Hours(1));
+  for (Store* const store : stores) {
+    calls.emplace_back([store](const std::stop_token& cancel) {
+      const absl::Status ended =
+          Lock(*store, "x", kLong).Acquire(kForever, cancel).status();
+      EXPECT_TRUE(absl::IsCancelled(ended)) << ended;
+    });
+    calls.emplace_back([store](const std::stop_token& cancel) {
+      EXPECT_TRUE(
+          absl::IsCancelled(Queue(*store, "q", {.timeout = kLong.timeout})
+                                .Pop({}, cancel)
+                                .status()));
+    });
+  }
+  EXPECT_FALSE(stores[0]
+                   ->Set("k", "v", {.ack = Ack::kQuorum, .timeout = 5 * kSoon})
+                   .ok());
+}
+
+TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
+  const auto one_permit = [](Options& options) {
+    NoFailover(options);
+    options.async_operations_max = 1;
+  };
+  testing::Group group(3, {.configure = one_permit});
+  for (Store* const store : EachWay(group)) {
+    std::promise<void> checked;
+    const auto in_callback = [&](auto) {
+      store->async()
+          .Get("k", {}, nullptr)
+          .status()
+          .IgnoreError();  // takes the permit
+      const Lock lock(*store, "x", kLong);
+      LockGuard first = lock.Acquire().value();
+      std::jthread waiter([&] { EXPECT_TRUE(lock.Acquire(kForever).ok()); });
+      AwaitWaiters(lock, 1);
+      EXPECT_EQ(first.Release(), absl::OkStatus());
+      waiter.join();
+      const Queue queue(*store, "q");
+      EXPECT_TRUE(queue.Push("a", {.delay = kSoon}).ok());
+      EXPECT_TRUE(queue.Done(queue.Pop(kForever).value()).ok());
+      checked.set_value();
+    };
+    ASSERT_TRUE(store->async().Get("k", {}, in_callback).accepted());
+    checked.get_future().wait();
+  }
 }
 
 }  // namespace

@@ -21,8 +21,8 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
   Node& master = group[group.master()];
   Node& replica = group[group.replicas()[0]];
   const absl::Duration day = absl::Hours(24);
-  Lock lock = Lock::Acquire(replica, "x", {.ttl = day}).value();
-  const Queue queue = Queue::Open(replica, "q").value();
+  LockGuard lock = Lock(replica, "x", {.ttl = day}).Acquire().value();
+  const Queue queue(replica, "q");
   const RateLimiter limiter(replica, "", {.window = day});
   ASSERT_EQ(queue.Push("job"), absl::OkStatus());
   ASSERT_TRUE(limiter.Take("ann").value().allowed);
@@ -39,21 +39,42 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
         master.DeletePrefix("lock:", there).status()})
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
 
-  EXPECT_TRUE(absl::IsAborted(Lock::Acquire(master, "x").status()));
+  EXPECT_TRUE(absl::IsAborted(Lock(master, "x").Acquire().status()));
   EXPECT_EQ(lock.Release(), absl::OkStatus());
   EXPECT_EQ(queue.Pop().value().data, "job");
   EXPECT_FALSE(limiter.Take("ann").value().allowed);
 }
 
-TEST(ProtectedDatabase, RefusesWritesWhenItFillsTheStore) {
+TEST(ProtectedDatabase, WhenItFillsTheStoreAllButPushesWork) {
   const auto node = Node::Open(Options::ForCache(2 << 20)).value();
-  const Queue queue = Queue::Open(*node, "q").value();
+  const Queue queue(*node, "q", {.lease = absl::Hours(1), .attempts_max = 1});
+  LockGuard lock = Lock(*node, "x").Acquire().value();
   uint64_t pushed = 0;
-  for (int i = 0; i < 30; ++i)
-    pushed += queue.Push(std::string(100'000, 'j')).ok();
-  EXPECT_LT(pushed, 30u);
-  for (; pushed > 0; --pushed)
-    EXPECT_EQ(queue.Done(queue.Pop().value()), absl::OkStatus());
+  for (const size_t bytes : {2000, 100, 0}) {
+    while (queue.Push(std::string(bytes, 'j')).ok()) ++pushed;
+  }
+  for (uint64_t i = 0; i < pushed; ++i)
+    ASSERT_EQ(queue.Retry(queue.Pop().value(), {}, "failed"), absl::OkStatus());
+  EXPECT_EQ(queue.Redrive().value(), pushed);
+  EXPECT_EQ(queue.Done(queue.Pop().value()), absl::OkStatus());
+  for (uint64_t i = 1; i < pushed; ++i)
+    ASSERT_TRUE(queue.Retry(queue.Pop().value()).ok());
+  EXPECT_EQ(lock.Release(), absl::OkStatus());
+  EXPECT_EQ(queue.ClearDeadLetters().value(), pushed - 1);
+}
+
+TEST(ProtectedDatabase, ALimiterLeavesRoomForTheCache) {
+  const auto node = Node::Open(Options::ForCache(2 << 20)).value();
+  const RateLimiter limiter(*node, "", {.window = absl::Hours(1)});
+  int counted = 0;
+  for (int i = 0; i < 40'000; ++i) {
+    const absl::Status taken = limiter.Take(std::to_string(i)).status();
+    ASSERT_TRUE(taken.ok() || absl::IsResourceExhausted(taken)) << taken;
+    counted += taken.ok();
+  }
+  EXPECT_GT(counted, 5000);
+  EXPECT_FALSE(limiter.Take("0").value().allowed);
+  EXPECT_TRUE(node->Set("k", std::string(500'000, 'v')).ok());
 }
 
 TEST(ProtectedDatabase, IsCountedButNotWatchedWithTheOthers) {

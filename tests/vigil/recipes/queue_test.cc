@@ -1,134 +1,286 @@
 #include "vigil/recipes/queue.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <future>
+#include <latch>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <thread>
+#include <vector>
 
-#include "vigil/operation.h"
+#include "tests/vigil/recipes/waits.h"
 #include "vigil/testing.h"
-#include "vigil/types/stream.h"
+#include "vigil/vigil.h"
 
 namespace vigil {
 namespace {
 
-constexpr absl::Duration kForever = absl::InfiniteDuration();
-constexpr absl::Duration kSoon = absl::Milliseconds(20);
+using ::testing::HasSubstr;
+
 const QueueOptions kPatient{.lease = absl::Hours(10),
                             .timeout = absl::Minutes(1)};
 
+// Ready, running, delayed, dead.
+using Counts = std::array<uint64_t, 4>;
+Counts CountsOf(const Queue& queue) {
+  const QueueStatus status = queue.Status().value();
+  return {status.ready, status.running, status.delayed, status.dead};
+}
+
 class Queues : public ::testing::Test {
  protected:
-  Queue Open(const QueueOptions& options = kPatient) {
-    return Queue::Open(*node_, "q", options).value();
-  }
   std::unique_ptr<Node> node_ = Node::Open({}).value();
+  const Queue queue_{*node_, "q", kPatient};
 };
 
-TEST_F(Queues, DeliverInOrderAndDelayedJobsWhenDue) {
-  const Queue queue = Open();
-  ASSERT_EQ(queue.Push("later", absl::Hours(1)), absl::OkStatus());
-  for (const char* data : {"a", ""}) ASSERT_TRUE(queue.Push(data).ok());
-  const Queue::Job job = queue.Pop().value();
-  EXPECT_TRUE(absl::IsInvalidArgument(queue.Push("never", kForever)));
-  EXPECT_TRUE(absl::IsInvalidArgument(queue.Retry(job, kForever)));
-  EXPECT_EQ(job.data, "a");
-  EXPECT_EQ(queue.Count().value(), (Queue::Counts{1, 1, 1}));
-  EXPECT_EQ(queue.Extend(job), absl::OkStatus());
-  EXPECT_EQ(queue.Done(job), absl::OkStatus());
-  EXPECT_EQ(queue.Pop().value().data, "");
+TEST_F(Queues, DeliverByPriorityThenInOrderAndDelayedJobsWhenDue) {
+  ASSERT_EQ(queue_.Push("later", {.delay = absl::Hours(1)}), absl::OkStatus());
+  ASSERT_TRUE(queue_.Push("low", {.priority = -100}).ok());
+  for (const char* data : {"a", ""}) ASSERT_TRUE(queue_.Push(data).ok());
+  ASSERT_TRUE(queue_.Push("high", {.priority = 100}).ok());
+  const Job job = queue_.Pop().value();
+  EXPECT_EQ(job.data, "high");
+  EXPECT_EQ(CountsOf(queue_), (Counts{3, 1, 1, 0}));
+  EXPECT_EQ(queue_.Extend(job), absl::OkStatus());
+  EXPECT_EQ(queue_.Done(job), absl::OkStatus());
+  for (const char* data : {"a", "", "low"})
+    EXPECT_EQ(queue_.Pop().value().data, data);
 
   auto waiter =
-      std::async(std::launch::async, [&] { return queue.Pop(kForever); });
-  EXPECT_TRUE(absl::IsNotFound(queue.Pop(kSoon).status()));
-  ASSERT_TRUE(queue.Push("soon", kSoon).ok());
+      std::async(std::launch::async, [&] { return queue_.Pop(kForever); });
+  EXPECT_TRUE(absl::IsNotFound(queue_.Pop(kSoon).status()));
+  ASSERT_TRUE(queue_.Push("soon", {.delay = kSoon}).ok());
   EXPECT_EQ(waiter.get().value().data, "soon");
+  EXPECT_EQ(queue_.Clear(), absl::OkStatus());
+  EXPECT_EQ(CountsOf(queue_), Counts{});
+}
+
+TEST_F(Queues, AllOfManyJobsFallDue) {
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_TRUE(queue_.Push(std::to_string(i), {.delay = kSoon}).ok());
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_EQ(queue_.Pop(kForever).value().data, std::to_string(i));
+}
+
+TEST_F(Queues, RefuseWhatIsOutOfRange) {
+  for (const absl::Status& refused :
+       {queue_.Push("", {.delay = kForever}),
+        queue_.Push("", {.priority = 101}),
+        queue_.Push("", {.id = std::string(257, 'i')}),
+        queue_.Push(std::string(Queue::kJobBytesMax + 1, 'x')),
+        queue_.Retry({}, kForever),
+        Queue(*node_, "q", {.attempts_max = 0}).Pop().status(),
+        Queue(*node_, "q", {.lease = {}})
+            .async()
+            .Push("")
+            .Then(nullptr)
+            .status()})
+    EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
 }
 
 TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
-  const Queue queue = Open({.lease = kSoon, .attempts_max = 2});
-  ASSERT_TRUE(queue.Push("a").ok());
-  const Queue::Job first = queue.Pop().value();
-  const Queue::Job second = queue.Pop(kForever).value();
+  ASSERT_TRUE(queue_.Push("a", {.id = "7"}).ok());
+  const Job first = Queue(*node_, "q", {.lease = kSoon}).Pop().value();
+  const Queue last_try(*node_, "q",
+                       {.lease = kPatient.lease, .attempts_max = 2});
+  const Job second = last_try.Pop(kForever).value();
   EXPECT_EQ(second.attempt, 2);
-  EXPECT_TRUE(absl::IsNotFound(queue.Done(first)));
-  EXPECT_TRUE(absl::IsNotFound(queue.Retry(first)));
-  EXPECT_TRUE(absl::IsNotFound(queue.Extend(first)));
-  EXPECT_EQ(queue.Retry(second), absl::OkStatus());
-  EXPECT_EQ(queue.Count().value(), Queue::Counts{});
-  EXPECT_EQ(queue.DeadLetters().Pop().value().data, "a");
+  EXPECT_THAT(second.error, HasSubstr("silent"));
+  for (const absl::Status& over :
+       {queue_.Done(first), queue_.Retry(first), queue_.GiveBack(first),
+        queue_.Extend(first), Queue(*node_, "other").Done(second)})
+    EXPECT_TRUE(absl::IsNotFound(over)) << over;
+  EXPECT_EQ(queue_.Retry(second, {}, "no space"), absl::OkStatus());
+  EXPECT_EQ(CountsOf(queue_), (Counts{0, 0, 0, 1}));
+  EXPECT_EQ(queue_.DeadLetters().value().at(0).error, "no space");
+
+  EXPECT_EQ(queue_.Redrive("8").value(), 0u);
+  EXPECT_EQ(queue_.Redrive("7").value(), 1u);
+  EXPECT_EQ(queue_.GiveBack(queue_.Pop().value()), absl::OkStatus());
+  EXPECT_EQ(queue_.Pop().value().attempt, 1);
 }
 
-TEST_F(Queues, WorkerThatDiesWithinDoneHoldsUpNothing) {
-  const Queue queue = Open();
-  for (const char* data : {"a", "b"}) ASSERT_TRUE(queue.Push(data).ok());
-  ASSERT_TRUE(node_->Stream({"queue:ready:q", kProtectedDatabase})
-                  .Remove({queue.Pop().value().id})
-                  .ok());
-  ASSERT_TRUE(queue.Pop().ok());
-  EXPECT_EQ(Open({.lease = kSoon}).Pop(kForever).value().data, "b");
+TEST_F(Queues, AnIdDeduplicatesAndCancels) {
+  ASSERT_TRUE(queue_.Push("a", {.id = "7", .delay = absl::Hours(1)}).ok());
+  EXPECT_TRUE(absl::IsAlreadyExists(queue_.Push("b", {.id = "7"})));
+  EXPECT_EQ(queue_.Cancel("7"), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(queue_.Cancel("7")));
+  ASSERT_TRUE(queue_.Push("c", {.id = "7"}).ok());
+  const Job job = Queue(*node_, "q", {.attempts_max = 1}).Pop().value();
+  EXPECT_TRUE(absl::IsFailedPrecondition(queue_.Cancel("7")));
+  ASSERT_TRUE(queue_.Retry(job).ok());
+  EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}),
+            absl::OkStatus());
+  EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
+  EXPECT_EQ(ReasonOf(node_->Hash(queue_.key()).Remove("7").status()),
+            Reason::kWrongType);
 }
 
-TEST_F(Queues, RefuseAJobOfAnotherQueue) {
-  const Queue queue = Open();
-  ASSERT_TRUE(queue.Push("a").ok());
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(queue.DeadLetters().Done(queue.Pop().value())));
-}
-
-TEST_F(Queues, WaitEndsWithItsTokenOrWithTheNode) {
-  const Queue queue = Open();
-  std::jthread worker([&](const std::stop_token& stop) {
-    EXPECT_TRUE(absl::IsCancelled(queue.Pop(kForever, stop).status()));
-  });
-  auto waiter =
-      std::async(std::launch::async, [&] { return queue.Pop(kForever); });
-  EXPECT_TRUE(absl::IsNotFound(queue.Pop(kSoon).status()));
-  worker.request_stop();
-  worker.join();
-  EXPECT_EQ(node_->Close(), absl::OkStatus());
-  EXPECT_EQ(waiter.get().status().code(), absl::StatusCode::kCancelled);
-}
-
-TEST_F(Queues, RefuseWhatCouldLoseJobs) {
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      Open().Push(std::string(Queue::kJobBytesMax + 1, 'x'))));
-}
-
-TEST(QueuesInAGroup, ReplicasAndClientsMoveTheLargestJob) {
-  const auto no_failover = [](Options& o) {
-    o.sentinel.down_after = o.sentinel.failover_timeout = absl::Seconds(20);
+TEST_F(Queues, AHandlerMayOutlastTheStore) {
+  ASSERT_TRUE(queue_.Push("a").ok());
+  const auto handler = [&](const Job&) {
+    return node_.reset(), absl::OkStatus();
   };
-  testing::Group group(3, {.configure = no_failover});
+  EXPECT_TRUE(absl::IsCancelled(queue_.Work(handler)));
+}
+
+TEST_F(Queues, WorkRetriesWhatFailsAndGivesItsJobBackAtTheEnd) {
+  QueueOptions options = kPatient;
+  options.backoff = kSoon;
+  ASSERT_TRUE(queue_.Push("done").ok());
+  ASSERT_TRUE(queue_.Push("a").ok());
+  std::stop_source cancel;
+  const auto handler = [&](const Job& job, const std::stop_token& stop) {
+    if (job.data == "done") return absl::OkStatus();
+    if (job.attempt == 1) throw std::runtime_error("first");
+    EXPECT_THAT(job.error, HasSubstr(job.attempt == 2 ? "first" : "second"));
+    if (job.attempt == 3) cancel.request_stop();
+    EXPECT_EQ(stop.stop_requested(), job.attempt == 3);
+    return absl::InternalError("second");
+  };
+  EXPECT_TRUE(absl::IsCancelled(
+      Queue(*node_, "q", options).Work(handler, cancel.get_token())));
+  EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
+  EXPECT_EQ(queue_.Pop().value().attempt, 3);
+}
+
+// It learns that its job is gone only because it tries to extend the lease.
+TEST_F(Queues, WorkExtendsTheLeaseAndReportsItsLoss) {
+  ASSERT_TRUE(queue_.Push("a").ok());
+  std::stop_source cancel;
+  const auto handler = [&](const Job&, const std::stop_token& stop) {
+    const uint64_t version =
+        node_->Inspect(queue_.key().name, {kProtectedDatabase})->version;
+    while (!stop.stop_requested() &&
+           node_->Inspect(queue_.key().name, {kProtectedDatabase})->version ==
+               version)
+      std::this_thread::yield();
+    EXPECT_TRUE(queue_.Clear().ok());
+    AwaitStop(stop);
+    cancel.request_stop();
+    return absl::OkStatus();
+  };
+  Queue(*node_, "q", {.lease = absl::Milliseconds(500)})
+      .Work(handler, cancel.get_token())
+      .IgnoreError();
+}
+
+TEST_F(Queues, WorkAndWaitsEndWithTheNode) {
+  ASSERT_TRUE(queue_.Push("a").ok());
+  std::latch working(1);
+  const auto handler = [&](const Job&, const std::stop_token& stop) {
+    working.count_down();
+    AwaitStop(stop);
+    return absl::CancelledError("");
+  };
+  auto worker =
+      std::async(std::launch::async, [&] { return queue_.Work(handler); });
+  working.wait();
+  auto waiter = std::async(
+      std::launch::async, [&] { return Queue(*node_, "other").Pop(kForever); });
+  EXPECT_EQ(node_->Close(), absl::OkStatus());
+  EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
+  EXPECT_TRUE(absl::IsCancelled(worker.get()));
+  EXPECT_TRUE(absl::IsCancelled(waiter.get().status()));
+}
+
+TEST_F(Queues, AreInTheStatusAndTheMetrics) {
+  for (int i = 0; i < 150; ++i)
+    ASSERT_TRUE(Queue(*node_, std::to_string(1000 + i)).Push("").ok());
+  ASSERT_TRUE(Queue(*node_, "1000").Clear().ok());
+  const NodeStatus status = node_->status();
+  ASSERT_EQ(status.queues.size(), NodeStatus::kRecipesMax);
+  EXPECT_EQ(status.queues.front().name, "1001");
+  EXPECT_EQ(status.queues.back().name, "1100");
+  EXPECT_THAT(
+      Metrics(status),
+      HasSubstr("vigil_queue_jobs{state=\"ready\",queue=\"1001\"} 1\n"));
+}
+
+TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
+  testing::Group group(3, {.configure = NoFailover});
+  const Queue rival(group[group.master()], "q", kPatient);
   const std::string data(Queue::kJobBytesMax, 'x');
-  Store* const stores[] = {&group[group.replicas()[0]], &group.Connect()};
-  for (Store* const store : stores) {
-    const Queue queue = Queue::Open(*store, "q", kPatient).value();
-    ASSERT_EQ(queue.Push(data, kSoon), absl::OkStatus());
-    ASSERT_EQ(queue.Retry(queue.Pop(kForever).value(), kSoon),
-              absl::OkStatus());
-    const Queue::Job job = queue.Pop(kForever).value();
+  for (Store* const store : EachWay(group)) {
+    const Queue queue(*store, "q", kPatient);
+    int runs = 0;
+    const auto order = [&](Transaction& t) {
+      ++runs;
+      const absl::Status pushed =
+          queue.In(t).Push(data, {.id = "7", .priority = 1});
+      if (store != &group[group.master()])
+        std::jthread([&] { EXPECT_TRUE(rival.Push("").ok()); });
+      EXPECT_TRUE(absl::IsFailedPrecondition(queue.In(t).Pop().status()));
+      return pushed.ok() ? t.Set("order", "open").status() : pushed;
+    };
+    for (int i = 0; i < 2; ++i)
+      ASSERT_EQ(store->Update({"order", queue.key()}, order).status(),
+                absl::OkStatus());
+    EXPECT_EQ(runs, 2);
+
+    const Job job = queue.Pop(kForever).value();
     EXPECT_TRUE(job.data == data);
-    EXPECT_EQ(job.attempt, 2);
-    EXPECT_EQ(queue.Done(job), absl::OkStatus());
+    const auto finish = [&](Transaction& t) {
+      queue.In(t).Done(job).IgnoreError();
+      return t.Append("order", ", done").status();
+    };
+    EXPECT_EQ(store->Update({"order", queue.key()}, finish).status(),
+              absl::OkStatus());
+    EXPECT_TRUE(absl::IsNotFound(
+        store->Update({"order", queue.key()}, finish).status()));
+    EXPECT_EQ(store->Get("order").value().data, "open, done");
+    ASSERT_TRUE(queue.Clear().ok());
   }
+}
+
+TEST(QueuesInAGroup, IdleWorkersWriteNothingAndThoseWhoAreCutOffSaySo) {
+  testing::Group group(3, {.configure = NoFailover});
+  const std::vector<Store*> stores = EachWay(group);
+  const uint64_t before = group[group.master()].status().last_index;
+  for (Store* const store : stores)
+    EXPECT_TRUE(
+        absl::IsNotFound(Queue(*store, "q", kPatient).Pop(kSoon).status()));
+  EXPECT_EQ(group[group.master()].status().last_index, before);
+  group.Isolate(group.master());
+  for (Store* const store : {stores[1], stores[2]})
+    EXPECT_TRUE(absl::IsUnavailable(
+        Queue(*store, "q", {.timeout = kSoon}).Pop(kSoon).status()));
+}
+
+TEST(QueuesInAGroup, OnlyTheMastersClockCounts) {
+  testing::Group group(3, {.configure = NoFailover});
+  const int ahead = group.replicas()[0];
+  group.MoveClock(ahead, absl::Hours(20));
+  const Queue queue(group[ahead], "q", kPatient);
+  ASSERT_TRUE(queue.Push("a").ok());
+  const auto later = [&](Transaction& t) {
+    return queue.In(t).Push("b", {.delay = absl::Hours(1)});
+  };
+  ASSERT_TRUE(group[ahead].Update({queue.key()}, later).ok());
+  ASSERT_TRUE(queue.Pop().ok());
+  EXPECT_TRUE(absl::IsNotFound(queue.Pop(kSoon).status()));
+  EXPECT_EQ(CountsOf(queue), (Counts{0, 1, 1, 0}));
+
+  group.MoveClock(group.master(), absl::Hours(2));
+  EXPECT_EQ(queue.Pop(kForever).value().data, "b");
 }
 
 TEST(QueuesInAGroup, NoJobIsLostWithTheMasterAndItsWorker) {
   testing::Group group(3);
   const QueueOptions options{
       .lease = kSoon, .attempts_max = 1000, .timeout = kPatient.timeout};
-  const Queue queue = Queue::Open(group.Connect(), "q", options).value();
+  const Queue queue(group.Connect(), "q", options);
   std::set<std::string> open = {"a", "b", "c"};
   for (const std::string& data : open)
     ASSERT_EQ(queue.Push(data), absl::OkStatus());
-  ASSERT_TRUE(
-      Queue::Open(group[group.master()], "q", options)->Pop(kForever).ok());
+  ASSERT_TRUE(Queue(group[group.master()], "q", options).Pop(kForever).ok());
   group.Kill(group.master());
   while (!open.empty()) {
-    const Queue::Job job = queue.Pop(kForever).value();
+    const Job job = queue.Pop(kForever).value();
     open.erase(job.data);
     queue.Done(job).IgnoreError();
   }

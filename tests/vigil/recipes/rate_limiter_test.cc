@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/vigil/recipes/waits.h"
 #include "vigil/node.h"
-#include "vigil/operation.h"
 
 namespace vigil {
 namespace {
@@ -19,25 +19,29 @@ TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
   EXPECT_TRUE(limiter.Take("ann").value().allowed);
   EXPECT_FALSE(limiter.Take("ann").value().allowed);
   EXPECT_TRUE(limiter.Take("bob").value().allowed);
-  EXPECT_LT(node->TimeToLive("rate:r:ann", {kProtectedDatabase}).value(),
-            absl::Hours(3));
   for (const int cost : {-1, 0, 4})
     EXPECT_TRUE(absl::IsInvalidArgument(limiter.Take("eve", cost).status()));
 }
 
-TEST(RateLimiter, CounterWithoutATtlGetsOneAndARefusalAsksForAWait) {
-  const auto node = Node::Open({}).value();
-  ASSERT_TRUE(node->Write(Batch()
-                              .In(kProtectedDatabase)
-                              .Set("rate:a", "1")
-                              .Set("rate:b", "1"))
-                  .ok());
-  const RateLimiter slow(*node, "", {.window = absl::Hours(1)});
-  EXPECT_FALSE(slow.Take("a").value().allowed);
-  EXPECT_LT(node->TimeToLive("rate:a", {kProtectedDatabase}).value(),
-            absl::Hours(2));
-  const RateLimiter fast(*node, "", {.window = absl::Nanoseconds(1)});
-  EXPECT_EQ(fast.Take("b").value().retry_after, absl::Milliseconds(1));
+TEST(RateLimiterInAGroup, LimitsOfOneNameHoldTogetherAndMayChange) {
+  testing::Group group(1);
+  const auto take = [&](int64_t limit, absl::Duration window) {
+    return RateLimiter(group[0], "api", {.limit = limit, .window = window})
+        .Take("ann")
+        .value();
+  };
+  int allowed = 0;
+  for (int i = 0; i < 100; ++i) {
+    if (i % 20 == 0) group.MoveClock(0, absl::Hours(1));
+    allowed +=
+        take(10, absl::Hours(1)).allowed && take(25, absl::Hours(24)).allowed;
+  }
+  EXPECT_EQ(allowed, 25);
+  EXPECT_EQ(take(30, absl::Hours(24)).remaining, 4);
+  EXPECT_EQ(take(5, absl::Hours(24)).remaining, 0);
+  EXPECT_LE(take(5, absl::Hours(24)).retry_after, absl::Hours(20));
+  group.MoveClock(0, absl::Hours(-100));
+  EXPECT_LE(take(5, absl::Hours(24)).retry_after, absl::Hours(24));
 }
 
 }  // namespace

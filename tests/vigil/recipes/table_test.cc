@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "tests/vigil/recipes/waits.h"
 #include "vigil/node.h"
 #include "vigil/types/hash.h"
 
@@ -71,6 +72,49 @@ TEST_F(Tables, ForEachNamesACollectionAndGoesOn) {
       table_.ForEach([&](std::string_view key, const Row&) { keys += key; }),
       absl::DataLossError("t:a is a collection"));
   EXPECT_EQ(keys, "b");
+}
+
+TEST_F(Tables, WorkInATransaction) {
+  const auto body = [&](Transaction& t) {
+    const Table<Row> table = table_.In(t);
+    EXPECT_TRUE(table.Modify("a", AddOne, Row()).ok());
+    EXPECT_TRUE(table.Set("b", table.Get("a").value()).ok());
+    return table.Delete("a").status();
+  };
+  ASSERT_TRUE(node_->Update({table_.key("a"), table_.key("b")}, body).ok());
+  EXPECT_TRUE(absl::IsNotFound(table_.Get("a").status()));
+  EXPECT_EQ(table_.Get("b").value().seconds(), 1);
+}
+
+TEST(TablesInAGroup, LoadOnceUnlessAWriteComesFirst) {
+  using Row = google::protobuf::StringValue;
+  testing::Group group(3, {.configure = NoFailover});
+  for (Store* const store : EachWay(group)) {
+    const Table<Row> table(*store, "t:");
+    int loads = 0;
+    const auto load = [&] {
+      if (++loads == 1) table.Delete("a").IgnoreError();
+      return Row();
+    };
+    for (int i = 0; i < 3; ++i) EXPECT_TRUE(table.GetOrLoad("a", load).ok());
+    EXPECT_EQ(loads, 2);
+    ASSERT_TRUE(table.Delete("a").ok());
+  }
+}
+
+TEST(TablesInAGroup, SlidingGetDoesNotWaitForAMaster) {
+  testing::Group group(3, {.configure = NoFailover});
+  const int replica = group.replicas()[0];
+  const Table<google::protobuf::Duration> table(
+      group[replica],
+      "t:", {.ttl = absl::Hours(1), .sliding = true, .timeout = kForever});
+  for (int i = 0; i < 200; ++i)
+    ASSERT_TRUE(table.Set(std::to_string(i), {}).ok());
+  group.Isolate(replica);
+  for (int i = 0; i < 2000; ++i)
+    ASSERT_TRUE(table.Get(std::to_string(i % 200)).ok());
+  const ForwardingStatus renewals = group[replica].status().forwarding;
+  EXPECT_LE(renewals.waiting + renewals.under_way, 128u);
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ struct ForwardedJob {
   }
 };
 
-auto AnswerMembers(Job& job) {
+auto AnswerMembers(OwnedRun& job) {
   Context::Effects& effects = job.context.effects;
   return std::tie(job.queue.results(), effects.published,
                   effects.local_messages, effects.block, effects.denials);
@@ -60,7 +60,7 @@ uint64_t VersionIn(Transaction& data, const KeyName& key) {
 
 // Returns a point of the log at which the keys had these versions; nullopt: this node
 // cannot read its data.
-std::optional<ReadPoint> AddWatched(Job& job, ForwardedJob& request) {
+std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
   const std::vector<WatchedKey>& watched = job.queue.watched();
   if (watched.empty()) return ReadPoint{};
   Node& node = *job.context.service.node();
@@ -107,7 +107,8 @@ bool MayTakeElements(const RedisCommand& command) {
 
 }  // namespace
 
-std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
+std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
+                                      absl::Duration timeout,
                                       Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
@@ -138,7 +139,7 @@ std::optional<AsyncOperation> Forward(Job& job, Ack ack, absl::Duration timeout,
   return pops ? call : AsyncOperation();
 }
 
-std::optional<RunResult> TakeAnswer(Job& job,
+std::optional<RunResult> TakeAnswer(OwnedRun& job,
                                     const absl::StatusOr<CallResult>& called) {
   const absl::Status& status = called.status();
   const Reason reason = ReasonOf(status);
@@ -184,7 +185,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
     if (VersionIn(data, {key, database}) != version)
       return absl::AbortedError("a watched key has changed");
   }
-  Job job{
+  OwnedRun job{
       .context = {.service = service, .database = sent.database, .data = &data},
       .protocol = sent.resp3 ? 3 : 2,
       .reply_bytes_max =

@@ -105,7 +105,7 @@ RunResult RunResult::PoppedBefore(const absl::Status& status,
           .one_write = alone};
 }
 
-Plan Job::MakePlan() const {
+Plan OwnedRun::MakePlan() const {
   return queue.MakePlan(context.database, context.service.limits().databases);
 }
 

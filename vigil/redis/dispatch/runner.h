@@ -127,7 +127,7 @@ class CommandQueue {
 };
 
 // A transaction that owns its commands, so that it can wait, or go to a worker.
-struct Job {
+struct OwnedRun {
   CommandQueue queue = {};
   Context context;
   bool is_exec = false;

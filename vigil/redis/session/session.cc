@@ -267,7 +267,7 @@ void Session::ExecuteRun() {
     return ExecuteRun();
   }
   if (!result) {
-    const std::shared_ptr<Job> job = NewJob({}, false);
+    const std::shared_ptr<OwnedRun> job = NewJob({}, false);
     job->queue.Add(command, arguments);
     return StartWaiting(job, reply);
   }
@@ -305,21 +305,22 @@ bool Session::GoesOn(const Context& context, const RunMode& mode,
   return true;
 }
 
-std::shared_ptr<Job> Session::NewJob(CommandQueue queue, bool is_exec) {
-  return std::make_shared<Job>(Job{std::move(queue), NewContext(), is_exec,
-                                   state_.protocol, output_bytes_max()});
+std::shared_ptr<OwnedRun> Session::NewJob(CommandQueue queue, bool is_exec) {
+  return std::make_shared<OwnedRun>(OwnedRun{std::move(queue), NewContext(),
+                                             is_exec, state_.protocol,
+                                             output_bytes_max()});
 }
 
 void Session::Exec(Reply& reply) {
   RecheckQueue(*this);
-  const std::shared_ptr<Job> job = NewJob(std::move(state_.queue), true);
+  const std::shared_ptr<OwnedRun> job = NewJob(std::move(state_.queue), true);
   state_.EndMulti();
   const std::optional<RunResult> result =
       RunNow(job->context, job->MakePlan(), run_mode(), [&] { job->Run(); });
   result ? FinishJob(*job, *result, reply) : StartWaiting(job, reply);
 }
 
-void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
+void Session::StartWaiting(std::shared_ptr<OwnedRun> job, Reply& reply) {
   if (!options_->forward_writes ||
       service_.node()->role().role == NodeRole::kMaster)
     return RunOnWorker(job, reply);
@@ -335,7 +336,7 @@ void Session::StartWaiting(std::shared_ptr<Job> job, Reply& reply) {
   if (!forwarded_) RunOnWorker(job, reply);
 }
 
-void Session::RunOnWorker(std::shared_ptr<Job> job, Reply& reply) {
+void Session::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
   // The session is used only by what is returned, which runs only if it is there.
   Offload(reply, [this, job, wanted = ack(),
                   timeout = options_->write_timeout] {
@@ -346,7 +347,7 @@ void Session::RunOnWorker(std::shared_ptr<Job> job, Reply& reply) {
   });
 }
 
-void Session::FinishJob(Job& job, const RunResult& result, Reply& reply) {
+void Session::FinishJob(OwnedRun& job, const RunResult& result, Reply& reply) {
   if (!result.error.empty()) {
     // EXECABORT would say that nothing was applied.
     return reply.Error(job.is_exec && !result.outcome_unknown

@@ -169,10 +169,10 @@ class Session {
   void ExecuteRun();
   bool MayShareLocks() const;
   bool GoesOn(const Context& context, const RunMode& mode, Reply& reply);
-  std::shared_ptr<Job> NewJob(CommandQueue queue, bool is_exec);
-  void StartWaiting(std::shared_ptr<Job> job, Reply& reply);
-  void RunOnWorker(std::shared_ptr<Job> job, Reply& reply);
-  void FinishJob(Job& job, const RunResult& result, Reply& reply);
+  std::shared_ptr<OwnedRun> NewJob(CommandQueue queue, bool is_exec);
+  void StartWaiting(std::shared_ptr<OwnedRun> job, Reply& reply);
+  void RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
+  void FinishJob(OwnedRun& job, const RunResult& result, Reply& reply);
   void NoteWrite(const TransactResult& applied, bool one_write,
                  const RunMode& mode);
   void Commit(const Context& context, const RunResult& result);

@@ -1,0 +1,177 @@
+#include "tests/simulation/world/recipe_clients.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::simulation {
+
+void RecipeClients::Start() {
+  world_.scheduler.After(
+      world_.random.Between({}, absl::Milliseconds(80)), [this] {
+        if (world_.calm) return;
+        Process& process =
+            *processes_[world_.random.Uniform(processes_.size())];
+        const uint64_t kind = world_.random.Uniform(6);
+        if (process.alive() && !process.paused())
+          kind == 0  ? Contend(process)
+          : kind < 3 ? Produce(process)
+                     : Work(process);
+        Start();
+      });
+}
+
+void RecipeClients::Contend(Process& process) {
+  const auto contender = std::make_shared<recipes::Contender>(
+      lock_, absl::Seconds(world_.random.Uniform(2)),
+      [this] { return world_.random.Next(); },
+      [&process] { return process.clock().Mono(); });
+  Run(process, contender, contender->Start(process.clock().Mono()),
+      [=, this, &process] {
+        if (!contender->result.ok()) return;
+        if (holder_ && holder_->grant.token >= contender->result->token)
+          Note("lock: a token has fallen");
+        if (holder_ && holder_->process.alive() &&
+            holder_->process.starts() == holder_->starts &&
+            holder_->grant.lease.ValidAt(holder_->process.clock().Mono()))
+          Note("lock: it has two holders");
+        ++grants_;
+        holder_ = std::make_shared<Holder>(
+            Holder{process, process.starts(), *contender->result});
+        Hold(holder_, world_.random.Uniform(8));
+      });
+}
+
+// In the end it releases the lock, or falls silent.
+void RecipeClients::Hold(const std::shared_ptr<Holder>& holder,
+                         uint64_t renewals) {
+  Process& process = holder->process;
+  recipes::LockGrant& grant = holder->grant;
+  process.Post(
+      recipes::Lease::Period(lock_.options.ttl), [=, this, &process, &grant] {
+        const MonoTime sent = process.clock().Mono();
+        if (renewals == 0 || !grant.lease.ValidAt(sent)) {
+          if (world_.random.Uniform(4) == 0) return;
+          grant.lease.End();
+          return Execute(process, *lock_.Release(grant.caller, grant.grant, {}),
+                         [](auto&) {});
+        }
+        Execute(process, *lock_.Renew(grant.grant),
+                [=, this, &process, &grant](const Answer& answer) {
+                  if (answer.ok() && answer->As<bool>())
+                    grant.lease.OnRenewed(sent, process.clock().Mono());
+                  Hold(holder, renewals - 1);
+                });
+      });
+}
+
+void RecipeClients::Produce(Process& process) {
+  const std::string id = std::to_string(++numbers_);
+  const PushOptions options{id,
+                            absl::Milliseconds(world_.random.Uniform(2) * 200),
+                            static_cast<int>(world_.random.Uniform(2))};
+  open_.insert(id);
+  Execute(process, **queue_->Push("job", options).command,
+          [this, id](const Answer& answer) {
+            if (answer.ok()) pushed_.insert(id);
+          });
+}
+
+void RecipeClients::Work(Process& process) {
+  const auto popper = std::make_shared<recipes::Popper>(
+      queue_, absl::Milliseconds(200), [this] { return world_.random.Next(); });
+  const MonoTime began = world_.scheduler.now();
+  Run(process, popper, popper->Start(process.clock().Mono()),
+      [=, this, &process] {
+        if (!popper->result.ok()) return;
+        const Job& job = *popper->result;
+        if (done_.contains(job.id) && done_.at(job.id) < began)
+          Note("jobs: one came back after Done");
+        // Some take longer than their lease.
+        process.Post(world_.random.Between({}, absl::Milliseconds(400)),
+                     [this, &process, job] { Finish(process, job); });
+      });
+}
+
+void RecipeClients::Finish(Process& process, const Job& job) {
+  const uint64_t kind = world_.random.Uniform(6);
+  if (kind < 2) {
+    const auto call = kind == 0
+                          ? queue_->GiveBack(job)
+                          : queue_->Retry(job, absl::Milliseconds(50), "no");
+    return Execute(process, **call.command, [](auto&) {});
+  }
+  open_.erase(job.id);
+  Execute(process, **queue_->Done(job).command,
+          [this, job](const Answer& answer) {
+            if (answer.ok() &&
+                !done_.emplace(job.id, world_.scheduler.now()).second)
+              Note("jobs: one was done twice");
+          });
+}
+
+void RecipeClients::Run(Process& process,
+                        const std::shared_ptr<StepMachine>& machine,
+                        const CallStep& step,
+                        const std::function<void()>& ended) {
+  if (step.undo) Execute(process, *step.undo, [](auto&) {});
+  if (step.kind == CallStep::kEnd) return ended();
+  if (step.kind == CallStep::kExecute) {
+    return Execute(
+        process, *step.command, [=, this, &process](const Answer& answer) {
+          Run(process, machine,
+              machine->OnOutcome(answer, process.clock().Mono()), ended);
+        });
+  }
+  // WaitPath checks the wake-ups. Here it is enough to look now and then.
+  process.Post(absl::Milliseconds(20), [=, this, &process] {
+    const MonoTime now = process.clock().Mono();
+    Outcome found;
+    const bool ready =
+        step.kind == CallStep::kPause
+            ? now >= step.until
+            : process.engine()
+                      .Execute(
+                          *step.command, found,
+                          {.mode = engine::TransactionScope::Mode::kPropose})
+                      .ok() &&
+                  !found.tuple.empty();
+    CallStep next = step;
+    next.undo = nullptr;
+    Run(process, machine,
+        ready || now >= step.until ? machine->OnWaited(ready, now) : next,
+        ended);
+  });
+}
+
+// The checks know a write by its bytes, so it gets a number that its rule does not read.
+void RecipeClients::Execute(Process& process, const Command& command,
+                            std::function<void(const Answer&)> done) {
+  if (world_.calm) return;
+  std::string arguments(command.arguments);
+  engine::TupleWriter(arguments).Add(++numbers_);
+  Command numbered = command;
+  numbered.arguments = arguments;
+  sender_.Execute(process, numbered, NameOf(numbered),
+                  [&process, done](const Answer& answer) {
+                    if (process.alive())
+                      process.Post({}, [done, answer] { done(answer); });
+                  });
+}
+
+void RecipeClients::CheckAtEnd(Process& master) {
+  for (const std::string& id : pushed_) {
+    Outcome found;
+    master.engine()
+        .Execute(**queue_->Make(
+                     {.kind = Command::Kind::kRead, .rule = "hash.get"}, id),
+                 found, {.mode = engine::TransactionScope::Mode::kRead})
+        .IgnoreError();
+    if (open_.contains(id) && !found.As<bool>())
+      Note("jobs: one was pushed, and is lost");
+    if (done_.contains(id) && found.As<bool>())
+      Note("jobs: one is back after Done");
+  }
+  if (!world_.checks.HasExcusedAny()) world_.checks.Fail(wrong_);
+}
+
+}  // namespace vigil::simulation

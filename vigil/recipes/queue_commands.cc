@@ -1,0 +1,129 @@
+#include "vigil/recipes/queue_commands.h"
+
+#include <algorithm>
+
+namespace vigil::recipes {
+namespace {
+
+absl::Status CheckFinite(const char* name, absl::Duration delay) {
+  if (delay != absl::InfiniteDuration()) return absl::OkStatus();
+  return InvalidOption(name, "infinite", "a finite one");
+}
+
+absl::Status Validate(const QueueOptions& options) {
+  if (options.lease < absl::Milliseconds(1) || options.lease > absl::Hours(24))
+    return InvalidOption("lease", absl::FormatDuration(options.lease),
+                         "1ms to 24h");
+  if (options.attempts_max < 1)
+    return InvalidOption("attempts_max", std::to_string(options.attempts_max),
+                         "1 or more");
+  if (std::min(options.backoff, options.backoff_max) < absl::ZeroDuration())
+    return InvalidOption("backoff or backoff_max", "negative", "0 or more");
+  if (options.timeout <= absl::ZeroDuration())
+    return InvalidOption("timeout", absl::FormatDuration(options.timeout),
+                         "more than 0");
+  return CheckFinite("backoff or backoff_max",
+                     std::max(options.backoff, options.backoff_max));
+}
+
+// For a rule whose result is whether it was applied.
+auto OrElse(absl::StatusCode code, const char* message) {
+  return [=](const Outcome& outcome) -> absl::StatusOr<Receipt> {
+    if (!outcome.As<bool>()) return absl::Status(code, message);
+    return outcome.receipt;
+  };
+}
+
+}  // namespace
+
+QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given)
+    : name(queue),
+      key(internal::kQueuePrefix + name),
+      options(given),
+      valid(Validate(given)) {}
+
+OneCall<Receipt> QueueCommands::Push(std::string_view data,
+                                     const PushOptions& push) const {
+  absl::Status s = CheckFinite("delay", push.delay);
+  // Or a client could not push it in a transaction.
+  if (data.size() > Queue::kJobBytesMax)
+    s = InvalidOption("the size of the job", std::to_string(data.size()),
+                      "up to 256 KiB");
+  if (push.id.size() > 256)
+    s = InvalidOption("id", "too long", "up to 256 bytes");
+  if (push.priority < -100 || push.priority > 100)
+    s = InvalidOption("priority", std::to_string(push.priority), "-100 to 100");
+  if (!s.ok()) return {s, nullptr};
+  return {Make({.rule = "queue.push", .value = data}, push.id, push.priority,
+               push.delay),
+          OrElse(absl::StatusCode::kAlreadyExists,
+                 "the queue has a job with this id; nothing was applied")};
+}
+
+OneCall<Receipt> QueueCommands::Retry(const Job& job, absl::Duration delay,
+                                      std::string_view error) const {
+  if (absl::Status s = CheckFinite("delay", delay); !s.ok())
+    return {s, nullptr};
+  return End("queue.retry", job, error.substr(0, 1024), delay);
+}
+
+OneCall<Receipt> QueueCommands::Extend(const Job& job) const {
+  return {End("queue.extend", job, options.lease).command,
+          OrElse(absl::StatusCode::kNotFound,
+                 "the job is done, or was queued again")};
+}
+
+CallStep Popper::Step(CallStep::Kind kind) const {
+  const QueueOptions& options = queue_->options;
+  return {kind,
+          *queue_->Make({.rule = "queue.pop"}, token_, options.lease,
+                        options.attempts_max),
+          since_ + wait_, since_};
+}
+
+CallStep Popper::Start(MonoTime now) {
+  since_ = sent = now;
+  return Step(wait_ <= absl::ZeroDuration() || queue_->busy ? CallStep::kExecute
+                                                            : CallStep::kAwait);
+}
+
+CallStep Popper::OnWaited(bool ready, MonoTime now) {
+  sent = now;
+  if (ready) return Step(CallStep::kExecute);
+  counting_ = true;
+  const SharedCommand status = *queue_->Make({.rule = "queue.status"});
+  Command unconfirmed = *status;
+  unconfirmed.ack = Ack::kMemory;
+  return {CallStep::kExecute, CopyCommand(unconfirmed)};
+}
+
+CallStep Popper::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
+  if (std::exchange(counting_, false)) {
+    if (!outcome.ok()) return Abort(outcome.status());
+    return outcome->As<QueueStatus>().ready > 0 ? OnWaited(true, now)
+                                                : CallStep{};
+  }
+  const bool has_time = now < since_ + wait_;
+  queue_->busy = outcome.ok() && !outcome->tuple.empty();
+  if (outcome.ok() && outcome->tuple.empty())
+    return has_time ? Step(CallStep::kAwait) : CallStep{};
+  if (outcome.ok()) {
+    result = outcome->As<Job>();
+    result->token = token_;
+    return {};
+  }
+  const absl::Status& error = outcome.status();
+  CallStep next =
+      IsTransient(error) && has_time
+          ? CallStep{.kind = CallStep::kPause,
+                     .until = std::min(now + kBackOff, since_ + wait_)}
+          : Abort(error);
+  if (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error)) {
+    next.undo =
+        *queue_->Make({.rule = "queue.give_back", .timeout = kUndoTimeout},
+                      std::string_view(), std::exchange(token_, random_()));
+  }
+  return next;
+}
+
+}  // namespace vigil::recipes

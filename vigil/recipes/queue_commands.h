@@ -1,0 +1,91 @@
+// QueueCommands: the commands of engine/types/recipes/queue.cc, for one queue. Popper: one call
+// of Queue::Pop.
+//
+// Pure.
+#ifndef VIGIL_RECIPES_QUEUE_COMMANDS_H_
+#define VIGIL_RECIPES_QUEUE_COMMANDS_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "vigil/recipes/calls.h"
+#include "vigil/recipes/queue.h"
+
+namespace vigil::recipes {
+
+struct QueueCommands {
+  QueueCommands(std::string_view queue, const QueueOptions& given);
+
+  // REQUIRES: `push` has an id.
+  OneCall<Receipt> Push(std::string_view data, const PushOptions& push) const;
+  OneCall<Receipt> Done(const Job& job) const { return End("queue.done", job); }
+  OneCall<Receipt> Retry(const Job& job, absl::Duration delay,
+                         std::string_view error) const;
+  OneCall<Receipt> GiveBack(const Job& job) const {
+    return End("queue.give_back", job);
+  }
+  OneCall<Receipt> Extend(const Job& job) const;
+
+  // Fills in the key and the Ack, and the time-out unless `command` has one. An error is that of the options.
+  absl::StatusOr<SharedCommand> Make(Command command,
+                                     const auto&... arguments) const {
+    if (!valid.ok()) return valid;
+    command.key = {key, kProtectedDatabase};
+    command.ack = options.ack;
+    if (command.timeout == absl::ZeroDuration())
+      command.timeout = options.timeout;
+    return CopyCommand(internal::Request(command, arguments...).command());
+  }
+  OneCall<Receipt> End(internal::RuleId rule, const Job& job,
+                       const auto&... more) const {
+    return {Make({.rule = rule}, job.id, job.token, more...),
+            &Outcome::As<Receipt>};
+  }
+
+  const std::string name;
+  const std::string key;
+  const QueueOptions options;
+  absl::Status valid;
+  // A hint: the last pop has found a job, so the next one need not look first.
+  mutable std::atomic<bool> busy{false};
+};
+
+// A pop that finds nothing costs a record. So while it may wait, it pops only when a dry run on
+// its node has found a job. That node may lag, or be cut off. So in the end it has the master count
+// the jobs, which costs no record.
+class Popper final : public StepMachine {
+ public:
+  // REQUIRES: the options are valid. `random` as for a Contender.
+  Popper(std::shared_ptr<const QueueCommands> queue, absl::Duration wait,
+         std::function<uint64_t()> random)
+      : queue_(std::move(queue)), wait_(wait), random_(std::move(random)) {}
+
+  CallStep Start(MonoTime now) override;
+  CallStep OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) override;
+  CallStep OnWaited(bool ready, MonoTime now) override;
+  CallStep Abort(absl::Status why) override {
+    return result = std::move(why), CallStep{};
+  }
+
+  absl::StatusOr<Job> result = absl::NotFoundError("no job is ready");
+  MonoTime sent;  // the last pop
+
+ private:
+  CallStep Step(CallStep::Kind kind) const;
+
+  const std::shared_ptr<const QueueCommands> queue_;
+  const absl::Duration wait_;
+  const std::function<uint64_t()> random_;
+  MonoTime since_;
+  bool counting_ = false;
+  uint64_t token_ = random_();
+};
+
+}  // namespace vigil::recipes
+
+#endif  // VIGIL_RECIPES_QUEUE_COMMANDS_H_
