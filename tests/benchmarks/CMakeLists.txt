@@ -44,7 +44,7 @@ vigil_program(engine_benchmark SOURCES rows/engine_*.cc LINK vigil_benchmark)
 
 vigil_program(replication_benchmark
   SOURCES rows/replication_*.cc member_process.cc replicated.cc peers/grpc_echo.cc
-  LINK vigil_benchmark vigil_proto gRPC::grpc++)
+  LINK vigil_benchmark vigil_recipes vigil_proto gRPC::grpc++)
 vigil_program(benchmark_member SOURCES member_main.cc member_writer.cc LINK vigil_benchmark)
 add_dependencies(replication_benchmark benchmark_member)
 

@@ -52,6 +52,7 @@ struct Redis::Impl {
   Context context;
 
   ~Impl() {
+    if (server == nullptr) return;
     server->Terminate();
     server->Reap();
   }
@@ -85,9 +86,15 @@ absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
   if (!server.ok()) return server.status();
   auto impl = std::make_unique<Impl>();
   impl->server = *std::move(server);
-  absl::StatusOr<Context> context = Connect(socket, *impl->server);
+  absl::StatusOr<Context> context = bench::Connect(socket, *impl->server);
   if (!context.ok()) return context.status();
   impl->context = *std::move(context);
+  return std::unique_ptr<Redis>(new Redis(std::move(impl)));
+}
+
+std::unique_ptr<Redis> Redis::Connect(int port) const {
+  auto impl = std::make_unique<Impl>();
+  impl->context.reset(redisConnect("127.0.0.1", port));
   return std::unique_ptr<Redis>(new Redis(std::move(impl)));
 }
 

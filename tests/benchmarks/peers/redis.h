@@ -30,6 +30,8 @@ class Redis {
   ~Redis();
 
   pid_t pid() const;
+  // One more connection, to its TCP `port`. It must end before the server does.
+  std::unique_ptr<Redis> Connect(int port) const;
 
   std::optional<std::string> Get(std::string_view key);
 

@@ -18,6 +18,7 @@ std::vector<bool> Redis::GetMany(const std::vector<std::string_view>&) {
 }
 void Redis::SetMany(const std::vector<std::string_view>&, std::string_view) {}
 std::string Redis::Command(const std::vector<std::string>&) { return {}; }
+std::unique_ptr<Redis> Redis::Connect(int) const { return nullptr; }
 pid_t Redis::pid() const { return 0; }
 void Redis::RunLines(std::string_view) {}
 void Redis::AwaitLink() {}

@@ -1,0 +1,149 @@
+// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1.
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/benchmarks/harness/alternating.h"
+#include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/stopwatch.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/replicated.h"
+#include "tests/benchmarks/rows/replication_rows.h"
+
+namespace vigil::bench {
+namespace {
+
+constexpr char kJobsRow[] = "recipe_jobs";
+constexpr char kLocksRow[] = "recipe_locks";
+constexpr int kUsers = 16;
+
+// In thousands a second. Each thread calls round(its number, a name of this round).
+double RoundsRate(int seconds,
+                  const std::function<void(int, const std::string&)>& round) {
+  std::atomic<uint64_t> rounds{0};
+  std::vector<std::jthread> threads;
+  const Stopwatch watch;
+  for (int user = 0; user < kUsers; ++user) {
+    threads.emplace_back([&, user] {
+      while (watch.seconds() < seconds) round(user, absl::StrCat(++rounds));
+    });
+  }
+  threads.clear();
+  return static_cast<double>(rounds) / watch.seconds() / 1e3;
+}
+
+// A master with two replicas and append-only files, and a connection for each user.
+class ScriptedRedis {
+ public:
+  explicit ScriptedRedis(const std::string& parent) {
+    const std::string port = absl::StrCat(Must(process::FreePorts(1))[0]);
+    for (int i = 0; i < 3; ++i) {
+      const std::string dir =
+          dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
+      std::vector<std::string> words = {
+          "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay",
+          "0"};
+      words.insert(words.end(), {i == 0 ? "--port" : "--replicaof",
+                                 i == 0 ? port : "127.0.0.1 " + port});
+      servers_.push_back(Must(Redis::Start(dir, words)));
+      if (i > 0) servers_.back()->AwaitLink();
+    }
+    for (int user = 0; user < kUsers; ++user)
+      users_.push_back(servers_[0]->Connect(std::stoi(port)));
+  }
+
+  std::string Load(const std::string& script) {
+    return servers_[0]->Command({"SCRIPT", "LOAD", script});
+  }
+  // The script and its WAIT share a round trip.
+  void Run(int user, const std::string& script, const std::string& arguments) {
+    users_[user]->RunLines(
+        absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
+  }
+
+ private:
+  std::vector<std::unique_ptr<TempDir>> dirs_;
+  std::vector<std::unique_ptr<Redis>> servers_;
+  std::vector<std::unique_ptr<Redis>> users_;
+};
+
+void Recipes(const Settings& settings, Report& report) {
+  Replicated group(2, settings.dir, /*on_disk=*/true);
+  Node& replica = group.master();
+  Must(replica.admin().Failover(group.replica(0).options().name()));
+  ScriptedRedis redis(settings.dir);
+  const auto add = [&](const char* row, auto ours, auto peer) {
+    if (!report.Wanted(row)) return;
+    const int seconds = settings.Choose(2, 1);
+    const Medians rates = Alternate(
+        settings.Choose(3, 1), [&] { return RoundsRate(seconds, ours); },
+        [&] { return RoundsRate(seconds, peer); });
+    report.Add(row, {.ours = rates.ours, .peer = rates.peer});
+  };
+
+  const std::string data(100, 'j');
+  const Queue queue(replica, "q");
+  const std::string push = redis.Load(
+      "redis.call('hset', 'jobs', ARGV[1], ARGV[2]) redis.call('rpush', "
+      "'ready', ARGV[1])");
+  const std::string pop = redis.Load(
+      "local id = redis.call('lpop', 'ready') redis.call('hset', 'attempts', "
+      "ARGV[1], id) "
+      "redis.call('zadd', 'leases', redis.call('time')[1] + 30, id) return "
+      "redis.call('hget', 'jobs', id)");
+  const std::string done = redis.Load(
+      "local id = redis.call('hget', 'attempts', ARGV[1]) redis.call('hdel', "
+      "'attempts', ARGV[1]) "
+      "redis.call('zrem', 'leases', id) redis.call('hdel', 'jobs', id)");
+  add(
+      kJobsRow,
+      [&](int, const std::string&) {
+        Must(queue.Push(data));
+        Must(queue.Done(Must(queue.Pop(absl::Minutes(1)))));
+      },
+      [&](int user, const std::string& name) {
+        redis.Run(user, push, name + " " + data);
+        for (const std::string& script : {pop, done})
+          redis.Run(user, script, name);
+      });
+
+  const std::string lock = redis.Load(
+      "if redis.call('set', ARGV[1], ARGV[2], 'nx', 'px', 10000) then return "
+      "redis.call('incr', 'tokens') end");
+  const std::string unlock = redis.Load(
+      "if redis.call('get', ARGV[1]) == ARGV[2] then redis.call('del', "
+      "ARGV[1]) end");
+  add(
+      kLocksRow,
+      [&](int user, const std::string&) {
+        Must(Must(Lock(replica, absl::StrCat(user)).Acquire()).Release());
+      },
+      [&](int user, const std::string& name) {
+        for (const std::string& script : {lock, unlock})
+          redis.Run(user, script, absl::StrCat(user, " ", name));
+      });
+}
+
+}  // namespace
+
+std::vector<Measurement> RecipeRows() {
+  const auto row = [](const char* name, const char* unit,
+                      const std::string& what) {
+    return RowSpec{
+        name,
+        unit,
+        what +
+            ", 16 threads on a replica of three, kQuorum; peer: Lua and WAIT 1",
+        {Bound::kRatioAtLeast, 1}};
+  };
+  return {{.rows = {row(kJobsRow, "k jobs/s", "Push, Pop and Done"),
+                    row(kLocksRow, "k locks/s",
+                        "Acquire and Release, a lock each")},
+           .measure = Recipes}};
+}
+
+}  // namespace vigil::bench
