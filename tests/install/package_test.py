@@ -69,7 +69,7 @@ class PackageTest(programs.ProgramTest):
         api = "".join(re.sub("//.*", "", path.read_text()) for path in exported)
         defined = set(re.findall(r"(?:class|struct) (?:\[\[\w+\]\] )?(\w+)[^;{]*\{", api))
         defined |= set(re.findall(r"(\w+)\(", api)) | {"operator"}
-        defined |= set(re.findall(r"(k[A-Z]\w+) =", api))  # inline constants
+        defined |= set(re.findall(r"(k[A-Z]\w+)(?:\[\])? =", api))  # inline constants
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", "--just-symbols", library)
         self.assertIn("vigil::Node::Open", symbols)
         # The exception: engine/rocksdb/files/timer_at_exit.cc.
