@@ -33,8 +33,8 @@
 //
 // All changes and messages together may be as large as a batch
 // (WriteCommands::Write). The memory that a transaction holds, for those and for
-// what it has read, may be 256 MiB or Options::max_memory, whichever is less, but
-// always four such batches. Beyond either limit it fails with Reason::kTooLarge.
+// what it has read, may be 1 GiB or Options::max_memory, whichever is less, but
+// always four of the longest values. Beyond either limit it fails with Reason::kTooLarge.
 //
 // A key that was not declared is not found and cannot be written, and the whole
 // transaction fails with kInvalidArgument. So it does without

@@ -193,9 +193,9 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kAborted   a condition does not hold; nothing was applied
   //   kNotFound  the key of a Rename does not exist; nothing was applied
   //   others     as for all writes, and for the operations in the batch
-  // All changes together may take 2 * key_bytes_max + value_bytes_max bytes;
-  // more is kInvalidArgument. On a replica the forwarded message is limited,
-  // too, to about as many bytes of keys and values.
+  // All changes together are one record of the log. It may have 32 times value_bytes_max,
+  // but 512 MiB at most, and no more than max_memory unless that is below four such values.
+  // More is kInvalidArgument with Reason::kTooLarge.
   virtual absl::StatusOr<BatchResult> Write(const Batch& batch,
                                             const WriteOptions& options = {}) {
     return ExecuteAs<BatchResult>(batch.RequestWith(options));

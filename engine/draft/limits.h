@@ -2,6 +2,7 @@
 #ifndef VIGIL_ENGINE_DRAFT_LIMITS_H_
 #define VIGIL_ENGINE_DRAFT_LIMITS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -14,19 +15,24 @@
 
 namespace vigil::engine {
 
-// The members are those of EngineOptions. All errors are kInvalidArgument.
+// The largest size of a record's effects: 32 of the longest values, but 512 MiB at most.
+constexpr size_t RecordBytesMax(size_t key_bytes_max, size_t value_bytes_max) {
+  return 32 * std::min<size_t>(value_bytes_max, 16 << 20) + 2 * key_bytes_max +
+         64;
+}
+
+// The first members are those of EngineOptions. All errors are kInvalidArgument.
 struct WriteLimits {
-  size_t key_bytes_max = SIZE_MAX;
-  size_t value_bytes_max = SIZE_MAX;
+  size_t key_bytes_max = 64 << 10;
+  size_t value_bytes_max = 16 << 20;
   size_t patch_above_bytes = SIZE_MAX;
   size_t page_bytes_max = 0;
   int databases = kDatabasesMax;
 
-  // The largest size of a record's effects. Every key and value that is accepted
-  // can also be renamed: that takes both names, the value, and their encoding.
-  size_t batch_bytes_max() const {
-    return 2 * key_bytes_max + value_bytes_max + 64;
-  }
+  // Every key and value that is accepted can also be renamed: that takes both names, the
+  // value, and their encoding. An element of a collection may be as large.
+  size_t entry_bytes_max = 2 * key_bytes_max + value_bytes_max + 64;
+  size_t record_bytes_max = RecordBytesMax(key_bytes_max, value_bytes_max);
 
   absl::Status CheckKey(std::string_view key) const {
     if (key.size() <= key_bytes_max) return absl::OkStatus();
@@ -36,10 +42,9 @@ struct WriteLimits {
     if (bytes <= value_bytes_max) return absl::OkStatus();
     return TooLarge("value", bytes, value_bytes_max, "value_bytes_max is");
   }
-  // Every link and buffer is made for batches up to this size.
-  absl::Status CheckBatch(size_t bytes) const {
-    if (bytes <= batch_bytes_max()) return absl::OkStatus();
-    return TooLarge("batch", bytes, batch_bytes_max(), "allowed:");
+  absl::Status CheckElement(size_t bytes) const {
+    if (bytes <= entry_bytes_max) return absl::OkStatus();
+    return TooLarge("element", bytes, value_bytes_max, "value_bytes_max is");
   }
 
  private:

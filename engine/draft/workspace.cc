@@ -26,6 +26,9 @@ void Workspace::SwapDatabases(int a, int b) {
 
 // --- Limits
 
+// Four of the longest values that can be allowed.
+constexpr size_t kResultBytesMax = 256 << 20;
+
 void Workspace::FailAsUndeclared(std::string_view key) {
   constexpr size_t kShownBytesMax = 64;
   status_.Update(absl::InvalidArgumentError(absl::StrCat(
@@ -52,23 +55,34 @@ bool Workspace::RequireAllKeys() {
   return status_.ok();
 }
 
-// A few bytes of commands can ask for gigabytes, so this cannot wait for the
-// size of the record. Twice that, because later ones may shrink values.
-absl::Status Workspace::CheckRecordSize() const {
-  const size_t bytes = draft_.logged_bytes();
-  if (bytes <= 2 * limits().batch_bytes_max()) return absl::OkStatus();
-  return TooLargeError(
-      absl::StrCat("the batch has ", bytes,
-                   " bytes so far; allowed: ", limits().batch_bytes_max()));
+// However small max_memory is, there is room to write and read the largest values.
+size_t Workspace::WithinMaxMemory(size_t bytes) const {
+  if (context_.max_memory == 0) return bytes;
+  return std::min(bytes,
+                  std::max(context_.max_memory, 4 * limits().entry_bytes_max));
 }
 
-// A small max_memory must still leave room to write and read the largest values.
+size_t Workspace::RecordBytesMax() const {
+  return WithinMaxMemory(limits().record_bytes_max);
+}
+
+absl::Status Workspace::CheckRecordSize(size_t bytes) const {
+  if (bytes <= limits().entry_bytes_max || bytes <= RecordBytesMax())
+    return absl::OkStatus();
+  return TooLargeError(absl::StrCat(
+      "the write changes at least ", bytes, " bytes; allowed",
+      RecordBytesMax() < limits().record_bytes_max ? " by max_memory: " : ": ",
+      RecordBytesMax(), ". Nothing was applied; split it"));
+}
+
+// Short keys take much more memory than record.
 size_t Workspace::HeldBytesMax() const {
-  // Enough for the largest record, also if it consists of a million short keys.
-  constexpr size_t kBytesMax = 256 << 20;
-  const size_t memory = context_.max_memory;
-  return std::max(memory == 0 ? kBytesMax : std::min(memory, kBytesMax),
-                  4 * limits().batch_bytes_max());
+  return WithinMaxMemory(
+      std::max(kResultBytesMax, 2 * limits().record_bytes_max));
+}
+
+size_t Workspace::ResultBytesMax() const {
+  return WithinMaxMemory(kResultBytesMax);
 }
 
 bool Workspace::Hold(size_t bytes) {

@@ -113,17 +113,22 @@ class Workspace {
   static absl::Status ReadOnlyError();
   // Fails the transaction, unless whole databases are in its scope.
   bool RequireAllKeys();
-  // kInvalidArgument: the draft is already far too large for a record.
-  absl::Status CheckRecordSize() const;
+  // Of its record: that of limits(), within max_memory.
+  size_t RecordBytesMax() const;
+  // kInvalidArgument: a record cannot have so many bytes.
+  absl::Status CheckRecordSize(size_t bytes) const;
+  absl::Status CheckRecordSize() const {
+    return CheckRecordSize(draft_.logged_bytes());
+  }
   // After a write: fails the transaction if it has become too large.
   void CheckSize() {
-    if (draft_.held_bytes() + other_bytes_ <= limits().batch_bytes_max())
-      return;
+    if (draft_.held_bytes() + other_bytes_ <= limits().entry_bytes_max) return;
     status_.Update(CheckRecordSize());
     Hold(0);
   }
   // Of its effects, the copies that Get has returned, and its proposal.
   size_t HeldBytesMax() const;
+  size_t ResultBytesMax() const;  // of one operation
 
   // --- What its commands have done.
   bool proposes() const {
@@ -151,6 +156,7 @@ class Workspace {
   }
 
  protected:
+  size_t WithinMaxMemory(size_t bytes) const;
   using Key = std::pair<uint8_t, std::string>;  // with the physical database
   // About what an entry of a std::map takes, besides the bytes of its strings.
   static constexpr size_t kMapEntryBytes = 112;

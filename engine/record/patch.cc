@@ -9,7 +9,7 @@
 namespace vigil::engine {
 namespace {
 
-// The highest value_bytes_max, which leaves a record room for the key.
+// No write makes a longer value or page.
 constexpr size_t kPatchedBytesMax = kRecordBytesMax / 2;
 
 // A difference ends where so many bytes are equal. Compilers compare them without a call.

@@ -56,7 +56,7 @@ enum class Cause : uint8_t { kCommand = 0, kExpired = 1, kEvicted = 2 };
 
 // No record is larger. So a larger size means damage, not a record that
 // is incomplete.
-inline constexpr size_t kRecordBytesMax = size_t{128} << 20;
+inline constexpr size_t kRecordBytesMax = size_t{1} << 30;
 
 // A decoded record; the views point into the encoded bytes.
 struct RecordView {

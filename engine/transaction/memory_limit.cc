@@ -66,7 +66,6 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
 }
 
 absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
-  ++refused_;
   return WithReason(
       Reason::kOutOfMemory,
       absl::ResourceExhaustedError(absl::StrCat(

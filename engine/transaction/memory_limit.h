@@ -73,6 +73,8 @@ class MemoryLimit {
   // kResourceExhausted: that cannot free enough; then nothing is evicted.
   absl::Status EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys,
                         MonoTime deadline);
+  // For the status: a write ends with that error.
+  void CountRefusal() { ++refused_; }
   // Frees some memory of one shard. False: there was nothing to evict.
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
 

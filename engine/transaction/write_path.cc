@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/container/flat_hash_set.h"
 #include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
@@ -54,6 +55,19 @@ constexpr int kRoundsMin = 16;
   return absl::AbortedError("the databases were swapped meanwhile");
 }
 
+// Not one that it replaces or takes from: the write would then answer as if that were empty.
+bool GrowsCollection(Draft& draft, const Draft::Change& change) {
+  const Cell* const cell = change.stored.cell;
+  if (cell == nullptr || cell->type() == ValueType::kString ||
+      change.effect.value_type != cell->type())
+    return false;
+  const Head before = Head::Decode(cell->value());
+  const Head after = Head::Decode(
+      draft.Read({change.effect.database, change.effect.key, change.stored})
+          .value);
+  return after.id == before.id && after.page_bytes > before.page_bytes;
+}
+
 }  // namespace
 
 struct WritePath::Write {
@@ -61,8 +75,12 @@ struct WritePath::Write {
   struct Lack {
     bool adds = false;  // as for Log::Admit
     MemoryNeed need = {};
-    std::vector<std::pair<uint8_t, std::string>> keys =
-        {};  // by logical database
+    struct Key {
+      uint8_t database;  // logical
+      std::string name;
+      bool grows;  // a collection that stays, and gets larger
+    };
+    std::vector<Key> keys = {};  // that it changes
     // Its record, if that has a large value. The first use of much memory takes the system
     // long, so the copies are made while no shard is locked.
     std::optional<RecordView> large = {};
@@ -241,7 +259,7 @@ void WritePath::Commit(Workspace& workspace, Write& write) {
     draft.Encode();
     const bool keeps =
         dedup != nullptr && dedup->outcome && dedup->outcome->popped;
-    write.verdict = limits_.CheckBatch(
+    write.verdict = workspace.CheckRecordSize(
         draft.record().size() + (keeps ? dedup->outcome->tuple.size() : 0));
   }
   if (!write.verdict.ok()) draft.Clear();
@@ -297,8 +315,10 @@ void WritePath::Commit(Workspace& workspace, Write& write) {
   const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
   for (const Draft::Change& change : draft.changes()) {
     if (!IsHidden(change.effect.database))
-      write.lack->keys.emplace_back(numbers.Logical(change.effect.database),
-                                    change.effect.key);
+      write.lack->keys.push_back(
+          {static_cast<uint8_t>(numbers.Logical(change.effect.database)),
+           std::string(change.effect.key),
+           GrowsCollection(workspace.draft(), change)});
   }
   return true;
 }
@@ -309,14 +329,25 @@ absl::Status WritePath::Provide(Write& write, absl::Span<const KeyName> keys,
   if (absl::Status s = memory_.Admit(deadline.at(), lack->adds); !s.ok())
     return s;
   std::vector<KeyName> exempt(keys.begin(), keys.end());
-  for (const auto& [database, name] : lack->keys)
-    exempt.push_back({name, database});
+  absl::flat_hash_set<std::pair<int, std::string_view>> collections;
+  for (const Write::Lack::Key& key : lack->keys) {
+    exempt.push_back({key.name, key.database});
+    if (key.grows) collections.emplace(key.database, key.name);
+  }
   // First, so that the copies can use the memory of the keys that it evicts.
-  if (absl::Status s = memory_.EvictFor(lack->need, exempt, deadline.at());
-      !s.ok())
-    return s;
+  absl::Status freed = memory_.EvictFor(lack->need, exempt, deadline.at());
+  // A collection that has grown to fill the store is evicted like any key, and the next
+  // attempt finds it missing. Otherwise it would refuse elements for ever.
+  if (ReasonIn(freed) == Reason::kOutOfMemory && !collections.empty()) {
+    std::erase_if(exempt, [&](const KeyName& key) {
+      return collections.contains({key.database, key.name});
+    });
+    freed = memory_.EvictFor(lack->need, exempt, deadline.at());
+  }
+  if (ReasonIn(freed) == Reason::kOutOfMemory) memory_.CountRefusal();
+  if (!freed.ok()) return freed;
   if (std::optional<RecordView>& large = lack->large) {
-    large->key = lack->keys[0].second;
+    large->key = lack->keys[0].name;
     write.copies = std::make_unique<Write::Copies>(Write::Copies{
         large->value.data(),
         LogRing::IsLarge(*large) ? log_.Draft(*large) : LogRing::Draft(),

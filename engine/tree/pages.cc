@@ -107,11 +107,8 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
 }
 
 [[gnu::noinline]] uint64_t Pages::Add(std::string_view bytes) {
-  // No page is so empty for long, so these are far beyond a record.
-  if (++added_ * (page_bytes_max() / 8) > run_.limits().batch_bytes_max()) {
-    Fail(TooLargeError(
-        "the new elements do not fit into a batch; nothing was applied"));
-  }
+  // A few bytes of a command can ask for gigabytes.
+  run_.workspace().CheckSize();
   if (ok()) {
     Id();
     Write(Find(head.next_page), bytes);

@@ -65,6 +65,12 @@ class Pages {
   // False: what was read is not to be trusted, and changes are ignored.
   bool ok() const { return run_.ok(); }
   void Fail(const absl::Status& why) { run_.Fail(why); }
+  // Fails if an element cannot have so many bytes.
+  bool Admits(size_t bytes) {
+    if (bytes <= run_.limits().entry_bytes_max) return true;
+    Fail(run_.limits().CheckElement(bytes));
+    return false;
+  }
   void FailAsDamaged();
 
  private:
@@ -86,7 +92,6 @@ class Pages {
   const char* const stored_;
   bool changed_ = false;
   uint64_t patched_ = 0;  // that leaf
-  size_t added_ = 0;      // pages
   // Of the head, once they have changed.
   std::array<SmallBuffer<512>, 2> leaves_;
 };

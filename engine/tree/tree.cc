@@ -248,6 +248,7 @@ bool Tree::Overwrite(const Position& at, std::string_view value) {
   if (!at.found() && size() >= kElementsMax)
     return pages_.Fail(absl::OutOfRangeError(
         "a collection holds at most 4294967295 elements"));
+  if (!pages_.Admits(key.size() + value.size())) return;
   LeafEntry entry{key, value};
   if (value.size() > pages_.page_bytes_max() / 4)
     entry = {key, {}, pages_.Add(std::string(1, kOverflowPage).append(value))};

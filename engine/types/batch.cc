@@ -9,15 +9,16 @@ namespace vigil::engine {
 namespace {
 
 // A batch holds up the readers of its shards while it is decided, and each of its
-// commands may copy a whole value. This much takes about a tenth of a second,
-// and allows for four times the largest record.
+// commands may copy a whole value. So much beyond what it logs takes about a tenth of a
+// second.
 constexpr size_t kCopiedBytesMax = 256 << 20;
 
-absl::Status CheckCopied(size_t bytes) {
-  if (bytes <= kCopiedBytesMax) return absl::OkStatus();
+absl::Status CheckCopied(size_t bytes, size_t logged) {
+  const size_t allowed = kCopiedBytesMax + 4 * logged;
+  if (bytes <= allowed) return absl::OkStatus();
   return TooLargeError(absl::StrCat(
       "the batch has copied ", bytes, " bytes of values so far; allowed: ",
-      kCopiedBytesMax, ". Nothing was applied; split the batch"));
+      allowed, ". Nothing was applied; split the batch"));
 }
 
 // All of its commands or none. A proposal has the time at which it was made; its maker has
@@ -39,7 +40,8 @@ void RunBatch(Invocation& op) {
     absl::Status ran =
         op.RunNested(commands.Read<internal::Command>(), outcome);
     ran.Update(op.workspace().CheckRecordSize());
-    ran.Update(CheckCopied(op.draft().copied_bytes() - copied));
+    ran.Update(CheckCopied(op.draft().copied_bytes() - copied,
+                           op.draft().logged_bytes()));
     if (!ran.ok()) {
       const auto why = absl::StrCat("operation ", nth, ": ", ran.message());
       return op.Fail(WithReason(ReasonIn(ran), absl::Status(ran.code(), why)));

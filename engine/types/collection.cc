@@ -17,13 +17,17 @@ void Collection::CopyFrom(Collection& source) {
 }
 
 void Collection::Report(const ElementEffect& change) {
+  if (!pages_.ok()) return;  // the element may be refused for its size
   if (reports_ == Reports::kNone && !existed_)
     TellOnly(ElementChange::Kind::kCreated);
   if (reports_ == Reports::kOneForAll) return;
   Tell(change);
   reports_ = Reports::kEach;
   reported_ = true;
-  if (3 * run_.draft().report_bytes() < run_.limits().batch_bytes_max()) return;
+  const size_t bytes = 3 * run_.draft().report_bytes();
+  if (bytes < run_.limits().entry_bytes_max ||
+      bytes < run_.workspace().RecordBytesMax())
+    return;
   DropReports();
   reports_ = Reports::kOneForAll;
 }

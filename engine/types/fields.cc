@@ -81,7 +81,7 @@ void Fields::DeleteSomeExpired() {
   constexpr size_t kPagesPerField = 9;
   constexpr size_t kTurnBytesMax = 1 << 20;  // about 60 fields
   const WriteLimits& limits = op_.limits();
-  const size_t bytes_max = std::min(kTurnBytesMax, limits.batch_bytes_max());
+  const size_t bytes_max = std::min(kTurnBytesMax, limits.entry_bytes_max);
   for (size_t bytes = 0;;) {
     const std::string_view first = expiries_.At(0).key;
     if (!IsPast(TimeOfDeadline(first))) return;

@@ -20,10 +20,10 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
   outcome.tuple.clear();
   outcome.popped = false;
   const bool writes = call.rule->has(Rule::kWrites);
-  // The result of a write may have to be sent, and stored, as one message.
+  // The result of a write may have to be stored in its record.
   Invocation op(
       call, workspace, timer, outcome,
-      writes ? workspace.limits().batch_bytes_max() : workspace.HeldBytesMax(),
+      writes ? workspace.limits().record_bytes_max : workspace.ResultBytesMax(),
       nested);
   if (writes && workspace.read_only()) return workspace.ReadOnlyError();
   if (workspace.status().ok()) writes ? op.RunAndSave() : op.RunRule();

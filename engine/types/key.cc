@@ -65,12 +65,9 @@ void CopyString(Invocation& op, const KeyState& source, bool moves) {
 
 // Pages belong to a database, so a move copies them, too.
 void CopyCollection(Invocation& op, const KeyState& source, bool moves) {
-  const uint64_t bytes = Head::Decode(source.value).page_bytes;
-  if (bytes > op.limits().batch_bytes_max()) {
-    return op.Fail(TooLargeError(absl::StrCat(
-        "the collection has ", bytes, " bytes; one write may copy ",
-        op.limits().batch_bytes_max(), ". Nothing was applied")));
-  }
+  op.Fail(
+      op.workspace().CheckRecordSize(Head::Decode(source.value).page_bytes));
+  if (!op.ok()) return;
   op.Replace(source.type, op.key(1)).CopyFrom(*op.Open(source.type));
   if (moves) op.Replace(source.type, op.key(0));
 }

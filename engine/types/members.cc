@@ -11,7 +11,7 @@ MemberScan::MemberScan(Invocation& op) : op_(op), cursor_(op.in.Unsigned()) {
   if (pattern.size() > op.limits().key_bytes_max) {
     op.Fail(TooLargeError("the pattern is longer than key_bytes_max"));
   } else if (pattern != "*") {
-    glob_.emplace(pattern, op.limits().batch_bytes_max());
+    glob_.emplace(pattern, op.limits().entry_bytes_max);
   }
 }
 

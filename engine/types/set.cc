@@ -183,14 +183,10 @@ void SetList(Invocation& op) {
 template <SetOperator combine>
 void SetStore(Invocation& op) {
   Tree result = SetTree(op.Replace(ValueType::kSet, op.key(0)));
-  size_t bytes = 0;
   CombineSets(op, combine, 1, [&](const Element& member) {
     result.Put(member.key);
-    return (bytes += member.key.size() + 1) <= op.limits().batch_bytes_max();
+    return op.ok();
   });
-  if (bytes > op.limits().batch_bytes_max())
-    op.Fail(TooLargeError(
-        "the result does not fit into one write; nothing was applied"));
   op.out.Add(result.size());
 }
 

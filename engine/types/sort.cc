@@ -179,14 +179,9 @@ void Sort(Invocation& op) {
 // Keys: source, destination. query ─▶ the size of that list
 void SortInto(Invocation& op) {
   Tree list = TreeOf(op.Replace(ValueType::kList, op.key(1)));
-  size_t bytes = 0;
   ForEachResult(op, [&](OptionalText value) {
     list.Insert(list.size(), value.value_or(""));
-    bytes += 1 + value.value_or("").size();
-    if (bytes <= op.limits().batch_bytes_max()) return true;
-    op.Fail(TooLargeError(
-        "the sorted list is too large for one write; nothing was applied"));
-    return false;
+    return op.ok();
   });
   op.out.Add(list.size());
 }

@@ -9,7 +9,7 @@ namespace vigil::replication {
 bool SendInParts(v1::FromMaster message,
                  absl::FunctionRef<bool(v1::FromMaster)> send) {
   if (message.ByteSizeLong() <= kWholeBytesMax) return send(std::move(message));
-  const std::string bytes = message.SerializeAsString();
+  const std::string bytes = std::exchange(message, {}).SerializeAsString();
   for (size_t at = 0; at < bytes.size(); at += kPartBytes) {
     v1::FromMaster part;
     part.mutable_part()->set_bytes(bytes.substr(at, kPartBytes));
@@ -32,8 +32,7 @@ absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(
   bytes_.append(part.bytes());
   if (part.more()) return std::nullopt;
   v1::FromMaster whole;
-  const bool parsed = whole.ParseFromString(bytes_);
-  bytes_ = {};
+  const bool parsed = whole.ParseFromString(std::exchange(bytes_, {}));
   if (!parsed || whole.has_part())
     return absl::InvalidArgumentError("parts that make no message");
   return whole;

@@ -123,6 +123,17 @@ TEST_F(EngineCollections,
   EXPECT_TRUE(engine_->Exists("hot"));
 }
 
+TEST_F(EngineCollections, OneThatFillsACacheIsEvictedForItsOwnNextElement) {
+  options_.max_memory = 1 << 20;
+  options_.eviction = Eviction::kAllkeysLru;
+  OpenMasterInMemory();
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(Fill("k").ok()) << i;
+  EXPECT_GT(engine_->status().evicted_keys, 0u);
+  const uint64_t version = engine_->Inspect("k")->version;
+  EXPECT_TRUE(absl::IsResourceExhausted(Fill("k", 20'000)));
+  EXPECT_EQ(engine_->Inspect("k")->version, version) << "that would not help";
+}
+
 TEST_F(EngineCollections, AtMaxMemoryADeletionMakesRoomAtOnce) {
   options_.max_memory = 1 << 20;
   options_.background = false;
@@ -142,7 +153,8 @@ TEST_F(EngineCollections,
   OpenMasterInMemory();
   ASSERT_TRUE(Fill("k", 1, 1 << 20).ok());
   const uint64_t version = engine_->Inspect("k")->version;
-  EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 2, 1 << 20)));
+  EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 1, 2 << 20)));
+  EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 33, 1 << 20)));
   EXPECT_EQ(engine_->Inspect("k")->version, version);
 }
 

@@ -113,6 +113,39 @@ TEST_P(EngineCrash, RecoversExactlyAPrefix) {
   }
 }
 
+// Record i sets all keys to the letter i. It is larger than a blob and a write buffer.
+TEST_P(EngineCrash, KeepsALargeRecordWholeOrNotAtAll) {
+  constexpr int kKeys = 20;
+  const auto value_at = [](uint64_t index) {
+    return std::string(64 << 10, static_cast<char>('a' + index));
+  };
+  const auto overwrite = [&](Transaction* t) {
+    const std::string value = value_at(engine_->last_index() + 1);
+    for (int i = 0; i < kKeys; ++i)
+      Mutate(*t, {.key = std::to_string(i), .value = value}).IgnoreError();
+    return t->status();
+  };
+  Random random(seed());
+  options_.value_bytes_max = 64 << 10;
+  ASSERT_NO_FATAL_FAILURE(Open());
+  engine_->OpenGate({});
+  for (int record = 0; record < 3; ++record) {
+    ASSERT_TRUE(
+        engine_->Transact({.all_keys = true}, overwrite, kForever).ok());
+    if (record == 0 || random.Uniform(3) == 0) {
+      ASSERT_TRUE((record == 1 ? engine_->Checkpoint() : engine_->Sync()).ok());
+    }
+  }
+  if (random.Uniform(2) == 0) {
+    ASSERT_TRUE(engine_->Persist().ok());
+  }
+  const uint64_t survived = Crash(random);
+  ASSERT_NO_FATAL_FAILURE(Open());
+  ASSERT_GE(engine_->last_index(), std::max<uint64_t>(survived, 1));
+  for (int i = 0; i < kKeys; ++i)
+    EXPECT_TRUE(Get(std::to_string(i)) == value_at(engine_->last_index())) << i;
+}
+
 // Record i sets the key and the position i. Each tenth begins a new copy, with a flush.
 TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
   Random random(seed());

@@ -190,7 +190,7 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
   const std::string value(900, 'x');
   std::vector<std::string> names;
   std::vector<Mutation> batch;
-  for (int i = 0; i < 200; ++i) names.push_back("b" + Key(i));
+  for (int i = 0; i < 4000; ++i) names.push_back("b" + Key(i));
   for (const std::string& name : names)
     batch.push_back({.key = name, .value = value});
   EXPECT_EQ(WriteBatch(batch).code(), absl::StatusCode::kInvalidArgument);

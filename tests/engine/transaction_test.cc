@@ -251,7 +251,7 @@ TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
   options_.key_bytes_max = 10;
   options_.value_bytes_max = 100;
   OpenMasterInMemory();
-  for (const int values : {2, 1000}) {
+  for (const int values : {32, 1000}) {
     int taken = 0;
     const auto ran = Run({}, [&](Transaction& t) {
       for (int i = 0; i < values; ++i)
@@ -260,7 +260,7 @@ TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
                 .ok();
     });
     EXPECT_EQ(ReasonIn(ran.status()), Reason::kTooLarge);
-    EXPECT_LT(taken, 5);
+    EXPECT_LT(taken, 35);
   }
   EXPECT_EQ(engine_->last_index(), 0u);
 }

@@ -87,6 +87,16 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
   EXPECT_GT(full_syncs, 0u);
 }
 
+TEST(Simulation, RecordsMayBeLargerThanMessagesAndLogs) {
+  uint64_t resyncs = 0;
+  RunSeeds(kSlow ? 3 : 10,
+           {"large_records", "small_logs", "kills", "partitions"},
+           [&](const Outcome& outcome) {
+             resyncs += outcome.full_syncs + outcome.rewinds;
+           });
+  EXPECT_GT(resyncs, 0u);
+}
+
 TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
   RunSeeds(10, {"versions", "kills", "wrong_clocks"}, [](const Outcome&) {});
 }

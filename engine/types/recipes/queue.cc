@@ -178,7 +178,7 @@ class Jobs {
     constexpr size_t kPagesPerJob =
         9;  // as for the field of a hash (fields.cc)
     const WriteLimits& limits = op_.limits();
-    return 1 + std::min<size_t>(1 << 20, limits.batch_bytes_max() / 2) /
+    return 1 + std::min<size_t>(1 << 20, limits.entry_bytes_max / 2) /
                    (kPagesPerJob * (limits.page_bytes_max + 256));
   }
 

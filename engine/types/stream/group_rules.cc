@@ -122,13 +122,6 @@ class Recipient {
   uint64_t number_ = 0;
 };
 
-// A read ends early rather than fail, or a consumer that is far behind could never catch up.
-// The rest of the record is for the pending entries, which may be larger than short entries.
-bool FitsTheRead(const Invocation& op, std::string_view fields) {
-  return op.out.size() == 0 ||
-         op.out.size() + fields.size() <= op.limits().batch_bytes_max() / 8;
-}
-
 // consumer, with keys, count, keep them pending ─▶ list of ([key,] new entry), without its
 // end, so that a caller can wait
 void GroupRead(Invocation& op, ConsumerGroup& group) {
@@ -142,7 +135,6 @@ void GroupRead(Invocation& op, ConsumerGroup& group) {
         absl::InvalidArgumentError("count is 0; allowed: at least 1"));
   const Stream& stream = group.stream();
   stream.VisitAfter(group.last_id, count, [&](const Element& entry) {
-    if (!FitsTheRead(op, entry.value)) return false;
     const uint64_t consumer = recipient.Number();
     group.Advance(EntryId::OfKey(entry.key));
     if (keep_pending) group.PutPending({group.last_id, consumer, op.now()});
@@ -168,7 +160,6 @@ void GroupReadPending(Invocation& op, ConsumerGroup& group) {
     if (count-- == 0) return false;
     const std::string key = pending.id.Key();
     const auto fields = group.stream().entries().Find(key);
-    if (!FitsTheRead(op, fields.value_or(""))) return false;
     if (fields)
       group.PutPending(
           {pending.id, consumer, op.now(), pending.deliveries + 1});

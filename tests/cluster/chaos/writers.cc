@@ -1,7 +1,9 @@
 #include "tests/cluster/chaos/writers.h"
 
 #include <memory>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -87,6 +89,23 @@ absl::Status AddToBoth(Transaction& t, std::string_view own) {
     if (!set.ok()) return set.status();
   }
   return t.Publish(kTotalKey, count).status();
+}
+
+// Together more than a value, a part of a forwarded write, or a blob of the log may have.
+constexpr KeyName kBallast[] = {{"a", 1}, {"b", 1}, {"c", 1}};
+
+// Makes the transaction's record large. It must find the last such record whole.
+absl::Status ReplaceBallast(Transaction& t, uint64_t number) {
+  const std::string value(400 << 10, static_cast<char>(number));
+  std::set<std::string> found;
+  for (const KeyName& key : kBallast) {
+    found.emplace(t.Get(key.name, {key.database}).value_or(ValueView{}).data);
+    const auto set = t.Set(key.name, value, {.database = key.database});
+    if (!set.ok()) return set.status();
+  }
+  if (found.size() > 1)
+    process::SendReport(StaleRead{"a part of a large record was read"});
+  return absl::OkStatus();
 }
 
 Subscription ReportTotals(Node& node) {
@@ -280,13 +299,19 @@ void Writers::Count(const std::stop_token& stop) {
 
 void Writers::Transact(const std::stop_token& stop) {
   const std::string key = Own("t");
-  const auto body = [&](Transaction& t) { return AddToBoth(t, key); };
+  const std::vector<KeyName> keys = {key, kTotalKey, kBallast[0], kBallast[1],
+                                     kBallast[2]};
+  const auto body = [&](Transaction& t) {
+    absl::Status status = AddToBoth(t, key);
+    if (transacted_ % 97 == 0) status.Update(ReplaceBallast(t, transacted_));
+    return status;
+  };
   absl::Duration pause = period_;
   while (Pause(stop, pause)) {
     const Invoked write{key, ++transacted_, Promise::kTransaction};
     process::SendReport(write);
-    const Outcome outcome = Complete(
-        write, node_.Update({key, kTotalKey}, body, {.timeout = kTimeout}));
+    const Outcome outcome =
+        Complete(write, node_.Update(keys, body, {.timeout = kTimeout}));
     pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }

@@ -102,10 +102,7 @@ TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
        StatusCode::kAborted},
       {"no ttl", begin().Set("b", "1", {.ttl = absl::Seconds(-1)}),
        StatusCode::kInvalidArgument},
-      {"too much",
-       begin()
-           .Set("b", std::string(16 << 20, 'v'))
-           .Set("c", std::string(1 << 20, 'v')),
+      {"too long", begin().Set("b", std::string((16 << 20) + 1, 'v')),
        StatusCode::kInvalidArgument},
   };
   for (const Case& c : cases) {

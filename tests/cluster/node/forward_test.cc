@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
+#include "vigil/types/list.h"
 
 namespace vigil::test {
 namespace {
@@ -112,6 +113,29 @@ TEST(NodeForward, LargeAndManyValuesPass) {
   }
   EXPECT_TRUE(Eventually([&] { return done == kMany; }));
   EXPECT_EQ(here.Get("n")->data, absl::StrCat(kMany));
+}
+
+TEST(NodeForward, OneWriteMayBeLargerThanAnyMessageOfThePort) {
+  LiveGroup group(3, [](Options& o) {
+    o.value_bytes_max = 256 << 10;
+    o.sentinel.down_after = absl::Seconds(10);
+  });
+  const std::string value(256 << 10, 'v');
+  const auto push = [&](Store& store, size_t count) {
+    return store.List("l")
+        .PushMany(ListEnd::kBack, std::vector<std::string_view>(count, value),
+                  {.ack = Ack::Replicas(2), .timeout = kPatient.timeout})
+        .status();
+  };
+  Node& replica = *group.replicas()[0];
+  EXPECT_EQ(push(replica, 20), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(push(replica, 33)), Reason::kTooLarge) << "by the master";
+  EXPECT_EQ(ReasonOf(push(replica, 50)), Reason::kTooLarge)
+      << "before it is sent";
+  const auto popped = replica.List("l").PopMany(ListEnd::kFront, 20,
+                                                {.timeout = kPatient.timeout});
+  ASSERT_TRUE(popped.ok()) << popped.status();
+  EXPECT_TRUE(popped->value == std::vector(20, value));
 }
 
 TEST(NodeForward, WhatAReplicaHasAcceptedIsSentWhenItIsClosed) {

@@ -125,7 +125,7 @@ class ModelStore {
   // Of its keys, values and messages, with `overhead` for each.
   static size_t BytesOf(const Effect& effect, size_t overhead);
   size_t bytes_max() const {
-    return 2 * limits_.key_bytes + limits_.value_bytes + 64;
+    return 2 * limits_.key_bytes + 32 * limits_.value_bytes + 64;
   }
   uint64_t Append(Effect effect);
   uint64_t AppendRecord(Record record);

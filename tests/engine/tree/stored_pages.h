@@ -33,6 +33,7 @@ class StoredPages {
       pages.head.id = kId;
       use(pages, run);
       status = run.status();
+      status.Update(workspace.status());
       if (!status.ok()) return false;
       SmallBuffer<256> encoded;
       pages.head.EncodeTo(encoded);

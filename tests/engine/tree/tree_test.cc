@@ -67,7 +67,7 @@ INSTANTIATE_TEST_SUITE_P(PageBytes, TreeTest, testing::Values(64, 256));
 TEST(Pages, ATreeStopsGrowingFarBeyondTheSizeOfARecord) {
   constexpr size_t kPageBytes = 64, kRecordBytes = 1024;
   for (const TreeOrder order : {TreeOrder::kKey, TreeOrder::kHash}) {
-    StoredPages stored(kPageBytes, kRecordBytes);
+    StoredPages stored(kPageBytes, kRecordBytes / 32);
     const absl::Status status = stored.With([&](Pages& pages, RuleRun& run) {
       Tree tree(pages, 0, order);
       for (int i = 0; i < 10'000; ++i) tree.Put(std::to_string(i), "value");

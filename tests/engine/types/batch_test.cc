@@ -139,7 +139,7 @@ TEST_F(BatchTest, NothingToChangeIsAnEmptyBatch) {
 }
 
 TEST_F(BatchTest, StopsBuildingValuesThatNoRecordCanHold) {
-  const std::string_view keys = "abcdefghijklmnopqrstuvwxyz";
+  const std::string_view keys = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOP";
   std::vector<Mutation> mutations;
   for (size_t i = 0; i < keys.size(); ++i) {
     mutations.push_back({.kind = Kind::kSetRange,
@@ -147,9 +147,10 @@ TEST_F(BatchTest, StopsBuildingValuesThatNoRecordCanHold) {
                          .value = "x",
                          .offset = 99});
   }
-  EXPECT_EQ(Decide(mutations),
-            TooLargeError(
-                "operation 7: the batch has 808 bytes so far; allowed: 364"));
+  EXPECT_EQ(
+      Decide(mutations),
+      TooLargeError("operation 34: the write changes at least 3535 bytes; "
+                    "allowed: 3464. Nothing was applied; split it"));
   for (Mutation& mutation : mutations) mutation.key = "a";
   EXPECT_TRUE(Decide(mutations).ok()) << "a key counts once";
 }

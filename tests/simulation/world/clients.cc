@@ -318,6 +318,11 @@ void Clients::Transfer(Process& process) {
     op.key = accounts[from];
     op.version = balances[from]->version;
   }
+  if (world_.profile.large_records && world_.random.Uniform(8) == 0) {
+    static const std::string ballast(100 << 10, 'b');
+    for (const char* key : {"ballast/0", "ballast/1", "ballast/2"})
+      mutations.push_back({.key = key, .value = ballast});
+  }
   Do(process, op, mutations);
 }
 

@@ -256,6 +256,8 @@ bool FaultProfile::Force(std::string_view kind) {
   } else if (kind == "rejoins") {
     rejoins = true;
     Force("memory_only");
+  } else if (kind == "large_records") {
+    large_records = true;
   } else if (kind == "small_messages") {
     message_bytes = kSmallMessage;
   } else if (kind == "small_logs") {

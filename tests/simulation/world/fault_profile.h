@@ -59,6 +59,8 @@ struct FaultProfile {
   uint64_t log_disk_bytes = 1 << 20;
   // Of a stream. With small messages a full sync or a rewind takes many steps.
   size_t message_bytes = 2 << 10;
+  // Some batches are larger than messages, chunks of the log, and small logs.
+  bool large_records = false;
   size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
   // A full sync frees the old data first.
   bool one_data_set = false;

@@ -59,8 +59,8 @@ TEST_F(Keys, AnEmptyStoreWinsOverTheLoaderOfItsKey) {
 
 TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
   const auto node =
-      Node::Open({.key_bytes_max = 100, .value_bytes_max = 5000}).value();
-  for (int i = 0; i < 20; ++i)
+      Node::Open({.key_bytes_max = 100, .value_bytes_max = 1000}).value();
+  for (int i = 0; i < 40; ++i)
     ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
   EXPECT_EQ(ReasonOf(node->Key("a").MoveTo("b").status()), Reason::kTooLarge);
   EXPECT_EQ(ReasonOf(node->Key("a").SortInto("b", {.as_text = true}).status()),

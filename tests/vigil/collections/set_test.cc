@@ -31,6 +31,18 @@ TEST_F(Sets, ASampleIsDistinctOrBounded) {
       Reason::kTooLarge);
 }
 
+TEST(SetInAFullCache, IsNotEvictedForAUnionOfWhichItIsASource) {
+  const auto node =
+      Node::Open({.max_memory = 2 << 20, .eviction = Eviction::kAllkeysLru})
+          .value();
+  const auto set = node->UnorderedSet("s");
+  for (int i = 0; i < 4500; ++i)
+    ASSERT_TRUE(set.Add(std::to_string(i) + std::string(300, '.')).ok());
+  EXPECT_EQ(ReasonOf(set.StoreUnion({"s", "t"}).status()),
+            Reason::kOutOfMemory);
+  EXPECT_EQ(set.Size().value(), 4500u);
+}
+
 TEST_F(Sets, AScanSeesWhatStaysWhileTheSetShrinks) {
   const auto set = node_->UnorderedSet("s");
   for (int i = 0; i < 900; ++i)

@@ -60,7 +60,7 @@ TEST_F(SortedSets, BadNumbersChangeNothing) {
 TEST(SortedSetLargerThanABatch, LosesAWholeRangeOrNothing) {
   Options options;
   options.key_bytes_max = 100;
-  options.value_bytes_max = 32 << 10;
+  options.value_bytes_max = 1 << 10;
   const auto node = Node::Open(options).value();
   const auto set = node->SortedSet("set");
   for (int i = 0; i < 3000; ++i)

@@ -159,7 +159,7 @@ TEST_F(FrozenMaster, IsGivenUpWhenTooManyRequestsWait) {
 }
 
 TEST_F(FrozenMaster, IsGivenUpWhenTooManyBytesWait) {
-  EXPECT_EQ(FirstOf(20, std::string(64 << 10, 'v')).code(),
+  EXPECT_EQ(FirstOf(24, std::string(64 << 10, 'v')).code(),
             absl::StatusCode::kUnavailable);
 }
 

@@ -80,7 +80,11 @@ class Calls : public ::testing::Test {
   const SystemClock clock_;
   Promised<Job> job_;
   InProcessForwarding net_;
-  replication::EngineGroup group_{replication::Patient()};
+  replication::EngineGroup group_{[] {
+    replication::GroupOptions options = replication::Patient();
+    options.engine.value_bytes_max = 1 << 20;
+    return options;
+  }()};
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
   std::vector<Subscription> registered_;
 };
@@ -161,7 +165,7 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
   Register("odd", [](Transaction& t, auto, std::string_view how) -> Text {
     t.Set("k", "v").IgnoreError();
     if (how == "throw") throw std::runtime_error("oh");
-    return std::string(how == "large" ? 17 << 20 : 0, 'x');
+    return std::string(how == "large" ? 33 << 20 : 0, 'x');
   });
   for (const size_t i : {0, 1}) {
     const auto call = [&](KeyName key, std::string_view how,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "replication/net/grpc_server.h"
 #include "vigil/internal/client/remote_transaction.h"
 #include "vigil/internal/config/layer_options.h"
@@ -37,7 +38,7 @@ absl::Status CheckTimeout(absl::Duration timeout) {
 ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
-          .command_bytes_max = MastersMessageBytesMax() - kMessageOverhead,
+          .command_bytes_max = CommandBytesMax({}),
           .core = {.bytes_max = kWritesBytesMax}};
 }
 
@@ -56,7 +57,7 @@ ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
                                         bytes_max),
           MakeGrpcForwardTransport(
               grpc->server.loop(), grpc->credentials, bytes_max,
-              /*unanswered_bytes_max=*/2 * (kWritesBytesMax + bytes_max))};
+              /*unanswered_bytes_max=*/2 * kWritesBytesMax)};
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
@@ -138,10 +139,9 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
 
 AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
   absl::Status valid = CheckTimeout(command.timeout);
-  // A larger one would break the stream, and leave the other writes in doubt.
   if (const uint64_t most = poller_.command_bytes_max();
       most != 0 && BytesOf(command) > most) {
-    valid.Update(absl::InvalidArgumentError(
+    valid.Update(engine::TooLargeError(
         absl::StrCat("the write has ", BytesOf(command),
                      " bytes; allowed in this group: ", most)));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/random.h"
+#include "engine/draft/limits.h"
 #include "engine/snapshot/data_set_iterator.h"
 #include "vigil/internal/config/conversions.h"
 #include "vigil/internal/option_table.h"
@@ -75,11 +76,14 @@ size_t MessageBytesMax(const Options& options) {
                   options.key_bytes_max + options.value_bytes_max);
 }
 
+size_t CommandBytesMax(const Options& options) {
+  return engine::RecordBytesMax(options.key_bytes_max,
+                                options.value_bytes_max) +
+         engine::DataSetIterator::kBeyondMax;
+}
+
 size_t MastersMessageBytesMax() {
-  Options widest;
-  widest.key_bytes_max = kKeyBytesMax;
-  widest.value_bytes_max = kValueBytesMax;
-  return MessageBytesMax(widest);
+  return engine::kRecordBytesMax + MessageBytesMax({});
 }
 
 sentinel::Options MakeSentinelOptions(const Options& options,

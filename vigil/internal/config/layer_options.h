@@ -34,7 +34,10 @@ sentinel::Options MakeSentinelOptions(const Options& options,
 // A message of a stream may be this much larger than its records. It holds at
 // least one record, however large.
 inline constexpr size_t kMessageOverhead = 64 << 10;
+// The largest message that a node's port takes, which strangers reach, too.
 size_t MessageBytesMax(const Options& options);
+// The largest write that can be forwarded. It is sent in parts.
+size_t CommandBytesMax(const Options& options);
 
 // The largest message of a master. It does not depend on key_bytes_max and
 // value_bytes_max, because the data may be from a time when they were higher.

@@ -2,17 +2,20 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
+#include "engine/record/record.h"
 #include "proto/forwarding.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
@@ -42,6 +45,10 @@ constexpr size_t kAnswersMax = 4 * kSessionSlots;
 // Those to a master that is frozen would pile up without end.
 constexpr size_t kUnansweredMax = 16 * kSessionSlots;
 
+// Every port takes messages of this size. Its limit is low, because gRPC holds a stranger's
+// message, too, before it can be refused.
+constexpr size_t kCommandPartBytes = 1 << 20;
+
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(
       absl::StrCat("the connection to the master broke: ", why));
@@ -69,7 +76,8 @@ class ClientStream final
       request.set_call(++calls_);
       unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
       bytes_ += bytes;
-      stream_.writer().Put(std::move(request));
+      largest_ = std::max(largest_, bytes);
+      PutInParts(std::move(request));
     }
     // Not left to OnEnd: gRPC ends no call while a write waits for room in the
     // socket, which in a Unix socket may be for ever.
@@ -103,6 +111,23 @@ class ClientStream final
     Answered answered;
     size_t bytes;
   };
+
+  // Under the lock, so that no other request comes between the parts.
+  void PutInParts(v1::ForwardRequest request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    std::string_view rest = request.command();
+    if (rest.size() > kCommandPartBytes) {
+      for (; rest.size() > kCommandPartBytes;
+           rest.remove_prefix(kCommandPartBytes)) {
+        v1::ForwardRequest part;
+        part.set_command(std::string(rest.substr(0, kCommandPartBytes)));
+        part.set_more(true);
+        stream_.writer().Put(std::move(part));
+      }
+      std::string(rest).swap(*request.mutable_command());
+    }
+    stream_.writer().Put(std::move(request));
+  }
 
   absl::Status OnMessage(v1::ForwardReply in) override {
     const uint64_t call = in.call();
@@ -143,7 +168,8 @@ class ClientStream final
   // The oldest request, if there are too many.
   Answered TakeSurplus(size_t bytes_max) {
     MutexLock lock(mu_);
-    if (unanswered_.size() <= kUnansweredMax && bytes_ <= bytes_max)
+    if (unanswered_.size() <= kUnansweredMax &&
+        bytes_ <= bytes_max + 2 * largest_)
       return nullptr;
     return Take(unanswered_.begin()->first);
   }
@@ -161,7 +187,8 @@ class ClientStream final
   // In the order of the calls, in which they are answered when the stream
   // breaks.
   std::map<uint64_t, Unanswered> unanswered_ ABSL_GUARDED_BY(mu_);
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;  // of these
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;    // of these
+  size_t largest_ ABSL_GUARDED_BY(mu_) = 0;  // of any request so far
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string failure_ ABSL_GUARDED_BY(mu_);
   // Last: its handler uses the rest.
@@ -262,6 +289,13 @@ class ServerStream final
   }
 
   absl::Status OnMessage(v1::ForwardRequest in) override {
+    if (in.more() || !parts_.empty()) {
+      if (parts_.size() > engine::kRecordBytesMax)
+        return absl::InvalidArgumentError("a write that is too large");
+      if (denied_.ok()) parts_.append(in.command());
+      if (in.more()) return absl::OkStatus();
+      in.set_command(std::exchange(parts_, {}));
+    }
     const uint64_t call = in.call();
     const absl::StatusOr<ForwardRequest> request =
         denied_.ok() ? FromProto(std::move(in)) : denied_;
@@ -286,6 +320,7 @@ class ServerStream final
 
   ForwardHandler& handler_;
   replication::Authenticator& authenticator_;
+  std::string parts_;    // of a command, so far
   absl::Status denied_;  // not OK: the peer is a read-only client
 };
 

@@ -57,10 +57,9 @@ class GrpcNetwork final : public NodeNetwork {
         streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
                                                 MastersMessageBytesMax())),
         to_master_(MakeGrpcForwardTransport(
-            server_.loop(), credentials, MessageBytesMax(options),
+            server_.loop(), credentials, MastersMessageBytesMax(),
             // Twice what may be in progress.
-            /*unanswered_bytes_max=*/2 *
-                (ForwardedBytesMax(options) + MessageBytesMax(options)))),
+            /*unanswered_bytes_max=*/2 * ForwardedBytesMax(options))),
         to_sentinels_(
             sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
     server_.loop().resolver().SetSeeds(options.join);

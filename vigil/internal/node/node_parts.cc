@@ -38,8 +38,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
       .forwarder = {.enabled = forwards,
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
-                    .command_bytes_max =
-                        MessageBytesMax(options) - kMessageOverhead,
+                    .command_bytes_max = CommandBytesMax(options),
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
       .async_operations_max = options.async_operations_max,

@@ -272,7 +272,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                status.kind != MemberKind::kNewcomer &&
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),
-      .command_bytes_max = MessageBytesMax(parts.options) - kMessageOverhead,
+      .command_bytes_max = CommandBytesMax(parts.options),
       .leads = from.view.role == replication::Role::kMaster,
       .protocol = replication::OwnProtocol()};
   for (const PeerStatus& peer : status.peers) {

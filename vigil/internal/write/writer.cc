@@ -325,8 +325,8 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
   answer.changed = !draft.empty();
   outcome.tuple.assign(answer.Encode());
   outcome.popped = answer.changed && transaction.popped();
-  const absl::Status fits = transaction.limits().CheckBatch(
-      draft.logged_bytes() + outcome.tuple.size());
+  const absl::Status fits =
+      transaction.CheckRecordSize(draft.logged_bytes() + outcome.tuple.size());
   if (!fits.ok()) return fits;
   return answer.ack;
 }
