@@ -110,6 +110,7 @@ bool Housekeeper::Round(MonoTime deadline) {
                             .last_index = log_.last_index()},
                            stopwatch_.Mono());
   if (outlived != 0) log_.Shrink(outlived);
+  log_.FitTo(sweeper_.data_bytes());
   reclaimer_.Trim();
   return true;
 }

@@ -112,7 +112,7 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   std::vector<LogRing::Keep> dropped;
   {
     FairLock lock(mu_);
-    dropped = ring_.Trim(droppable_index(), memory_bytes_, record.value.size());
+    dropped = ring_.Trim(droppable_index(), kept_bytes_, record.value.size());
   }
   dropped.clear();
   return LogRing::Draft(record, memory_);
@@ -134,8 +134,8 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
   const uint64_t index = AppendLocked(record, draft);
   // Not left to the log writer: the ring would grow while the disk is busy.
-  if (ring_.bytes() > memory_bytes_)
-    dropped = ring_.Trim(droppable_index(), memory_bytes_);
+  if (ring_.bytes() > kept_bytes_)
+    dropped = ring_.Trim(droppable_index(), kept_bytes_);
   return index;
 }
 
@@ -200,7 +200,7 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
     marks_.SetPersisted(index);
     if (durable || memory_only_) marks_.SetAllDurable();
     quota_.Take(bytes);
-    dropped = ring_.Trim(index, memory_bytes_);
+    dropped = ring_.Trim(index, kept_bytes_);
   }
   quota_.Announce();
   appended_.Notify();
@@ -242,7 +242,7 @@ void Log::MarkPersisted(const LogSlice& slice) {
     FairLock lock(mu_);
     marks_.SetPersisted(slice.last);
     unpersisted_bytes_ -= slice.records.size();
-    dropped = ring_.Trim(slice.last, memory_bytes_);
+    dropped = ring_.Trim(slice.last, kept_bytes_);
   }
   quota_.Announce();
   persisted_signal_.Notify();
@@ -254,6 +254,15 @@ void Log::Shrink(uint64_t index) {
   std::vector<LogRing::Keep> dropped;  // freed after the lock is released
   FairLock lock(mu_);
   dropped = ring_.Trim(std::min(index, droppable_index()), 0);
+}
+
+void Log::FitTo(size_t data_bytes) {
+  // For replicas and subscribers that are connected: about a tenth of a second of writes.
+  constexpr size_t kKeptBytesMin = 16 << 20;
+  if (!shrinks_) return;
+  FairLock lock(mu_);
+  kept_bytes_ =
+      std::min(memory_bytes_, std::max(2 * data_bytes, kKeptBytesMin));
 }
 
 Log::Mark Log::persisted_mark() const {

@@ -55,7 +55,7 @@ class Log {
   // All records in `ring` count as durable. `memory_only`: so does every new
   // record at once. `continue_in_memory`: writers are still admitted after the
   // storage has failed; what they write is then in memory only. `memory`: for
-  // the chunks; may be null. `shrinks`: Shrink() has an effect. `shortage` is the
+  // the chunks; may be null. `shrinks`: Shrink() and FitTo() have an effect. `shortage` is the
   // storage's, or null.
   Log(LogRing ring, size_t memory_bytes, bool memory_only,
       bool continue_in_memory = false,
@@ -140,6 +140,9 @@ class Log {
   void MarkPersisted(const LogSlice& slice);
   // Drops the records up to `index` from memory, as far as they are persisted.
   void Shrink(uint64_t index);
+  // Keeps no more in memory from now on than twice the data. A replica that needs more reads it
+  // from disk, or gets a full sync, which is then the shorter way.
+  void FitTo(size_t data_bytes);
   Mark persisted_mark() const;
   void MarkDurable(const Mark& mark);
   // Like persisted_mark() and MarkDurable(), around a sync. But of the threads
@@ -232,6 +235,8 @@ class Log {
 
   mutable FairMutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);
+  size_t kept_bytes_ ABSL_GUARDED_BY(mu_) =
+      memory_bytes_;  // of persisted records
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 
   // Written under mu_, read without it.

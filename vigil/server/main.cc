@@ -1,5 +1,7 @@
 // vigil-server: a node with a Redis port, or a sentinel, with redis-server's command
 // line and files. docs/server.md is its manual.
+#include <malloc.h>
+
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
@@ -146,6 +148,11 @@ int main(int argc, char** argv) {
   // Debian's Abseil would otherwise record the order of all locks that gRPC takes.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   vigil::redis::KeepOpenSslAtExit();
+#ifdef __GLIBC__
+  // After one large value glibc would raise both, and keep up to 64 MiB free for each thread.
+  mallopt(M_MMAP_THRESHOLD, 2 << 20);
+  mallopt(M_TRIM_THRESHOLD, 4 << 20);
+#endif
   return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
                             {argv + 1, argv + argc});
 }

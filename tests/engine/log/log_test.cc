@@ -78,6 +78,18 @@ TEST(Log, UsesItsChunksAgainAlsoAfterARingThatItWasGiven) {
   EXPECT_LE(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
 }
 
+TEST(Log, KeepsAboutTwiceTheDataInMemory) {
+  constexpr size_t kMiB = 1 << 20;
+  Log log(LogRing(0), 24 * kMiB, /*memory_only=*/true, false, nullptr,
+          /*shrinks=*/true);
+  log.OpenGate({});
+  for (const auto& [data, kept] : {std::pair(1u, 16u), {10, 20}, {100, 24}}) {
+    log.FitTo(data * kMiB);
+    Write(log, 20 * kMiB);
+    EXPECT_EQ((log.bytes() + kMiB / 2) / kMiB, kept);
+  }
+}
+
 TEST(Log, ShrinksOnlyIfItMayAndOnlyByWhatIsPersisted) {
   for (const bool shrinks : {false, true}) {
     Log log(LogRing(0), kLimit, /*memory_only=*/false, false, nullptr, shrinks);

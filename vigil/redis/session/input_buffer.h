@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <new>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -27,17 +29,11 @@ class InputBuffer {
     if (size == 0) begin_ = end_ = 0;
     const bool oversized = size == 0 && capacity_ > 2 * kReadBytesMax;
     if (oversized || capacity_ - end_ < read_bytes_) {
-      const size_t needed = size + read_bytes_;
-      if (oversized || capacity_ < needed) {
-        capacity_ = needed + size;
-        auto bytes = std::make_unique_for_overwrite<char[]>(capacity_);
-        std::copy_n(bytes_.get() + begin_, size, bytes.get());
-        bytes_ = std::move(bytes);
-      } else {
-        std::memmove(bytes_.get(), bytes_.get() + begin_, size);
-      }
+      if (begin_ != 0) std::memmove(bytes_.get(), bytes_.get() + begin_, size);
       begin_ = 0;
       end_ = size;
+      if (oversized || capacity_ < size + read_bytes_)
+        Resize(2 * size + read_bytes_);
     }
     return {bytes_.get() + end_, read_bytes_};
   }
@@ -53,7 +49,20 @@ class InputBuffer {
   void Consume(size_t size) { begin_ += size; }
 
  private:
-  std::unique_ptr<char[]> bytes_;
+  // By realloc, which moves the pages of a large block: a copy would double the memory of a
+  // long argument.
+  void Resize(size_t capacity) {
+    void* const resized = std::realloc(bytes_.get(), capacity);
+    if (resized == nullptr) throw std::bad_alloc();
+    static_cast<void>(bytes_.release());
+    bytes_.reset(static_cast<char*>(resized));
+    capacity_ = capacity;
+  }
+  struct Free {
+    void operator()(char* bytes) const { std::free(bytes); }
+  };
+
+  std::unique_ptr<char, Free> bytes_;
   size_t capacity_ = 0;
   size_t begin_ = 0;
   size_t end_ = 0;
