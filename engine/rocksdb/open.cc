@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/private_files.h"
@@ -207,7 +208,7 @@ bool IsInUse(const std::string& dir) {
 // Whether this storage makes files of that name. They may be there
 // before CURRENT is.
 bool IsOurFile(const std::string& name) {
-  return name == "LOCK" || name == "IDENTITY" ||
+  return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
          name == SyncedMark::kFileName || absl::StartsWith(name, "LOG") ||
          absl::StartsWith(name, "MANIFEST-") ||
          absl::StartsWith(name, "OPTIONS-") || absl::EndsWith(name, ".log") ||
@@ -352,6 +353,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
   const Target target{dir, options};
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(target); !s.ok()) return s;
+  Ballast::Drop(dir);
   Opened opened = OpenWith(target, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);
   if (opened.status.IsCorruption()) {

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
 #include "engine/base/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
@@ -85,7 +87,12 @@ class RocksDbStorage final : public Storage {
                                 uint64_t log_bytes_kept) override;
   absl::StatusOr<bool> CompactState(uint64_t data_bytes) override;
   StorageRoom MeasureRoom() override;
-  bool IsLow() const override { return volume_.FreeBytes() < 0; }
+  bool IsLow() const override {
+    // A write may begin a file. The others are for what the process opens meanwhile.
+    constexpr size_t kDescriptorsMin = 8;
+    return volume_.FreeBytes() < 0 ||
+           FreeDescriptors(kDescriptorsMin) < kDescriptorsMin;
+  }
   Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       TaskRegistry& tasks, const Limit& limit) override;
@@ -114,6 +121,7 @@ class RocksDbStorage final : public Storage {
   }
   absl::Status MeasureLog();
   absl::Status Write(WriteBatch& batch, bool sync) {
+    ballast_.Cover(batch.GetDataSize());
     return writer_.Write(batch, sync);
   }
   // Deletes the log above `common`, and cuts the blob that reaches beyond it.
@@ -135,6 +143,7 @@ class RocksDbStorage final : public Storage {
   const std::unique_ptr<RocksDb> db_;
   const std::shared_ptr<Shortage> shortage_;
   Volume volume_{dir_, *shortage_};
+  Ballast ballast_{dir_};
   TableCompactor compactor_{*db_};
   std::atomic<uint64_t> hash_seed_{0};
   // The state is of the first of these two generations; the log is of all from

@@ -154,7 +154,7 @@ class Storage {
   }
   // Also tells shortage() whether the volume is low.
   virtual StorageRoom MeasureRoom() { return {}; }
-  // Asks the system whether the volume is low now.
+  // Asks the system whether space or descriptors are low now.
   virtual bool IsLow() const { return false; }
   virtual Shortage* shortage() { return nullptr; }
 

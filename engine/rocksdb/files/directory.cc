@@ -38,6 +38,8 @@ bool IsAt(int fd, const std::string& path) {
 absl::Status CheckWritable(const std::string& dir) {
   const std::string probe = dir + "/probe.dbtmp";  // RocksDB cleans these up
   const int fd = open(probe.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
+  // Opening frees the ballast, and says if that is not enough.
+  if (fd < 0 && (errno == ENOSPC || errno == EDQUOT)) return absl::OkStatus();
   if (fd < 0) return Denied(dir, "cannot be written", errno);
   close(fd);
   unlink(probe.c_str());

@@ -12,7 +12,8 @@
 // Between the two there is room for what was admitted before (up to 4 units), and
 // for one compaction, which has its input and its output on disk at once (up to
 // 10, unless compactions are behind: TableCompactor::StateIsBehind). The floor is for
-// the tables that opening makes of the write-ahead log.
+// the tables that opening makes of the write-ahead log. Other programs may take the floor,
+// so a Ballast holds as much of it as those tables would need.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_

@@ -211,6 +211,25 @@ TEST(GuestDisk, WritesResumeWhenSomebodyElseFreesTheDisk) {
   });
 }
 
+TEST(GuestDisk, ANodeOpensOnAVolumeThatSomebodyElseHasFilled) {
+  InSandbox([](const std::string& folder) {
+    const std::string volume = folder + "/volume";
+    MountVolume(volume, 128);
+    const Options options{.data_dir = volume + "/data"};
+    Overwrite(*Node::Open(options).value(), 2048, 2, volume);
+    std::string filler;
+    for (int start = 0; start < 2; ++start) {
+      filler = FillVolume(volume);
+      const auto node = Node::Open(options);
+      Require(node.status());
+      Require((*node)->KeyCount().value() == 2048, "all keys");
+    }
+    const auto node = Node::Open(options).value();
+    unlink(filler.c_str());
+    RequireWritable(*node, Ack::kDisk);
+  });
+}
+
 // The Redis port calls it on the thread that serves all clients.
 TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
   InSandbox([](const std::string& folder) {
@@ -343,6 +362,23 @@ TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
     relief.join();
     Require(Node::Open(options).value()->KeyCount().value() == keys,
             "all keys");
+  });
+}
+TEST(GuestDescriptors, PersistLogDoesNotWaitForOne) {
+  InSandbox([](const std::string& folder) {
+    const auto node = Node::Open({.data_dir = folder + "/data"}).value();
+    const rlimit few{256, 256};
+    Require(setrlimit(RLIMIT_NOFILE, &few) == 0, "setrlimit");
+    std::vector<process::UniqueFd> hoard;
+    absl::Status status;
+    while (status.ok()) {
+      for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
+      status = node->Set("k", std::string(16 << 10, 'v')).status();
+      if (status.ok()) status = node->PersistLog();
+    }
+    Require(absl::IsResourceExhausted(status), status.ToString());
+    hoard.clear();
+    RequireWritable(*node, Ack::kDisk);
   });
 }
 TEST(GuestDescriptorsSlow, AlsoAfterItsSentinelsHaveGivenUpOnTheMaster) {
