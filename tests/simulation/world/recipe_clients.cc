@@ -11,10 +11,10 @@ void RecipeClients::Start() {
         if (world_.calm) return;
         Process& process =
             *processes_[world_.random.Uniform(processes_.size())];
-        const uint64_t kind = world_.random.Uniform(6);
+        const uint64_t kind = world_.random.Uniform(8);
         if (process.alive() && !process.paused())
-          kind == 0  ? Contend(process)
-          : kind < 3 ? Produce(process)
+          kind < 3   ? Contend(process)
+          : kind < 5 ? Produce(process)
                      : Work(process);
         Start();
       });
@@ -37,7 +37,7 @@ void RecipeClients::Contend(Process& process) {
         ++grants_;
         holder_ = std::make_shared<Holder>(
             Holder{process, process.starts(), *contender->result});
-        Hold(holder_, world_.random.Uniform(8));
+        Hold(holder_, world_.random.Uniform(5));
       });
 }
 
