@@ -188,6 +188,7 @@ void Engine::Halt() {
 void Engine::SetOptions(const EngineOptions& options) {
   parts_->memory.Set(options.max_memory, options.eviction);
   parts_->pool->SetMaxMemory(options.max_memory);
+  parts_->persistence.SetFsync(options.fsync);
   parts_->stats.SetSlowLog(options.slow_log_threshold, options.slow_log_length);
 }
 

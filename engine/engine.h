@@ -70,7 +70,7 @@ class Engine {
   // Syncs the log and ends all threads, the storage's too, but frees nothing:
   // reads go on. For a process that exits.
   void Halt();
-  // Takes max_memory, eviction and slow_log_* from `options`; the others stay. One
+  // Takes max_memory, eviction, fsync and slow_log_* from `options`; the others stay. One
   // caller at a time.
   void SetOptions(const EngineOptions& options);
   // As MemoryLimit::Relax.

@@ -30,7 +30,8 @@ namespace vigil {
 //   - The Redis port, RDB files, NodeStatus::keyspaces and a Watch of all databases
 //     leave it out. Replicas and backups have it.
 //
-// Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes.
+// Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes. The key
+// "redis:functions" holds the libraries of FUNCTION LOAD, which RDB files do have.
 inline constexpr int kProtectedDatabase = 126;
 
 // How safe a write is when the call returns: `{.ack = Ack::kQuorum}`,

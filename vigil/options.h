@@ -305,10 +305,9 @@ struct Options {
   // to 126. There is one more: kProtectedDatabase.
   int databases = 16;
 
-  // The longest key and the longest value accepted. They bound the requests
-  // that a node takes from others. If they are lowered, what is stored stays
-  // and is replicated; but a longer key cannot be changed or deleted, and a
-  // forwarded write cannot return a longer value.
+  // The longest key, and the longest value or element accepted. One write may change 32 such
+  // values, but 512 MiB at most. If they are lowered, what is stored stays and is replicated;
+  // but a longer key cannot be changed or deleted.
   // Range: 1 to 64 KiB; 1 to 64 MiB.
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
@@ -318,8 +317,8 @@ struct Options {
   // Replicas that are further behind are served from disk; without a data_dir
   // they need a full sync. Range: 0, or 1 MiB to 64 GiB.
   //
-  // Zero: it follows the data. It is 64 MiB or twice value_bytes_max, whichever
-  // is more; with a max_memory at most a sixteenth of that, but 4 MiB at least.
+  // Zero: it follows the data. It is twice their size, between 16 and 64 MiB (or two
+  // of the longest values); with a max_memory at most a sixteenth of that, but 4 MiB at least.
   // And two seconds after most of the data are gone, as after FlushAll, the log
   // up to there leaves memory, too, if it is larger than what is left of them.
   size_t log_memory_bytes = 0;
@@ -435,6 +434,11 @@ struct OptionChanges {
   std::optional<int> quorum = {};  // 0: a majority
 
   std::optional<Labels> labels = {};  // replaces all of them
+
+  // For the writes that begin after the call. Two things stay as Fsync::kAlways at Open has
+  // decided: a node that had it goes on syncing each record, though its writes no longer
+  // wait for that; and only such a node votes at once after a power cut.
+  std::optional<Fsync> fsync = {};
 };
 
 // Values by the names of the members of Options and SentinelOptions.

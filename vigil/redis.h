@@ -158,11 +158,13 @@ struct RedisServerOptions {
   // Up to so many elements, of so many bytes each, OBJECT ENCODING names Redis' compact
   // encoding. They do not change how Vigil stores a collection.
   struct Encodings {
-    size_t hash_size_max = 512;        // (hash-max-listpack-entries)
-    size_t hash_bytes_max = 64;        // (hash-max-listpack-value)
-    size_t set_size_max = 512;         // (set-max-intset-entries)
-    size_t sorted_set_size_max = 128;  // (zset-max-listpack-entries)
-    size_t sorted_set_bytes_max = 64;  // (zset-max-listpack-value)
+    size_t hash_size_max = 512;          // (hash-max-listpack-entries)
+    size_t hash_bytes_max = 64;          // (hash-max-listpack-value)
+    size_t set_size_max = 512;           // (set-max-intset-entries)
+    size_t set_listpack_size_max = 128;  // (set-max-listpack-entries)
+    size_t set_listpack_bytes_max = 64;  // (set-max-listpack-value)
+    size_t sorted_set_size_max = 128;    // (zset-max-listpack-entries)
+    size_t sorted_set_bytes_max = 64;    // (zset-max-listpack-value)
   };
   Encodings encodings = {};
 

@@ -128,11 +128,12 @@ struct ReplicaStatus {
   std::string name;
   std::string address;
   MemberKind kind = MemberKind::kMember;
-  bool linked = false;      // its stream from this node is up
-  bool syncing = false;     // linked, but not caught up: in a full sync, say
-  uint64_t held_index = 0;  // it holds the log up to this record
-  uint64_t lag = 0;         // records that it does not hold yet
-  absl::Duration silence;   // time since it was last heard from
+  bool linked = false;         // its stream from this node is up
+  bool syncing = false;        // linked, but not caught up: in a full sync, say
+  uint64_t held_index = 0;     // it holds the log up to this record
+  uint64_t lag = 0;            // records that it does not hold yet
+  absl::Duration silence;      // time since it was last heard from
+  uint64_t durable_index = 0;  // it has synced the log up to this record
 };
 
 // The writes that a failover at this moment could lose: those of this epoch

@@ -96,9 +96,12 @@ class Workspace {
   // Tells the eviction policy of a use. Not in a forked child, where it would copy each
   // page of memory that is read.
   void Touch(const KeyRef& key) const {
-    if (key.stored.cell != nullptr && !context_.stats.process.forked())
+    if (key.stored.cell != nullptr && touches_ &&
+        !context_.stats.process.forked())
       key.stored.shard->Touch(*key.stored.cell);
   }
+  bool touches() const { return touches_; }
+  void set_touches(bool touches) { touches_ = touches; }
   // These two REQUIRE: RequireAllKeys().
   void Flush(int database) { draft().Flush(Physical(database)); }
   void SwapDatabases(int a, int b);
@@ -188,6 +191,7 @@ class Workspace {
   WallTime replayed_at_;
   size_t drained_bytes_ = 0;
   bool popped_ = false;
+  bool touches_ = true;
   LockPlan locks_;
   Draft draft_;
 };

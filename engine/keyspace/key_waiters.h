@@ -1,11 +1,11 @@
 // KeyWaiters: the WaitQueues of an engine, behind a lock. A write takes that lock only if
-// its key may have a waiter, which a counting filter tells.
+// its key may have a waiter, which a counting filter tells, or if a listener wants all keys.
 //
 // No wake-up is lost: a waiter is counted before it looks at its key, and a write reads the
 // count under the lock of that key's shard.
 //
-// Thread-safety: thread-safe. A Wake runs under this lock and those of shards, so it must
-// only signal. It is not called after Leave() has returned.
+// Thread-safety: thread-safe. A Wake or a Listener runs under this lock and those of shards, so
+// it must only signal. It is not called after Leave() or Unlisten() has returned.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
 #define VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
 
@@ -13,6 +13,8 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -26,6 +28,9 @@ namespace vigil::engine {
 class KeyWaiters final : public KeyObserver {
  public:
   using Ticket = WaitQueues::Ticket;
+  // No `key`: any may have changed.
+  using Listener =
+      std::function<void(std::optional<std::string_view> key, bool by_command)>;
 
   Ticket Join(absl::Span<const KeyName> keys, std::string_view queue,
               MonoTime since, WaitQueues::Wake wake) {
@@ -37,20 +42,42 @@ class KeyWaiters final : public KeyObserver {
   void Leave(const Ticket& ticket) {
     const MutexLock lock(mu_);
     queues_.Leave(ticket, [this](std::string_view key) { --CountOf(key); });
-    anybody_ = !queues_.empty();
+    anybody_ = !queues_.empty() || listened_;
+  }
+  void WakeAll() {
+    const MutexLock lock(mu_);
+    queues_.OnAnyChange();
   }
 
-  void OnChange(uint8_t database, std::string_view key) override {
+  void Listen(const Listener& listener) {
+    const MutexLock lock(mu_);
+    listeners_.insert(&listener);
+    anybody_ = listened_ = true;
+  }
+  void Unlisten(const Listener& listener) {
+    const MutexLock lock(mu_);
+    listeners_.erase(&listener);
+    listened_ = !listeners_.empty();
+    anybody_ = !queues_.empty() || listened_;
+  }
+
+  void OnChange(uint8_t database, std::string_view key,
+                bool by_command) override {
     if (!anybody_) return;
+    // An external replica notes its position with each write.
     if (database == kOwnDatabase && ConcernsDatabases(key))
-      return OnAnyChange();
-    if (IsHidden(database) || CountOf(key) == 0) return;
+      return key == kExternalReplicaKey ? WakeAll() : OnAnyChange();
+    if (IsHidden(database) || (!listened_ && CountOf(key) == 0)) return;
     const MutexLock lock(mu_);
     queues_.OnChange(key);
+    if (database == kProtectedDatabase) return;
+    for (const Listener* listener : listeners_) (*listener)(key, by_command);
   }
   void OnAnyChange() override {
     const MutexLock lock(mu_);
     queues_.OnAnyChange();
+    for (const Listener* listener : listeners_)
+      (*listener)(std::nullopt, false);
   }
 
  private:
@@ -59,9 +86,11 @@ class KeyWaiters final : public KeyObserver {
   }
 
   std::atomic<bool> anybody_{false};
+  std::atomic<bool> listened_{false};
   std::array<std::atomic<uint32_t>, 1024> counts_{};
   Mutex mu_;
   WaitQueues queues_ ABSL_GUARDED_BY(mu_);
+  std::set<const Listener*> listeners_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace vigil::engine

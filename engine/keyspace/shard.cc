@@ -119,7 +119,8 @@ CellDraft Shard::Draft(const RecordView& effect,
   if (!ChangesKey(effect)) return false;
   if (effect.cause == Cause::kCommand) watches_.OnWrite(hash);
   if (options_.observer != nullptr)
-    options_.observer->OnChange(effect.database, effect.key);
+    options_.observer->OnChange(effect.database, effect.key,
+                                effect.cause == Cause::kCommand);
   if (found == nullptr) {
     if (effect.database < databases_.size() &&
         effect.type == RecordType::kSet &&
@@ -214,7 +215,8 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
   watches_.OnWrite(hash);
-  if (options_.observer != nullptr) options_.observer->OnChange(database, key);
+  if (options_.observer != nullptr)
+    options_.observer->OnChange(database, key, /*by_command=*/false);
   if (Cell* const cell = table_.Find(hash, database, key))
     Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);

@@ -32,6 +32,8 @@ class Syncer {
   Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy);
   ~Syncer() { Stop(); }
 
+  void SetPolicy(Fsync policy) { every_second_ = policy != Fsync::kNever; }
+
   // Asks for `index` to become durable as soon as the disk can. Does not wait.
   void Request(uint64_t index);
 
@@ -53,7 +55,7 @@ class Syncer {
   Log& log_;
   BlobWriter& blobs_;
   Storage& storage_;
-  const bool every_second_;
+  std::atomic<bool> every_second_;
   std::atomic<uint64_t> requested_{0};
   MonoTime second_;                      // when Tick() asks for the next sync
   std::atomic<bool> background_{false};  // started, and not stopped

@@ -10,7 +10,8 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
                          Storage* storage)
     : log_(log),
       storage_(storage),
-      syncs_each_write_(options.fsync == Fsync::kAlways) {
+      opened_syncing_each_(options.fsync == Fsync::kAlways),
+      syncs_each_write_(opened_syncing_each_) {
   if (storage == nullptr) return;
   // Tombstones may take a share of max_memory that no cache will miss.
   const size_t tombstone_bytes_max =
@@ -21,10 +22,17 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
                         options.log_disk_bytes, tombstone_bytes_max);
 }
 
+void Persistence::SetFsync(Fsync policy) {
+  if (storage_ == nullptr || opened_syncing_each_) return;
+  // The log writer need not know: each write asks for its own sync.
+  syncs_each_write_ = policy == Fsync::kAlways;
+  syncer_->SetPolicy(policy);
+}
+
 void Persistence::Start() {
   if (storage_ == nullptr) return;
   syncer_->Start();
-  log_writer_.emplace(log_, *blobs_, *syncer_, syncs_each_write_);
+  log_writer_.emplace(log_, *blobs_, *syncer_, opened_syncing_each_);
   checkpointer_->Start();
 }
 
@@ -65,7 +73,7 @@ absl::Status Persistence::PersistHere() {
   return log_.AwaitPersisted(last, {});
 }
 
-// A write that has begun cannot be left before there is space for it (shortage.h).
+// A write that has begun cannot be left before it has space and descriptors (shortage.h).
 bool Persistence::MayRunShort() {
   // Too short to fill the volume's reserve. A look may be a round trip to a file server.
   constexpr absl::Duration kLookInterval = absl::Milliseconds(1);

@@ -37,6 +37,10 @@ class Persistence {
   Persistence(const EngineOptions& options, DataSet& data, Log& log,
               Storage* storage);
 
+  // If it was made with Fsync::kAlways, it goes on syncing each record: the member state
+  // on disk promises that.
+  void SetFsync(Fsync policy);
+
   void Start();
   // To be called about ten times a second after Start(), by one thread: starts
   // the threads whose time has come. Waits for the disk only if the system
@@ -75,7 +79,8 @@ class Persistence {
 
   Log& log_;
   Storage* const storage_;
-  const bool syncs_each_write_;
+  const bool opened_syncing_each_;
+  std::atomic<bool> syncs_each_write_;
   std::atomic<MonoTime> had_room_at_{};
   // These exist only with a storage, and the log writer only after Start().
   std::optional<BlobWriter> blobs_;

@@ -109,6 +109,15 @@ void HashRemove(Invocation& op, Fields& hash) {
   op.out.Add(removed);
 }
 
+// list of fields ─▶ list of their optional values
+void HashPop(Invocation& op, Fields& hash) {
+  while (op.in.More()) {
+    const std::string_view field = op.in.String();
+    op.out.Item(hash.Find(field));
+    hash.Erase(field);
+  }
+}
+
 // field, integer ─▶ sum
 void HashIncrement(Invocation& op, Fields& hash) {
   const std::string_view field = op.in.String();
@@ -182,6 +191,7 @@ constexpr Rule kHashRules[] = {
     {"hash.sample", Rule::kReads, OnHash<HashSample>},
     {"hash.set", Rule::kWrites, OnHash<HashSet>},
     {"hash.remove", Rule::kWrites, OnHash<HashRemove>},
+    {"hash.pop", Rule::kPops, OnHash<HashPop>},
     {"hash.increment", Rule::kWrites, OnHash<HashIncrement>},
     {"hash.increment_float", Rule::kWrites,
      OnHash<HashIncrementDecimal<false>>},

@@ -144,7 +144,10 @@ class Deployment(contextlib.AbstractContextManager):
 def wipe(folder):
     """Removes what the processes in `folder` have stored."""
     for path in [*folder.glob("vigil-*"), *folder.glob("data/*")]:
-        shutil.rmtree(path)
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.unlink()
 
 
 def redis_cli(port, *lines):

@@ -27,7 +27,8 @@ WRITES = """set a 1 ex 9000; set a 2 ifeq 1; incrbyfloat a 0.1; setex b 9000 x; 
     xadd x idmp p i * a 4; xadd x idmp p i maxlen 1 * a 5
     eval return(redis.call('incr','scripted')) 0; publish news hello; copy z z db 2; swapdb 2 3
     multi; select 1; incr other; select 0; rename k j; exec"""
-LIBRARY = "#!lua name=l\nredis.register_function('f', function() end)"
+LIBRARY = ("#!lua name=l\n"
+           "redis.register_function{function_name='f', callback=function() end, flags={'no-writes'}}")
 
 
 def write_all_forms(server):
@@ -74,9 +75,9 @@ class WithRedis(Test):
         return process.start().ready()
 
     @staticmethod
-    def migrate(sentinel, name):
+    def migrate(sentinel, name, *more):
         """Exit status 3 is "try again": a Sentinel takes a while to see a new server."""
-        return until(lambda: (ran := cli(sentinel, "migrate", "--yes", "--timeout", "1m",
+        return until(lambda: (ran := cli(sentinel, "migrate", "--yes", "--timeout", "1m", *more,
                                          f"127.0.0.1:{sentinel.port}", name)).returncode != 3 and ran)
 
     @contextlib.contextmanager
@@ -186,7 +187,7 @@ class Following(AnyVersion, WithRedis):
         master.redis.function_load(LIBRARY)
         redis.Redis("127.0.0.1", master.port, 9).incr("n")
         until(lambda: "a full sync follows" in self.deployment.logs())
-        self.assertIn("not supported: the library", self.deployment.logs())
+        self.assertIsNone(replica.redis.fcall_ro("f", 0))
         master.stop()
         replica.stop(signal.SIGTERM)
         replica.start()
@@ -229,10 +230,38 @@ class Switch(WithRedis):
             other.execute_command(command, "expiring", 9999999999999, "fields", 1, 1)
         master.redis.function_load(LIBRARY)
         ran = self.migrate(self.real(self.sentinel(master)), "m")
-        self.assertIn('the library of functions "l"', ran.stderr)
+        self.assertNotIn("FUNCTION LIST differs", ran.stderr)
         self.assertIn('in 1 of the keys of database 0, such as "long"', ran.stderr)
         self.assertIn('database 5, such as "expiring"', ran.stderr)
         self.assertTrue(master.redis.set("not", "paused"))
+
+    def test_a_dry_run_tells_busy_keys_from_different_ones(self):
+        master = self.real(self.server())
+        catch_up(self.replica(master).start(), master)
+        sentinel = self.real(self.sentinel(master))
+        busy = "for i = 1, 50 do redis.call('incr', i) end"
+        with self.writing(lambda _: master.redis.eval(busy, 0)):
+            ran = self.migrate(sentinel, "m", "--dry-run")
+            self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+            master.redis.eval("redis.set_repl(redis.REPL_NONE) redis.call('set', 'lost', 1)", 0)
+            ran = self.migrate(sentinel, "m", "--dry-run")
+        self.assertEqual(ran.returncode, 1)
+        self.assertIn('The key "lost" of database 0 differs', ran.stdout)
+
+    def test_our_sentinel_reports_redis_and_adopts_what_its_sentinel_promotes(self):
+        master = self.real(self.server())
+        replica = self.replica(master).start()
+        catch_up(replica, master)
+        theirs, ours = self.real(self.sentinel(master)), self.sentinel(master).start().ready()
+
+        def reports(server):
+            seen = ours.redis.sentinel_master("m")
+            return (seen["port"], seen["flags"]) == (server.port, "master") and seen
+
+        until(lambda: (seen := reports(master)) and seen["num-slaves"] == 1)
+        until(lambda: theirs.redis.execute_command("SENTINEL", "FAILOVER", "m"))
+        until(lambda: reports(replica))
+        self.assertTrue(replica.redis.set("promoted", 1))
 
     def test_a_deployment_is_replaced_host_by_host_and_no_write_is_lost(self):
         os.environ |= {"REDISCLI_AUTH": PASSWORD, "SENTINEL_AUTH": PASSWORD}

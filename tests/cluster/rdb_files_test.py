@@ -80,7 +80,73 @@ class In(RdbTest):
         self.assertEqual(restored.redis.get("string0"), "2")
         server.stop()
         self.assertEqual(give(server, FILES / "redis-7.2.rdb").start().wait(), 1)
-        self.assertIn("Redis has written dump.rdb since", self.deployment.logs())
+        self.assertIn("dump.rdb has been replaced since", self.deployment.logs())
+
+    def test_a_backup_that_is_put_back_is_restored_but_not_into_a_group(self):
+        server = self.server("--save", "9000 1").start().ready()
+        server.redis.set("key", "old")
+        server.redis.save()
+        backup = shutil.copy(server.folder / "dump.rdb", server.folder / "backup")
+        server.redis.set("key", "new")
+        server.stop(signal.SIGTERM)
+        self.assertEqual(give(server, backup).start().ready().redis.get("key"), "old")
+        self.assertEqual(len(list(server.folder.glob("vigil-*.replaced-*/data"))), 1)
+        server.redis.execute_command("CLIENT", "ACK", "DISK")
+        server.redis.set("key", "newer")
+        server.stop()
+        self.assertEqual(server.start().ready().redis.get("key"), "newer")  # only once
+        server.stop()
+        self.assertEqual(give(server, backup).start().ready().redis.get("key"), "old")  # the same
+        server.redis.execute_command("CLIENT", "ACK", "DISK")
+        server.redis.set("key", "newest")
+        server.stop()
+        for file in server.folder.iterdir():  # as in a copy of the whole dir
+            file.touch()
+        self.assertEqual(server.start().ready().redis.get("key"), "newest")
+
+        replica = self.replica(server).start()
+        until(lambda: replica.redis.get("key") and server.redis.info().get("group_member1"))
+        for each in server, replica:
+            each.stop(signal.SIGTERM)
+            self.assertEqual(give(each, backup).start().wait(), 1)
+        self.assertEqual(self.deployment.logs().count("stop all servers of the group"), 2)
+
+    def test_servers_in_one_dir_take_no_save_of_the_other_for_a_backup(self):
+        one = self.server().start().ready()
+        one.redis.set("key", "value")
+        for more in [], ["--save", ""]:
+            port = self.deployment.free_port()
+            other = self.deployment.add(["--port", port, *more], port, one.folder).start().ready()
+            other.redis.save()
+            one.redis.shutdown(nosave=True)
+            one.wait()
+            self.assertEqual(one.start().ready().redis.get("key"), "value")
+
+    def test_a_file_that_was_loaded_is_no_backup_under_another_name_or_without_the_list(self):
+        server = give(self.server()).start().ready()
+        server.redis.set("string1", "new")
+        server.redis.shutdown(nosave=True)
+        server.wait()
+        port = server.port
+        (server.folder / "dump.rdb").rename(server.folder / "x.rdb")
+        renamed = self.deployment.add(["--port", port, "--dbfilename", "x.rdb"], port, server.folder)
+        self.assertEqual(renamed.start().ready().redis.get("string1"), "new")
+        renamed.redis.shutdown(nosave=True)
+        renamed.wait()
+        (server.folder / f"seen-by-vigil-{port}").unlink()
+        self.assertEqual(renamed.start().wait(), 1)
+
+    def test_a_server_that_stores_nothing_loads_the_file_at_each_start(self):
+        server = give(self.server("--save", "", "--maxmemory", "1", "--min-replicas-to-write", "1"))
+        self.assertEqual(server.start().ready().redis.get("string1"), "12")
+        limits = {"maxmemory": "1", "min-replicas-to-write": "1"}
+        self.assertEqual(server.redis.config_get(*limits), limits)
+        server.redis.config_set("maxmemory", 0, "min-replicas-to-write", 0)
+        server.redis.incr("string1")
+        server.redis.save()
+        server.redis.incr("string1")
+        server.stop(signal.SIGTERM)
+        self.assertEqual(server.start().ready().redis.get("string1"), "13")
 
     def test_nothing_is_left_of_a_load_that_failed_or_was_killed(self):
         server = give(self.server())
@@ -125,11 +191,14 @@ class Out(RdbTest):
         print(cli(server, "export", old, "--for", "redis-6.2", "--via-backup", server.folder / "b"))
         self.assertEqual(contents(self.loaded_by_redis(old)), contents(server))
         server.redis.delete("wide_stream")  # which by default is written for Redis 8.8
+        server.redis.function_load("#!lua name=l\nredis.register_function('f', function() return 7 end)")
         server.redis.save()
         subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", files[1]], check=True)
         print(cli(server, "export", files[2]))
         for file in files:
-            self.assertEqual(contents(self.loaded_by_redis(file)), contents(server), file)
+            real = self.loaded_by_redis(file)
+            self.assertEqual(contents(real), contents(server), file)
+            self.assertEqual(real.redis.fcall("f", 0), 7)
         self.assertRaisesRegex(redis.ResponseError, "not supported", server.redis.execute_command, "sync")
 
     def test_bgsave_has_the_data_of_one_moment_before_its_reply(self):
@@ -156,7 +225,7 @@ class Out(RdbTest):
         until(lambda: b"second" in (other.folder / "dump.rdb").read_bytes())
 
     def test_a_shutdown_saves_when_redis_would_and_otherwise_warns(self):
-        server = self.server()
+        server = self.server("--appendonly", "yes")
         command, file = server.command, server.folder / "dump.rdb"
         warnings = 0
         for turn, (options, end, saves) in enumerate([

@@ -4,6 +4,7 @@
 """
 
 import contextlib
+import hashlib
 import os
 import pathlib
 import re
@@ -661,6 +662,40 @@ class Starting(Test):
         master.redis.set("key", "value")
         until(lambda: replica.redis.get("key") == "value")
 
+    def test_caches_store_nothing_and_fail_over_by_hand(self):
+        master = self.server("--save", "").start().ready()
+        replica, other = (self.replica(master, "--save", "").start() for _ in range(2))
+        master.redis.hset("key", "field", "value")
+        until(lambda: replica.redis.exists("key"))
+        self.assertRaisesRegex(redis.ResponseError, "store nothing",
+                               master.redis.config_set, "appendonly", "yes")
+        replica.redis.execute_command("REPLICAOF", "NO", "ONE")
+        until(lambda: replica.redis.set("later", "value"))
+        until(lambda: other.redis.execute_command("REPLICAOF", "127.0.0.1", replica.port))
+        until(lambda: other.redis.exists("key", "later") == 2)
+        for each in master, replica, other:
+            self.assertEqual([file.suffix for file in each.folder.iterdir()], [".log"])
+
+    def test_a_server_that_has_data_does_not_start_to_store_nothing(self):
+        server = self.server().start().ready()
+        server.stop()
+        server.command += ["--save", ""]
+        self.assertEqual(server.start().wait(), 1)
+        self.assertIn("To keep them, set appendonly yes", self.deployment.logs())
+
+    def test_what_is_about_the_process_changes_while_it_runs(self):
+        master = self.server().start().ready()
+        replica = self.replica(master, "--loglevel", "warning").start().ready()
+        sentinel = self.sentinel(master).start()
+        until(lambda: votes(replica))
+        for host in "localhost", "":
+            replica.redis.config_set("replica-announce-ip", host)
+            shown = host or "127.0.0.1"
+            until(lambda: master.redis.info()["slave0"]["ip"] == shown)
+            until(lambda: [each["ip"] for each in sentinel.redis.sentinel_slaves("m")] == [shown])
+        replica.redis.config_set("loglevel", "notice", "appendfsync", "always")
+        until(lambda: "option fsync is 'always'" in self.deployment.logs())
+
 
 class Passwords(Test):
     def voters(self, password):
@@ -793,6 +828,25 @@ class Users(Test):
             self.assertIn("is a witness'", ran.stdout + ran.stderr, words)
         master.stop(signal.SIGTERM)
         until(lambda: sentinel.redis.sentinel_master("m")["port"] != master.port)
+
+    def test_a_master_that_has_only_the_hash_of_the_password_gets_replicas(self):
+        users = self.deployment.root / "users.acl"
+        users.write_text(f"user default on #{hashlib.sha256(b'p').hexdigest()} ~* &* +@all\n")
+        master = self.server("--aclfile", users)
+        replicas = [self.replica(master, "--aclfile", users, "--masterauth", "p") for _ in range(2)]
+        for each in (*replicas, master):
+            each.redis.connection_pool.connection_kwargs["password"] = "p"
+            each.start().ready()
+        master.redis.set("key", "value")
+        self.sentinel(master, "sentinel auth-pass m p").start()
+        until(lambda: all(votes(each) and each.redis.get("key") for each in replicas))
+        master.stop(signal.SIGTERM)
+        until(lambda: any(each.redis.role()[0] == "master" and each.redis.set("later", "value")
+                          for each in replicas))
+        master.start()
+        until(lambda: master.redis.get("later"))
+        # It has kept the password: a group that had taken over would not offer it again.
+        self.assertEqual(self.deployment.logs().count("This server has no masterauth"), 1)
 
     def test_the_groups_port_closes_when_the_default_user_is_restricted(self):
         server = self.server().start().ready()

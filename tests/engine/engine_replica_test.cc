@@ -66,6 +66,24 @@ TEST_F(EngineReplica, WithFsyncAlwaysOkMeansDurable) {
   EXPECT_EQ(engine_->last_index(), 10u);
 }
 
+// Its member state says that a power cut loses nothing.
+TEST_F(EngineReplica, FsyncAlwaysOutlastsAChangeOnlyIfItWasOpenedWithIt) {
+  uint64_t index = 0;
+  for (const Fsync opened : {Fsync::kNever, Fsync::kAlways}) {
+    engine_.reset();
+    options_.fsync = opened;
+    OpenOnDisk();
+    for (const Fsync fsync : {Fsync::kAlways, Fsync::kNever}) {
+      options_.fsync = fsync;
+      engine_->SetOptions(options_);
+      ++index;
+      ASSERT_TRUE(engine_->Apply(SetRecords(index, index)).ok());
+      EXPECT_EQ(engine_->durable_index() == index,
+                fsync == Fsync::kAlways || opened == Fsync::kAlways);
+    }
+  }
+}
+
 TEST_F(EngineReplica, AFormerMasterAppliesAfterItsOwnRecordsAreOnDisk) {
   OpenMasterOnDisk();
   for (int i = 0; i < 500; ++i) Set("k" + std::to_string(i), "v");

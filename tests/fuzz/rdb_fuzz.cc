@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "tests/fuzz/fuzz_target.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/reader.h"
 
@@ -24,7 +25,8 @@ class PieceChecker final : public Visitor {
     if (const auto* elements = std::get_if<Elements>(&piece)) {
       for (const PieceElement& each : *elements) {
         Require(each.name.size() + each.value.size() <=
-                        kRdbLimits.value_bytes_max &&
+                        kRdbLimits.value_bytes_max +
+                            2 * kRdbLimits.key_bytes_max + 64 &&
                     !std::isnan(each.score),
                 "the element is valid");
       }
@@ -35,8 +37,12 @@ class PieceChecker final : public Visitor {
 
 }  // namespace
 
-// The input is a file without its magic.
+// The input is a file without its magic, and a payload of FUNCTION DUMP without its end.
 void TryOne(std::string_view bytes) {
+  const auto sources = ReadLibraries(
+      Output{std::string(bytes)}.EndPayload(RdbVersion::kRedis70).bytes);
+  for (const std::string& source : sources.value_or(std::vector<std::string>()))
+    Require(LibraryName(source).size() <= source.size(), "a name is a part");
   for (std::string file : {"REDIS0014", "VALKEY080"}) {
     StringSource source(file.append(bytes));
     redis::rdb::Input in(source);
@@ -62,6 +68,7 @@ std::vector<std::string> Seeds() {
   stream.Length(1).FixedId(id).Time({}).Length(1);
   stream.Length(1).String("consumer").Time({}).Length(1).FixedId(id);
   return {stream.Byte(Opcode::kEnd).LittleEndian(0, 8).bytes,
+          Output().Byte(Opcode::kFunctions).String("#!lua name=a\n").bytes,
           key(Encoding::kHashListpack).String(node.Finish()).bytes,
           key(Encoding::kString).bytes + "\xC3\5\6\1xy\x40\1"};
 }

@@ -71,11 +71,15 @@ absl::StatusOr<uint64_t> RedisComparison::CompareAll() {
   return keys;
 }
 
+absl::Status RedisComparison::Select(const std::string& database) {
+  absl::Status selected = master_.Ask({"SELECT", database}).status();
+  selected.Update(replica_.Ask({"SELECT", database}).status());
+  return selected;
+}
+
 absl::Status RedisComparison::Compare(const std::string& database,
                                       std::span<const std::string> keys) {
-  for (redis::RespClient* const server : {&master_, &replica_}) {
-    if (auto s = server->Ask({"SELECT", database}).status(); !s.ok()) return s;
-  }
+  if (absl::Status s = Select(database); !s.ok()) return s;
   while (!keys.empty()) {
     const auto some = keys.first(std::min(keys.size(), kKeysPerRoundTrip));
     keys = keys.subspan(some.size());
@@ -117,6 +121,38 @@ absl::Status RedisComparison::Recheck() {
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> RedisComparison::DiffersAtRest(const std::string& key) {
+  if (auto s = master_.Ask({"WATCH", key}).status(); !s.ok()) return s;
+  const auto before = ReadDigests(master_, {&key, 1});
+  if (!before.ok()) return before.status();
+  if (absl::Status s = AwaitReplica(); !s.ok()) return s;
+  const auto copy = ReadDigests(replica_, {&key, 1});
+  if (!copy.ok()) return copy.status();
+  // WATCH does not notice that a consumer group moves on.
+  const auto after = ReadDigests(master_, {&key, 1});
+  if (!after.ok()) return after.status();
+  for (const char* command : {"MULTI", "PING"}) {
+    if (auto s = master_.Ask({command}).status(); !s.ok()) return s;
+  }
+  const auto executed = master_.Ask({"EXEC"});
+  if (!executed.ok()) return executed.status();
+  const KeyDigest& original = before->front();
+  return executed->text() == "PONG" && !original.Matches(copy->front()) &&
+         (original.type.empty() || original.Matches(after->front()));
+}
+
+absl::StatusOr<std::string> RedisComparison::FindDifference() {
+  for (const auto& [database, keys] : suspects_) {
+    if (absl::Status s = Select(database); !s.ok()) return s;
+    for (const std::string& key : keys) {
+      const absl::StatusOr<bool> differs = DiffersAtRest(key);
+      if (!differs.ok()) return differs.status();
+      if (*differs) return redis::Quoted(key) + " of database " + database;
+    }
+  }
+  return "";
 }
 
 absl::Status RedisComparison::Conclude() {

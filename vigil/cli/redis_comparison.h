@@ -32,6 +32,9 @@ class RedisComparison {
   absl::StatusOr<uint64_t> CompareAll();
   // Waits until the replica has all that the master has now, and compares the suspects again.
   absl::Status Recheck();
+  // While others write: names a suspect that differs although nobody has written it.
+  // Empty: there is none.
+  absl::StatusOr<std::string> FindDifference();
   // While nobody writes. kDataLoss names a difference.
   absl::Status Conclude();
 
@@ -42,6 +45,8 @@ class RedisComparison {
   using Keys = std::vector<std::string>;
 
   absl::Status AwaitReplica();
+  absl::Status Select(const std::string& database);
+  absl::StatusOr<bool> DiffersAtRest(const std::string& key);
   absl::Status Compare(const std::string& database,
                        std::span<const std::string> keys);
 

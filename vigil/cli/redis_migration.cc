@@ -3,6 +3,7 @@
 //   compare ─▶ pause Redis ─▶ catch up, compare the rest ─▶ SENTINEL FAILOVER ─▶ demote Redis
 //
 // SENTINEL FAILOVER alone leaves the old master taking writes for several seconds.
+#include <algorithm>
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
@@ -38,8 +39,8 @@ class Migration {
   Answer Run() {
     if (absl::Status s = FindMaster(); !s.ok()) return s;
     if (absl::Status s = FindCandidates(); !s.ok()) return s;
-    WarnOfFunctions();
     const Answer alike = Compare();
+    WarnOfFunctions();
     if (!alike.ok() || arguments_.dry_run) return alike;
     if (absl::Status s = Confirm("Redis at " + master_->server().ToString() +
                                      " will get no further writes.",
@@ -138,15 +139,20 @@ class Migration {
         "replica-priority 0");
   }
 
-  // Redis 6.2 has none, and answers with an error.
+  // A library may not run in Vigil. Redis 6.2 has none, and answers with an error.
   void WarnOfFunctions() {
-    const auto listed = master_->Ask({"FUNCTION", "LIST"});
-    for (size_t i = 1; listed.ok() && i < listed->words.size(); ++i) {
-      if (listed->words[i - 1] == "library_name")
-        std::cerr
-            << "vigil-cli: warning: Redis has the library of functions "
-            << redis::Quoted(listed->words[i])
-            << ". Vigil has no functions, so FCALL fails after the switch.\n";
+    const auto functions = [](RespClient& of) {
+      const auto listed = of.Ask({"FUNCTION", "LIST"});
+      std::vector<std::string> words;
+      if (listed.ok()) words = listed->words;
+      std::ranges::sort(words);  // Redis has no order
+      return words;
+    };
+    for (RespClient& candidate : candidates_) {
+      if (functions(candidate) == functions(*master_)) continue;
+      std::cerr << "vigil-cli: warning: FUNCTION LIST differs on "
+                << candidate.server().ToString()
+                << ", so FCALL may fail after the switch. Its log says why.\n";
     }
   }
 
@@ -158,13 +164,23 @@ class Migration {
       if (!keys.ok()) return keys.status();
       if (absl::Status s = comparison.Recheck(); !s.ok()) return s;
       const std::string suspects = comparison.DescribeSuspects();
-      alike &= suspects.empty();
+      const absl::StatusOr<std::string> difference =
+          comparison.FindDifference();
+      if (!difference.ok()) return difference.status();
+      alike &= difference->empty();
       std::cout << (candidate++)->server().ToString() << ": compared " << *keys
-                << " keys. "
-                << (suspects.empty()
-                        ? "All are equal"
-                        : "Different, or constantly changing: " + suspects)
-                << "." << std::endl;
+                << " keys. ";
+      if (suspects.empty()) {
+        std::cout << "All are equal.";
+      } else if (difference->empty()) {
+        std::cout
+            << "None differs. The switch compares those that keep changing: "
+            << suspects << ".";
+      } else {
+        std::cout << "The key " << *difference
+                  << " differs. Different or changing: " << suspects << ".";
+      }
+      std::cout << std::endl;
     }
     return alike;
   }

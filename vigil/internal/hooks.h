@@ -43,6 +43,14 @@ class HookedNode : public Node {
       absl::Span<const KeyName> keys, std::string_view queue,
       std::function<void()> wake) = 0;
 
+  // A Watch without delay: `listener` is told of each key that changes on this node, before
+  // anybody can read the change. No `key`: any may have changed. `by_command`: it does not
+  // expire, and is neither evicted nor rewound. It runs on the thread that applies the change,
+  // and has the limits of `wake` above.
+  using KeyListener =
+      std::function<void(std::optional<std::string_view> key, bool by_command)>;
+  [[nodiscard]] virtual Subscription ListenToKeys(KeyListener listener) = 0;
+
   // As Update with all_keys, but never forwarded. The body may write to an external replica, may read one
   // that is loading, and finds keys and fields that have expired.
   virtual absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
@@ -51,6 +59,9 @@ class HookedNode : public Node {
   // While `suspended`, a master refuses all other writes, through whichever port they come
   // (Reason::kNoReplicas).
   virtual void SuspendWrites(bool suspended) = 0;
+
+  // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
+  virtual bool SyncsEachWrite() const = 0;
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
@@ -70,6 +81,10 @@ std::optional<TransactResult> CommitAndContinue(Transaction& transaction);
 // to fail with Reason::kOutOfMemory, so the body can spare itself the work.
 // REQUIRES: it is a node's transaction, not a client's.
 bool OverMemoryLimit(Transaction& transaction);
+
+// Whether the reads that follow count as uses of their keys, for eviction, as they do at first.
+// REQUIRES: it is a node's transaction, not a client's.
+void SetReadsTouch(Transaction& transaction, bool touch);
 
 // What a procedure returned that has popped elements, and has then missed its Ack; nullopt for
 // any other status. A replica's port forwards LPOP as a procedure, and must still reply.

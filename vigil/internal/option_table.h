@@ -129,6 +129,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .In(s.down_after, Hours(1)));
   visit(OptionRow("sentinel.quorum", s.quorum).Live(c.quorum).In(1, members));
   visit(OptionRow("labels", o.labels).Live(c.labels));
+  visit(OptionRow("fsync", o.fsync).Live(c.fsync)
+      .InRedis("appendfsync", as::Choice("everysec, always, no"), "everysec"));
 
   visit(OptionRow("group", o.group).InRedis("group-name", as::kText, "redis"));
   visit(OptionRow("node_id", o.node_id));
@@ -155,8 +157,6 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .Where(!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty())),
              "in a private store kMemory or kQuorum; with a data_dir also "
              "kDisk or kQuorumDurable"));
-  visit(OptionRow("fsync", o.fsync)
-      .InRedis("appendfsync", as::Choice("everysec, always, no"), "everysec"));
   visit(OptionRow("serve_during_full_sync", o.serve_during_full_sync));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));
   visit(OptionRow("databases", o.databases).In(1, kProtectedDatabase)

@@ -4,7 +4,8 @@
 //   auto exported = vigil::ExportRdb(*client, "dump.rdb");
 //
 // Vigil reads what Redis up to version 8 and Valkey up to version 9 write: strings, lists,
-// sets, sorted sets, hashes and streams, with their expiries and consumer groups.
+// sets, sorted sets, hashes and streams, with their expiries and consumer groups; and
+// libraries of functions.
 //
 // All calls block, and run their callbacks on the caller's thread. Besides the errors that
 // are listed, they have those of the store's reads and writes.
@@ -44,7 +45,7 @@ using OnRdbProgress = std::function<absl::Status(const RdbProgress&)>;
 // A part of a file that the store cannot take.
 struct RdbUnsupported {
   int database = 0;
-  // nullopt: a library of functions, or a module's own state. These are always left out.
+  // nullopt: a module's own state, which is always left out.
   std::optional<std::string> key = {};
   std::string reason = {};
 
@@ -63,8 +64,9 @@ struct ImportOptions {
 };
 
 // Checks the whole file, and then writes its keys. They replace keys of the same names;
-// other keys stay. Collections may have any size. An import is not atomic: readers see the
-// keys arrive, and a collection grow. If a write fails, import the file again.
+// other keys stay. So it is with libraries of functions. Collections may have any size.
+// An import is not atomic: readers see the keys arrive, and a collection grow.
+// If a write fails, import the file again.
 // kResourceExhausted: the master has evicted keys meanwhile.
 // Errors of the check, with nothing written:
 //   kNotFound            the file cannot be opened
@@ -100,7 +102,7 @@ struct ExportOptions {
 // Writes all databases, as they were at one moment, to the file `path`. The file is replaced
 // atomically, and synced. Only its owner can read it.
 //   kAborted        the store was written meanwhile; see ExportOptions::via_backup
-//   kUnimplemented  a hash field expires, and the version cannot express that
+//   kUnimplemented  the version cannot express a hash field that expires, or a library
 //   kInternal       the file cannot be written
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
                                       const ExportOptions& options = {});

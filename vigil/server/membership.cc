@@ -7,7 +7,7 @@
 #include "sentinel/protocol/event_names.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/process/system.h"
-#include "vigil/server/redis_files.h"
+#include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
 
@@ -37,7 +37,8 @@ absl::Status SecondGroupError(const Placement& placement) {
 
 Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
                        const Process& process, OpenNode open)
-    : process_(process),
+    : as_read_(as_read),
+      process_(process),
       open_(std::move(open)),
       files_(as_read, beside),
       folder_(files_.addresses().port()),
@@ -53,7 +54,8 @@ absl::Status Membership::Place(const Config& config) {
   if (absl::Status s = folder_.Acquire(config); !s.ok()) return s;
   const bool stores = !folder_.data_dir().empty();
   if (!stores)
-    process_.Notice("dir is not writable, so this server stores nothing");
+    process_.Notice(
+        "With save \"\" and appendonly no, this server stores nothing");
   const absl::StatusOr<PlacementState> saved = folder_.Load();
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
   const PlacementState placement_state =
@@ -90,6 +92,7 @@ Options Membership::OptionsFor(const Config& config) {
     if (event.name == sentinel::event_names::kClaimed) claimed_by_ = event.text;
   };
   files_.AddGroupOptions(*placement_, options);
+  options.labels = files_.LabelsFor(config, placement_->state().address);
   return options;
 }
 
@@ -97,8 +100,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
   // A replica that is promoted before its first sync has not loaded them yet.
   const bool reads_redis_files =
-      !placement_ ||
-      (move_ && move_->old == OldData::kNone && !folder_.data_dir().empty());
+      !placement_ || (move_ && move_->old == OldData::kNone);
   if (absl::Status s = placement_ ? absl::OkStatus() : Place(config); !s.ok())
     return s;
   const PlacementState& placement_state = placement_->state();
@@ -107,21 +109,38 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   if (std::string& initial = options.sentinel.initial_master;
       const auto master = Look(initial))
     initial = master->address;
-  if (const std::optional<Move> move = std::exchange(move_, std::nullopt)) {
+  const std::optional<Move> move = std::exchange(move_, std::nullopt);
+  if (move) {
     const auto aside = folder_.Replace(placement_state, options, move->old);
     if (!aside.ok()) return aside.status();
     if (!aside->empty())
       process_.Warn("This server joins another group. Its former data are in " +
                     *aside + ", which you may remove");
   }
-  if (absl::Status s = folder_.Save(placement_state); !s.ok()) return s;
-  if (reads_redis_files) {
-    const auto joins = [&] {
-      return !placement_state.seed().empty() || placement_state.follows_redis;
-    };
-    if (auto s = AdoptRedisFiles(config, options, joins, process_); !s.ok())
+  // A server that has data must start on a full disk. Advance saves it later.
+  const uint64_t data_bytes = folder_.DataBytes();
+  if (absl::Status s = folder_.Save(placement_state);
+      !s.ok() && data_bytes == 0)
+    return s;
+  LoadingPort port(as_read_, config, *port_, process_);
+  if (absl::Status s = port.OpenFor(data_bytes); !s.ok()) return s;
+  const LoadContext loading{config, process_, port};
+  std::string dump;
+  if (move && move->snapshot.get() >= 0) {
+    dump = PathOf(move->snapshot);
+  } else if (reads_redis_files && options.data_dir.empty()) {
+    if (placement_state.founds()) dump = config.Text("dbfilename");
+  } else if (reads_redis_files) {
+    if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok())
       return s;
   }
+  return OpenWith(std::move(options), dump, loading);
+}
+
+absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
+    Options options, const std::string& dump, const LoadContext& loading) {
+  const PlacementState& placement_state = placement_->state();
+  options.on_progress = loading.port.on_progress();
   if (!is_private())
     options.security = access_.Prepare(placement_state, folder_.secret_file());
   if (access_
@@ -132,11 +151,16 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   }
   wants_reopen_ = false;
   TakeClaim();  // it was meant for the last node
+  // Until access_.Start, so that no replica gets a part of the keys.
+  if (!dump.empty()) port_->Admit(PortSwitch::Hosts::kNone);
   auto node = open_(
       port_, options,
       {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
   if (!node.ok()) return node;
-  if (absl::Status s = access_.Start(**node); !s.ok()) return s;
+  absl::Status started;
+  if (!dump.empty()) started = LoadIntoMemory(**node, dump, loading);
+  if (started.ok()) started = access_.Start(**node);
+  if (!started.ok()) return started;
   placement_->OnOpened(SystemClock().Mono());
   return node;
 }
@@ -230,6 +254,19 @@ absl::Status Membership::ReplicaOf(Service& service,
   return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
 }
 
+absl::Status Membership::Announce(Node& node, const Config& changed) const {
+  const Options options = node.admin().GetOptions();
+  if (options.is_private()) return absl::OkStatus();
+  Labels labels = files_.LabelsFor(changed, options.members[0].address);
+  if (labels.empty() && !options.labels.contains(kAnnouncedByLabel))
+    return absl::OkStatus();
+  for (const auto& other : options.labels) {
+    if (other.first != kRedisLabel && other.first != kAnnouncedByLabel)
+      labels.insert(other);
+  }
+  return node.admin().SetOptions({.labels = labels});
+}
+
 // In this order: no write that Show refuses may come after the keys are counted.
 NodeStatus Membership::ShowAndLook(Service& service) {
   Show(service);
@@ -238,8 +275,9 @@ NodeStatus Membership::ShowAndLook(Service& service) {
 
 absl::Status Membership::Advance(Service& service, const NodeStatus& status,
                                  const Placement& fallback) {
-  const ServerFacts own =
-      ServerFacts::Of(status, service.follower->status().source);
+  const RedisFollowerStatus following = service.follower->status();
+  ServerFacts own = ServerFacts::Of(status, following.source);
+  own.source_lost = !following.linked;
   const Placement::Step step = placement_->Decide(
       own, std::bind_front(&Membership::Look, this), SystemClock().Mono());
   const absl::Status done = Execute(step, service);
@@ -254,6 +292,20 @@ absl::Status Membership::Advance(Service& service, const NodeStatus& status,
   WarnOnce("Cannot remember the present master",
            folder_.Save(placement_->state()));
   return done;
+}
+
+absl::Status Membership::Fork(Node& node) {
+  Move move{OldData::kTakeAlong};
+  if (folder_.data_dir().empty()) {
+    absl::StatusOr<Descriptor> snapshot = WriteSnapshotToMemory(node);
+    if (!snapshot.ok()) return snapshot.status();
+    move.snapshot = *std::move(snapshot);
+  } else if (auto s = folder_.BackUp(node, {.cancel = process_.stopping()});
+             !s.ok()) {
+    return s;
+  }
+  move_ = std::move(move);
+  return absl::OkStatus();
 }
 
 absl::Status Membership::Execute(const Placement::Step& step,
@@ -279,11 +331,7 @@ absl::Status Membership::Execute(const Placement::Step& step,
       move_ = Move{OldData::kSetAside};
       break;
     case kFork:
-      if (absl::Status s =
-              folder_.BackUp(node, {.cancel = process_.stopping()});
-          !s.ok())
-        return s;
-      move_ = Move{OldData::kTakeAlong};
+      if (absl::Status s = Fork(node); !s.ok()) return s;
       break;
   }
   wants_reopen_ = true;

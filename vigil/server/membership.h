@@ -2,7 +2,7 @@
 //
 //   Open ─▶ Attach ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
 //
-// Thread-safety: ReplicaOf on any thread while the node is open; the rest on one. Decisions take
+// Thread-safety: ReplicaOf and Announce on any thread while the node is open; the rest on one. Decisions take
 // turns under a lock, which is held while other servers are asked. Their answers do not need it.
 // Lifetime: the arguments of the constructor outlive it.
 #ifndef VIGIL_SERVER_MEMBERSHIP_H_
@@ -23,6 +23,7 @@
 #include "vigil/server/node_access.h"
 #include "vigil/server/node_folder.h"
 #include "vigil/server/placement/placement.h"
+#include "vigil/server/redis_files.h"
 #include "vigil/server/server_files.h"
 
 namespace vigil::redis {
@@ -42,6 +43,8 @@ class Membership {
   // As Host::replicaof.
   absl::Status ReplicaOf(Service& service,
                          const std::optional<Endpoint>& master, bool watched);
+  // Publishes replica-announce-ip and -port of `changed`.
+  absl::Status Announce(Node& node, const Config& changed) const;
   bool wants_reopen() const { return wants_reopen_; }
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(Node& node);
@@ -54,7 +57,8 @@ class Membership {
   struct Move {
     NodeFolder::OldData old;
     std::optional<Placement> unless_empty =
-        {};  // it stays, with this, if it has keys
+        {};                   // it stays, with this, if it has keys
+    Descriptor snapshot{-1};  // what a server that stores nothing takes along
   };
 
   bool is_private() const { return files_.addresses().port() == 0; }
@@ -62,6 +66,12 @@ class Membership {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Options OptionsFor(const Config& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // `dump`: for a node without a data_dir, the RDB file to begin with; empty: none.
+  absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options,
+                                                 const std::string& dump,
+                                                 const LoadContext& loading)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Fork(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<ServerFacts> Look(const std::string& address);
   std::string TakeClaim();
   void Show(Service& service) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -80,6 +90,7 @@ class Membership {
     process_.WarnOnce(what, status, last_errors_[what]);
   }
 
+  const ServerHost& as_read_;
   const Process& process_;
   const OpenNode open_;
   ServerFiles files_;

@@ -1,8 +1,13 @@
 #include "vigil/server/node_access.h"
 
 #include <algorithm>
+#include <filesystem>
 
+#include "engine/base/durable_file.h"
+#include "engine/base/input_file.h"
 #include "vigil/redis/config/deployment.h"
+#include "vigil/redis/config/lines.h"
+#include "vigil/redis/resp/text.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/group_access.h"
 #include "vigil/witness.h"
@@ -14,9 +19,14 @@ Config NodeAccess::config() const {
   return config_;
 }
 
+Config NodeAccess::Completed(const Config& from) const {
+  const MutexLock lock(mutex_);
+  return WithLogin(from, offered_);
+}
+
 SecurityOptions NodeAccess::SecurityOf(const Config& from) const {
   return open_master_ ? OpenSecurityOf(from)
-                      : GroupSecurityOf(from, master_.has_value());
+                      : GroupSecurityOf(Completed(from), master_.has_value());
 }
 
 ClientOptions NodeAccess::ClientCredentials() const {
@@ -47,9 +57,10 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
 }
 
 absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
-  const Config present = config();
-  auto connection = ServerConnection::Open(
-      server, GroupCredentialsOf(present, /*as_replica=*/true));
+  const Config present = Completed(config());
+  const ServerCredentials login =
+      GroupCredentialsOf(present, /*as_replica=*/true);
+  auto connection = ServerConnection::Open(server, login);
   if (!connection.ok()) return connection.status();
   if (connection->has_no_password() && !present.Text("masterauth").empty() &&
       present.Text("group-secret").empty() &&
@@ -61,6 +72,11 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   auto info = connection->Info();
   if (absl::IsFailedPrecondition(info.status()) && connection->IsRedis())
     return absl::UnimplementedError(server.ToString() + " is a Redis");
+  // It has just had the same in AUTH. An older version answers with an error.
+  if (info.ok() && !present.Text("masterauth").empty() &&
+      present.Text("group-secret").empty())
+    connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password})
+        .IgnoreError();
   const auto node = Endpoint::Parse(info.ok() ? info->Text("address") : "");
   if (!node || !IsLoopback(node->host) || IsThisMachine(server.host))
     return info;
@@ -88,12 +104,26 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   master_ = Endpoint::Parse(placement_state.master);
   voted_ = placement_state.voted;
   shut_out_ = false;
-  if (const std::string why = WhyLocked(present, master_.has_value());
-      !why.empty())
+  if (!secret_file.empty()) {
+    offer_file_ =
+        std::filesystem::path(secret_file).replace_filename("masterauth");
+    const auto words = SplitWords(ReadWholeFile(offer_file_).value_or(""));
+    if (words && words->size() == 2) Offer((*words)[0], (*words)[1]);
+  }
+  if (AwaitsPassword(Completed(present))) {
+    process_.Notice(
+        "This server has no masterauth. It takes that of the first server "
+        "which logs in as an administrator, or as its masteruser");
+  } else if (const std::string why =
+                 WhyLocked(Completed(present), master_.has_value());
+             !why.empty()) {
     process_.Warn("No other server or sentinel can work with this one: " + why);
+  }
   open_master_ = AskIfMasterIsOpen().value_or(false);
   const SecurityOptions security =
       secret_.Load(secret_file, SecurityOf(present));
+  has_offer_ = !Completed(present).Text("masterauth").empty() &&
+               AwaitsPassword(present);  // to be saved in this folder, too
   Refresh({});
   // With a first password. Start finds out whether any voter still lacks it.
   if (IsOpen(security) && !IsOpen(SecurityOf(present)))
@@ -106,12 +136,13 @@ absl::Status NodeAccess::Start(Node& node) {
   if (open_master_ && ServerFacts::Of(status).SharesVotes())
     return absl::FailedPreconditionError(
         "this server votes, so it needs a masterauth beside its requirepass");
-  const absl::Status started = secret_.Start(node);
+  const absl::Status started = secret_.Start(node, AwaitsPassword(config()));
   if (started.ok()) Refresh(status.members);
   return started;
 }
 
 absl::Status NodeAccess::Set(Node& node, const Config& changed) {
+  const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
   const SecurityOptions security = SecurityOf(changed);
   if (Addresses(changed).port() != 0 &&
@@ -126,7 +157,48 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
   return absl::OkStatus();
 }
 
+void NodeAccess::Offer(std::string_view user, std::string_view password) {
+  const ServerCredentials login{std::string(user), std::string(password)};
+  const MutexLock lock(mutex_);
+  if (!AwaitsPassword(config_) ||
+      !AwaitsPassword(WithLogin(config_, offered_)) ||
+      AwaitsPassword(WithLogin(config_, login)))
+    return;
+  offered_ = login;
+  has_offer_ = true;
+}
+
+void NodeAccess::TakeOffer(Node& node) {
+  if (!has_offer_.exchange(false)) return;
+  const MutexLock turn(turn_);
+  const Config present = Completed(config());
+  absl::Status taken = secret_.Set(node, SecurityOf(config()));
+  // After a restart nobody may offer it again, and a former master must hear of its successor.
+  if (taken.ok() && !offer_file_.empty()) {
+    taken = ReplaceFile(offer_file_, Quoted(present.Text("masteruser")) + " " +
+                                         Quoted(present.Text("masterauth")));
+  }
+  if (!taken.ok()) has_offer_ = true;
+}
+
+void NodeAccess::MakeOffers(const NodeStatus& status) {
+  const MonoTime now = SystemClock().Mono();
+  if (now < next_offers_) return;
+  next_offers_ = now + absl::Seconds(1);
+  for (const PeerStatus& peer : status.peers) {
+    if (peer.refusal_reason != Reason::kWrongSecret) continue;
+    // Where servers have a requirepass, the other one has a different password.
+    const Config present = Completed(config());
+    const auto address = Endpoint::Parse(peer.address);
+    if (address && present.Text("requirepass").empty() &&
+        !present.Text("masterauth").empty())
+      Ask(*address).IgnoreError();
+  }
+}
+
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {
+  TakeOffer(node);
+  MakeOffers(status);
   process_.WarnOnce("The change of the password is not finished",
                     secret_.Finish(node, status), last_error_);
   Refresh(status.members);

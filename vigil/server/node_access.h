@@ -1,6 +1,10 @@
 // NodeAccess: keeps a server's node as closed as its Redis port, while passwords, users and
 // certificates change; and logs in to other servers.
 //
+// A server may have only the hashes of its users' passwords, from which no secret of the group
+// follows. So a server with a masterauth offers that to those at which it has logged in, and
+// they keep it in memory, in place of the masterauth that they lack.
+//
 // Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
 // Lifetime: `port` and `process` outlive it.
 #ifndef VIGIL_SERVER_NODE_ACCESS_H_
@@ -9,8 +13,10 @@
 #include <atomic>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
 #include "vigil/node.h"
@@ -35,6 +41,8 @@ class NodeAccess {
   absl::Status Start(Node& node);
   // As Host::set_access.
   absl::Status Set(Node& node, const Config& changed);
+  // As Host::offer_password. The next Tick acts on it.
+  void Offer(std::string_view user, std::string_view password);
   // May wait for other servers. True: the node must be opened again.
   bool Tick(Node& node, const NodeStatus& status);
   // The next start may have another password.
@@ -56,7 +64,13 @@ class NodeAccess {
   bool has_open_master() const { return open_master_; }
 
  private:
+  // `from`, with the login that was offered, if it needs that.
+  Config Completed(const Config& from) const;
   SecurityOptions SecurityOf(const Config& from) const;
+  // Gives the node the secret of the login that was offered.
+  void TakeOffer(Node& node);
+  // To the servers that refuse this node's secret.
+  void MakeOffers(const NodeStatus& status);
   // After a change of the settings, the secrets or the members.
   void Refresh(const std::vector<MemberStatus>& members);
   // nullopt: it does not answer.
@@ -65,13 +79,19 @@ class NodeAccess {
   PortSwitch& port_;
   const Process& process_;
   SecretChange secret_;
+  std::string
+      offer_file_;  // keeps the login that was offered; empty: no folder
   std::optional<Endpoint> master_;
   bool voted_ = false;
   bool open_master_ = false;
   std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;
+  MonoTime next_offers_;
+  std::atomic<bool> has_offer_ = false;
+  Mutex turn_;  // one change of the node's secrets at a time
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
+  ServerCredentials offered_ ABSL_GUARDED_BY(mutex_);
   // A copy, because `secret_` is locked while it asks other servers.
   std::string common_secret_ ABSL_GUARDED_BY(mutex_);
 };

@@ -54,10 +54,16 @@ bool IsLocked(const fs::path& folder) {
 
 }  // namespace
 
+fs::path AsideOf(const fs::path& folder) {
+  return folder.string() + absl::FormatTime(".replaced-%Y%m%d-%H%M%E3S",
+                                            absl::Now(), absl::UTCTimeZone());
+}
+
 NodeFolder::NodeFolder(int port)
     : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
 
 absl::Status NodeFolder::Acquire(const Config& config) {
+  stores_ = !config.wants_no_disk();
   absl::Status status;
   if (!IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
@@ -65,14 +71,28 @@ absl::Status NodeFolder::Acquire(const Config& config) {
       std::error_code error;
       fs::rename(Sibling(".new"), path_, error);
       status = FileStatus(path_, error);
-    } else {
+    } else if (stores_) {
       status = CheckOtherPorts();
     }
   }
   if (!status.ok()) return status;
-  stores_ = !config.wants_no_disk() || IsThere(path_) || access(".", W_OK) == 0;
-  if (!stores_) return absl::OkStatus();
-  return Create();
+  if (stores_) return Create();
+  if (!IsThere(path_ / "data")) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "with save \"\" and appendonly no the server stores nothing, but it has "
+      "data in ",
+      path_.string(),
+      ". To keep them, set appendonly yes. To start without them, move that "
+      "folder away"));
+}
+
+uint64_t NodeFolder::DataBytes() const {
+  uint64_t bytes = 0;
+  std::error_code none;
+  for (const auto& each : fs::directory_iterator(data_dir(), none)) {
+    if (const uint64_t size = each.file_size(none); !none) bytes += size;
+  }
+  return bytes;
 }
 
 absl::Status NodeFolder::CheckOtherPorts() const {
@@ -105,6 +125,7 @@ absl::Status NodeFolder::Create() {
 }
 
 absl::StatusOr<PlacementState> NodeFolder::Load() {
+  if (!stores_) return absl::NotFoundError("");
   const auto file = ReadFile(path_ / "placement");
   if (!file.ok()) return file.status();
   auto placement_state = PlacementState::Decode(*file);
@@ -138,8 +159,7 @@ absl::StatusOr<std::string> NodeFolder::Replace(
   if (made.ok()) made = next.Save(placement_state);
   if (!made.ok()) return made;
 
-  const fs::path aside = Sibling(absl::FormatTime(
-      ".replaced-%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone()));
+  const fs::path aside = AsideOf(path_);
   std::error_code error;
   fs::rename(path_, aside, error);
   if (!error) fs::rename(next.path_, path_, error);

@@ -11,6 +11,7 @@
 #ifndef VIGIL_SERVER_NODE_FOLDER_H_
 #define VIGIL_SERVER_NODE_FOLDER_H_
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 
@@ -23,6 +24,9 @@
 
 namespace vigil::redis {
 
+// Where the data that are in `folder` now stay when they are replaced.
+std::filesystem::path AsideOf(const std::filesystem::path& folder);
+
 class NodeFolder {
  public:
   // In the working directory.
@@ -32,11 +36,14 @@ class NodeFolder {
   std::string secret_file() const {
     return stores_ ? path_ / "private" / "secret" : "";
   }
-  // Makes the folder if there is none, and locks it. If `config` wants no disk and
-  // `dir` is not writable, nothing is stored, and the paths above are empty.
+  // Makes the folder if there is none, and locks it. If `config` wants no disk,
+  // nothing is stored, and the paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
-  // own: the folder of another port.
+  // own: those in the folder of another port, or in its folder if it wants no disk.
   absl::Status Acquire(const Config& config);
+
+  // What the files of data_dir() take.
+  uint64_t DataBytes() const;
 
   // kNotFound: none was saved.
   absl::StatusOr<PlacementState> Load();

@@ -1,13 +1,12 @@
 #include "vigil/server/redis_files.h"
 
 #include <filesystem>
-#include <fstream>
+#include <memory>
 #include <string>
 #include <system_error>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/durable_file.h"
@@ -16,8 +15,10 @@
 #include "vigil/node.h"
 #include "vigil/redis/aof.h"
 #include "vigil/redis/rdb.h"
-#include "vigil/redis/rdb/format.h"
-#include "vigil/redis/rdb/writer.h"
+#include "vigil/redis/rdb/loader.h"
+#include "vigil/server/node_folder.h"
+#include "vigil/server/process/system.h"
+#include "vigil/server/seen_files.h"
 
 namespace vigil::redis {
 namespace {
@@ -39,17 +40,6 @@ std::vector<std::string> FindRedisFiles(const Config& config) {
   return found;
 }
 
-// A line that changes when Redis writes the file, but not when the file is copied: an RDB
-// file begins with its time, and the others grow. Empty: Vigil has written it.
-std::string FingerprintOf(const std::string& file) {
-  std::string start(4096, '\0');
-  std::ifstream(file, std::ios::binary).read(start.data(), std::ssize(start));
-  if (absl::StrContains(start.substr(0, 32), rdb::kVigilField)) return "";
-  std::error_code none;
-  return absl::StrCat(file, " ", fs::file_size(file, none), " ",
-                      absl::Hex(rdb::Crc64(start)), "\n");
-}
-
 // By Redis' precedence; empty: none. Unlike Redis, it does not start empty beside an RDB file.
 std::string ChooseRedisFile(const Config& config) {
   std::error_code none;
@@ -65,8 +55,7 @@ std::string ChooseRedisFile(const Config& config) {
 absl::Status ReplayRedisFile(Node& store, const std::string& file,
                              const ImportOptions& options, const Config& config,
                              const Process& process) {
-  if (const std::string& dump = config.Text("dbfilename");
-      FingerprintOf(dump).empty()) {
+  if (const std::string& dump = config.Text("dbfilename"); IsByVigil(dump)) {
     return absl::FailedPreconditionError(
         absl::StrCat("Vigil has saved ", dump, ", so ", file,
                      " may be outdated. Move one of them away"));
@@ -83,43 +72,126 @@ absl::Status ReplayRedisFile(Node& store, const std::string& file,
   return absl::OkStatus();
 }
 
-absl::Status LoadRedisFiles(Node& store, const Config& config,
-                            const Process& process) {
-  const std::string file = ChooseRedisFile(config);
-  if (file.empty()) {
-    if (config.Flag("appendonly"))
-      return absl::DataLossError("the append-only files have no manifest");
-    process.Warn("The append-only files are not loaded: appendonly is no");
-    return absl::OkStatus();
+// Opens the port for a load of `files`. Returns options that report on it.
+absl::StatusOr<ImportOptions> BeginLoad(const std::vector<std::string>& files,
+                                        const LoadContext& context) {
+  const Process& process = context.process;
+  WorkStatus work;
+  for (const std::string& file : files) {
+    std::error_code none;
+    if (const uint64_t size = fs::file_size(file, none); !none)
+      work.total_bytes += size;
   }
-  process.Notice("Checking and loading " + file);
+  if (absl::Status s = context.port.OpenFor(work.total_bytes); !s.ok())
+    return s;
   ImportOptions options{.ack = Ack::kMemory, .timeout = absl::Minutes(1)};
-  options.on_unsupported = [&](const RdbUnsupported& part) {
+  options.on_unsupported = [&process](const RdbUnsupported& part) {
     process.Warn("Not supported: " + part.ToString());
   };
-  options.on_progress = [&,
+  options.on_progress = [&process, work, show = context.port.on_progress(),
+                         began = SteadyNow(),
                          told = SteadyNow()](const RdbProgress& done) mutable {
-    if (SteadyNow() - told >= absl::Seconds(2)) {
-      told = SteadyNow();
-      process.Notice(absl::StrCat(file, ": ", done.keys, " keys, ",
+    const absl::Time now = SteadyNow();
+    work.bytes = done.bytes;
+    work.eta = (now - began) * (static_cast<double>(work.total_bytes) /
+                                    static_cast<double>(work.bytes + 1) -
+                                1);
+    if (show) show(work);
+    if (now - told >= absl::Seconds(2)) {
+      told = now;
+      process.Notice(absl::StrCat("Loading: ", done.keys, " keys, ",
                                   done.bytes >> 20, " MiB"));
     }
     return process.stopping().stop_requested() ? absl::CancelledError("")
                                                : absl::OkStatus();
   };
-  if (file != config.Text("dbfilename"))
-    return ReplayRedisFile(store, file, options, config, process);
-  const absl::StatusOr<RdbProgress> loaded = ImportRdb(store, file, options);
+  return options;
+}
+
+// Unlike ImportRdb in one pass, because the store is discarded after an error.
+absl::Status LoadDump(Node& store, const std::string& file,
+                      const LoadContext& context) {
+  context.process.Notice("Checking and loading " + file);
+  const InputFile input = OpenInputFile(file);
+  if (input == nullptr) return SystemError(file);
+  const absl::StatusOr<ImportOptions> options = BeginLoad({file}, context);
+  if (!options.ok()) return options.status();
+  rdb::LoadPlan plan{rdb::LimitsOf(store.admin().GetOptions()), *options};
+  plan.options.skip_unsupported = true;  // so that the log lists them all
+  rdb::FileSource source(input.get());
+  absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
+  if (loaded.ok() && loaded->unsupported_keys > 0) {
+    loaded = absl::FailedPreconditionError(absl::StrCat(
+        "Vigil cannot take ", loaded->unsupported_keys, " of its keys"));
+  }
   if (!loaded.ok())
     return {loaded.status().code(),
             absl::StrCat(file, " was not loaded: ", loaded.status().message())};
-  process.Notice(absl::StrCat("Loaded ", loaded->keys, " keys from ", file,
-                              "; ", loaded->expired_keys, " more had expired"));
+  context.process.Notice(absl::StrCat("Loaded ", loaded->keys, " keys from ",
+                                      file, "; ", loaded->expired_keys,
+                                      " more had expired"));
   return absl::OkStatus();
 }
 
-absl::Status MakeDataDir(const Config& config, const Options& node,
-                         const Process& process) {
+absl::Status LoadRedisFiles(Node& store, const LoadContext& context) {
+  const Config& config = context.config;
+  const std::string file = ChooseRedisFile(config);
+  if (file.empty()) {
+    if (config.Flag("appendonly"))
+      return absl::DataLossError("the append-only files have no manifest");
+    context.process.Warn(
+        "The append-only files are not loaded: appendonly is no");
+    return absl::OkStatus();
+  }
+  if (file == config.Text("dbfilename")) return LoadDump(store, file, context);
+  context.process.Notice("Checking and loading " + file);
+  std::vector<std::string> parts = FindRedisFiles(config);
+  std::erase(parts, config.Text("dbfilename"));
+  const absl::StatusOr<ImportOptions> options = BeginLoad(parts, context);
+  if (!options.ok()) return options.status();
+  return ReplayRedisFile(store, file, *options, config, context.process);
+}
+
+// As in Redis, the limit holds only after the load.
+void WarnOfExcess(const Node& store, size_t max_memory,
+                  const Process& process) {
+  const auto used = store.status().memory.used_bytes;
+  if (max_memory == 0 || used <= max_memory) return;
+  process.Warn(
+      absl::StrCat("The loaded keys take ", used,
+                   " bytes, which is more than maxmemory. The server will "
+                   "evict keys or refuse writes, as maxmemory-policy says"));
+}
+
+absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir,
+                                                const Options& node,
+                                                const Process& process) {
+  Options alone;
+  alone.data_dir = data_dir;
+  alone.databases = node.databases;
+  alone.key_bytes_max = node.key_bytes_max;
+  alone.value_bytes_max = node.value_bytes_max;
+  alone.logger = node.logger;
+  return Node::Open(alone, {absl::InfiniteDuration(), process.stopping()});
+}
+
+// The server's folder stays, with its lock. The new one can take its place again.
+absl::Status SetDataAside(const fs::path& data_dir, const Process& process) {
+  const fs::path folder = data_dir.parent_path(), aside = AsideOf(folder);
+  std::error_code ignored;  // the rename fails, with its own error
+  fs::create_directory(aside, ignored);
+  fs::copy_file(folder / "placement", aside / "placement", ignored);
+  absl::Status moved = SyncNameOf(aside);
+  if (moved.ok()) moved = RenameDurably(data_dir, aside / "data");
+  if (moved.ok())
+    process.Warn("The former data are in " + aside.string() +
+                 ", which you may remove");
+  return moved;
+}
+
+absl::Status MakeDataDir(const Options& node, bool replaces,
+                         const LoadContext& context) {
+  const Process& process = context.process;
   const WorkOptions work{absl::InfiniteDuration(), process.stopping()};
   const fs::path scratch = node.data_dir + ".loading";
   std::error_code ignored;  // a later step fails, with its own error
@@ -127,73 +199,109 @@ absl::Status MakeDataDir(const Config& config, const Options& node,
   fs::create_directory(scratch, ignored);
   const absl::Cleanup remove = [&] { fs::remove_all(scratch, ignored); };
 
-  Options alone;
-  alone.data_dir = scratch / "store";
-  alone.databases = node.databases;
-  alone.key_bytes_max = node.key_bytes_max;
-  alone.value_bytes_max = node.value_bytes_max;
-  alone.logger = node.logger;
-  auto store = Node::Open(alone, work);
+  auto store = OpenAlone(scratch / "store", node, process);
   if (!store.ok()) return store.status();
-  absl::Status status = LoadRedisFiles(**store, config, process);
-  if (status.ok()) status = (*store)->admin().Checkpoint(work);
+  absl::Status status = LoadRedisFiles(**store, context);
+  // No checkpoint: the server can write that while it serves.
+  if (status.ok()) status = (*store)->PersistLog();
   if (status.ok()) status = (*store)->admin().Backup(scratch / "backup", work);
   if (!status.ok()) return status;
-  // As in Redis, the limit holds only after the load.
-  if (const auto used = (*store)->status().memory.used_bytes;
-      node.max_memory != 0 && used > node.max_memory) {
-    process.Warn(
-        absl::StrCat("The loaded keys take ", used,
-                     " bytes, which is more than maxmemory. The server will "
-                     "evict keys or refuse writes, as maxmemory-policy says"));
-  }
+  WarnOfExcess(**store, node.max_memory, process);
   store->reset();
-  fs::remove_all(alone.data_dir, ignored);
+  fs::remove_all(scratch / "store", ignored);
 
   // Not in place: a restore that dies at its very end leaves a folder that cannot be opened.
   Options staged = node;
   staged.data_dir = scratch / "data";
   status = RestoreBackup(scratch / "backup", staged, nullptr, work).status();
+  if (status.ok() && replaces) status = SetDataAside(node.data_dir, process);
   return status.ok() ? RenameDurably(staged.data_dir, node.data_dir) : status;
+}
+
+// One server of a group cannot go back alone: it would take the others' data, or they its.
+absl::Status RestoreDump(const Options& node,
+                         const PlacementState& placement_state,
+                         const LoadContext& context) {
+  const std::string& dump = context.config.Text("dbfilename");
+  // Only its node knows of replicas: it cannot be opened alone then. If it is damaged, it
+  // does not tell.
+  const auto has_group = [&] {
+    const absl::Status s =
+        OpenAlone(node.data_dir, node, context.process).status();
+    return absl::IsFailedPrecondition(s) || (!s.ok() && placement_state.voted);
+  };
+  if (!placement_state.master.empty() || placement_state.undecided ||
+      has_group()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        dump,
+        " has been replaced, but this server has a master or replicas. To "
+        "restore the file, stop all servers of the group, move their folders "
+        "away (here ",
+        fs::path(node.data_dir).parent_path().string(),
+        "), put the file into the master's dir, and start them. To keep the "
+        "server's data, move the file away"));
+  }
+  context.process.Warn(dump + " has been replaced, so the server restores it");
+  return MakeDataDir(node, /*replaces=*/true, context);
 }
 
 }  // namespace
 
-absl::Status AdoptRedisFiles(const Config& config, const Options& node,
-                             absl::FunctionRef<bool()> gets_data_elsewhere,
-                             const Process& process) {
+absl::Status AdoptRedisFiles(const Options& node,
+                             const PlacementState& placement_state,
+                             const LoadContext& context) {
+  const Config& config = context.config;
   const std::vector<std::string> files = FindRedisFiles(config);
-  if (files.empty()) return absl::OkStatus();
-  if (node.data_dir.empty()) {
-    if (gets_data_elsewhere()) return absl::OkStatus();
-    return absl::FailedPreconditionError("to load " + files[0] +
-                                         ", the server needs a writable dir");
-  }
-  // Beside the server's folder, because REPLICAOF replaces that.
-  const std::string folder = fs::path(node.data_dir).parent_path();
-  const std::string record = "seen-by-" + fs::path(folder).filename().string();
+  SeenFiles seen(config);
   std::error_code none;
   if (!fs::exists(node.data_dir, none) || fs::is_empty(node.data_dir, none)) {
-    std::string seen;
-    for (const std::string& file : files) seen += FingerprintOf(file);
-    if (absl::Status s = ReplaceFile(record, seen); !s.ok()) return s;
-    if (!gets_data_elsewhere()) return MakeDataDir(config, node, process);
-    process.Notice(files[0] +
-                   " is not loaded: this server gets its data from its master");
+    if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
+    if (placement_state.founds())
+      return MakeDataDir(node, /*replaces=*/false, context);
+    context.process.Notice(
+        files[0] + " is not loaded: this server gets its data from its master");
     return absl::OkStatus();
   }
-  const std::string seen = ReadWholeFile(record).value_or("");
+  const std::string folder = fs::path(node.data_dir).parent_path();
+  bool restores = false;
   for (const std::string& file : files) {
-    if (absl::StrContains(seen, FingerprintOf(file))) continue;
+    if (seen.Has(file)) continue;
+    // With appendonly, Redis does not take the RDB file either.
+    restores = seen.exists() && file == config.Text("dbfilename") &&
+               !config.Flag("appendonly");
+    if (restores) continue;
     return absl::FailedPreconditionError(
-        absl::StrCat("Redis has written ", file,
-                     " since this server got its data. To keep the server's "
-                     "data, move the file away. To load the file, move ",
+        absl::StrCat(file,
+                     " has been replaced since this server got its data. To "
+                     "keep the server's data, move the file away. To load the "
+                     "file, move ",
                      folder, " away"));
   }
-  process.Notice(
-      absl::StrCat(files[0], " is not loaded: the data are in ", folder));
+  if (restores) {
+    const absl::Status restored = RestoreDump(node, placement_state, context);
+    // Or the next start would restore it again.
+    return restored.ok() ? seen.Save(files) : restored;
+  }
+  seen.Save(files).IgnoreError();  // a full disk must not stop the start
+  if (!files.empty())
+    context.process.Notice(
+        absl::StrCat(files[0], " is not loaded: the data are in ", folder,
+                     ". To load the file, move that folder away"));
   return absl::OkStatus();
+}
+
+absl::Status LoadIntoMemory(Node& node, const std::string& file,
+                            const LoadContext& context) {
+  if (std::error_code none; !fs::exists(file, none)) return absl::OkStatus();
+  const Options given = node.admin().GetOptions();
+  absl::Status status =
+      node.admin().SetOptions({.max_memory = 0, .min_replicas_to_write = 0});
+  if (status.ok()) status = LoadDump(node, file, context);
+  if (!status.ok()) return status;
+  WarnOfExcess(node, given.max_memory, context.process);
+  return node.admin().SetOptions(
+      {.max_memory = given.max_memory,
+       .min_replicas_to_write = given.min_replicas_to_write});
 }
 
 void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,

@@ -1,28 +1,44 @@
-// What a starting server does with the files that Redis has left in `dir`. It only reads them.
+// What a starting server does with the files of Redis in `dir`. It only reads them.
 //
 //   dump.rdb ─▶ a private store, in a scratch folder ─▶ its backup ─ rename ─▶ the data_dir
 //
 // The data_dir appears whole or not at all, before the node opens. So neither a client nor a
-// replica ever sees a part of the keys, and after a crash the load begins again.
+// replica ever sees a part of the keys, and after a crash the load begins again. A server that
+// stores nothing loads the file into its node, before anybody can reach that.
+//
+// Errors: kCancelled if the process is stopping, and those of ImportRdb.
 #ifndef VIGIL_SERVER_REDIS_FILES_H_
 #define VIGIL_SERVER_REDIS_FILES_H_
 
-#include "absl/functional/function_ref.h"
+#include <string>
+
 #include "absl/status/status.h"
+#include "vigil/node.h"
 #include "vigil/options.h"
 #include "vigil/redis/config/config.h"
+#include "vigil/server/loading_port.h"
+#include "vigil/server/placement/placement_state.h"
 #include "vigil/server/process/process.h"
 
 namespace vigil::redis {
 
-// Call it once, before the first node is opened with `node`. It loads the files if there is no
-// data_dir yet, unless `gets_data_elsewhere` says that the server will sync with a master.
-//   kFailedPrecondition  the server has data, and Redis has written files since
-//   kCancelled           the process is stopping
-//   others               those of ImportRdb
-absl::Status AdoptRedisFiles(const Config& config, const Options& node,
-                             absl::FunctionRef<bool()> gets_data_elsewhere,
-                             const Process& process);
+struct LoadContext {
+  const Config& config;
+  const Process& process;
+  LoadingPort& port;
+};
+
+// Call it before the first node is opened with `node`, which has a data_dir. Unless the server
+// will sync with a master, it loads the files if there is no data_dir yet. If somebody has
+// replaced the RDB file of a server that is alone, it sets the data_dir aside for that file.
+// kFailedPrecondition: the files have changed, and the server cannot take them.
+absl::Status AdoptRedisFiles(const Options& node,
+                             const PlacementState& placement_state,
+                             const LoadContext& context);
+
+// For a node without a data_dir that has just founded a group. A missing RDB file is no error.
+absl::Status LoadIntoMemory(Node& node, const std::string& file,
+                            const LoadContext& context);
 
 // For a server that ends: tells which files Redis would load, although they may lack writes.
 void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,

@@ -93,6 +93,19 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   }
 }
 
+Labels ServerFiles::LabelsFor(const Config& present,
+                              const std::string& address) const {
+  const auto stays = [&](std::string_view name) {
+    return present.Text(name) == host_.config.Text(name);
+  };
+  if (stays("replica-announce-ip") && stays("replica-announce-port")) return {};
+  const Addresses now(present);
+  const Endpoint announced{
+      now.OwnHost(Endpoint::Parse(address).value_or(Endpoint{}).host),
+      now.announced_port()};
+  return {{kRedisLabel, announced.ToString()}, {kAnnouncedByLabel, address}};
+}
+
 std::optional<absl::Status> ServerFiles::Rewrite(
     const PlacementState& placement_state, const ServerFacts& own) {
   const std::optional<Endpoint> master =

@@ -28,6 +28,10 @@ class ServerFiles {
   // Makes `options` those of a node in a group.
   void AddGroupOptions(const Placement& placement, Options& options) const;
 
+  // For the node at `address`, which keeps that while it runs: what CONFIG SET has made of
+  // replica-announce-ip and -port.
+  Labels LabelsFor(const Config& present, const std::string& address) const;
+
   // Saves the placement state's master as `replicaof`. The file of a master gets the voters instead, so that
   // it founds no second group if it loses its disk. nullopt: nothing is new.
   std::optional<absl::Status> Rewrite(const PlacementState& placement_state,

@@ -1,6 +1,7 @@
 // A server: one node and its Redis port, opened again whenever it changes its group.
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -14,6 +15,7 @@
 #include "vigil/server/modes.h"
 #include "vigil/server/process/metrics_port.h"
 #include "vigil/server/redis_files.h"
+#include "vigil/server/seen_files.h"
 #include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
@@ -57,11 +59,38 @@ void KeepExistingDumpFresh(Config& config) {
         .IgnoreError();
 }
 
+// As ServerHost::set_access.
+absl::Status Reconfigure(Service& service, Membership& membership,
+                         const Process& process, const Config& config) {
+  Node& node = *service.node();
+  if (config.Text("write-ack").starts_with("quorum") &&
+      node.admin().GetOptions().sentinel.takeover_after) {
+    return absl::FailedPreconditionError(
+        "this server may fail over without a majority, and lose quorum "
+        "writes. Put write-ack into the files of all servers, and restart "
+        "them");
+  }
+  if (config.Flag("appendonly") && !service.limits().has_disk) {
+    return absl::FailedPreconditionError(
+        "this server was started to store nothing. Put appendonly yes into its "
+        "file, send SHUTDOWN SAVE, and start it again");
+  }
+  if (auto s = membership.access().Set(node, config); !s.ok()) return s;
+  if (auto s = membership.Announce(node, config); !s.ok()) return s;
+  service.follower->SetOptions(FollowerOptionsOf(config, process));
+  process.SetLevel(config);
+  if (config.wants_no_disk() && service.limits().has_disk)
+    process.Warn(
+        "The server goes on writing its log: only at a start do save "
+        "\"\" and appendonly no turn that off. That start is refused until you "
+        "move its folder away");
+  return absl::OkStatus();
+}
+
 // What is needed of a port after it has closed.
 struct Served {
   SaveSchedule saves;
   RoleView role;  // as its clients saw it
-  bool has_disk;
 };
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
@@ -98,21 +127,14 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
     if (membership.wants_reopen()) service.Drain();
     return done;
   };
-  host.set_access = [&](const Config& config) {
-    if (config.Text("write-ack").starts_with("quorum") &&
-        node.admin().GetOptions().sentinel.takeover_after) {
-      return absl::FailedPreconditionError(
-          "this server may fail over without a majority, and lose quorum "
-          "writes. Put write-ack into the files of all servers, and restart "
-          "them");
-    }
-    if (config.Flag("appendonly") && !service.limits().has_disk)
-      return absl::FailedPreconditionError("dir is not writable");
-    const absl::Status set = membership.access().Set(node, config);
-    if (set.ok()) follower->SetOptions(FollowerOptionsOf(config, process));
-    return set;
-  };
+  host.set_access = std::bind_front(Reconfigure, std::ref(service),
+                                    std::ref(membership), std::cref(process));
+  host.offer_password =
+      std::bind_front(&NodeAccess::Offer, &membership.access());
   host.witness_secret = [&] { return membership.access().witness_secret(); };
+  host.replace_dump = [config = host.config](const std::string& path) {
+    return SeenFiles(config).ReplaceDump(path);
+  };
   host.write_rdb = [&](const std::string& path, auto on_taken) {
     return WriteSnapshot(node, path, on_taken,
                          [&] { return service.draining(); });
@@ -140,7 +162,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   process.Sleep(kReplyTime);
   host.config = membership.access().config();
   host.config.Adopt(node.admin().GetOptions(), *service.options());
-  return Served{saves, service.ShownStatus().role, service.limits().has_disk};
+  return Served{saves, service.ShownStatus().role};
 }
 
 // The node hands over while the file is written, so that the group does not wait for that.
@@ -150,14 +172,14 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
   status.role = served.role;
   const std::string& on_signal = config.Text(
       process.got_sigint() ? "shutdown-on-sigint" : "shutdown-on-sigterm");
-  const ExitSave due = served.has_disk ? served.saves.at_exit(status, on_signal)
+  const ExitSave due = IsDirWritable() ? served.saves.at_exit(status, on_signal)
                                        : ExitSave::kUnwanted;
   absl::Status saved;
   if (due == ExitSave::kDue) {
     const std::string path = TemporaryDumpName();
     saved = WriteSnapshot(
         *node, path, [&] { node.reset(); }, [] { return false; });
-    if (saved.ok()) saved = ReplaceDump(config, path);
+    if (saved.ok()) saved = SeenFiles(config).ReplaceDump(path);
     if (saved.ok()) process.Notice("DB saved on disk");
     std::remove(path.c_str());
   }

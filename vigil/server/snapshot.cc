@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/descriptor.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/writer.h"
 #include "vigil/server/process/system.h"
 
@@ -23,6 +25,10 @@ namespace {
 constexpr char kSnapshotWritten[] = "OK";
 
 absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
+  const KeyName& libraries = rdb::kLibrariesKey;
+  if (const auto value = data.Find(libraries.name, {libraries.database})) {
+    if (absl::Status s = add(libraries, *value); !s.ok()) return s;
+  }
   for (ScanOptions scan; scan.database < databases; ++scan.database) {
     if (data.KeyCount({scan.database}) == 0) continue;
     do {
@@ -114,6 +120,36 @@ absl::Status WriteSnapshot(Node& node, const std::string& path,
   status.Update(AwaitSnapshot(child, verdicts.get(),
                               [&] { return !status.ok() || cancelled(); }));
   return status;
+}
+
+absl::StatusOr<Descriptor> WriteSnapshotToMemory(Node& node) {
+  const int databases = node.admin().GetOptions().databases;
+  Descriptor file(memfd_create("snapshot", MFD_CLOEXEC));
+  if (file.get() < 0) return SystemError("memfd_create");
+  const auto write_file = [&](Transaction& data) {
+    const KeyName& libraries = rdb::kLibrariesKey;
+    if (data.KeyCount({kProtectedDatabase}) >
+        size_t{
+            data.Inspect(libraries.name, {libraries.database}).has_value()}) {
+      return absl::FailedPreconditionError(
+          "this server stores nothing, and could not take the group's queues "
+          "and "
+          "locks along. Use SENTINEL FAILOVER, or stop the master first");
+    }
+    const auto list_keys = [&](rdb::AddKey add) {
+      return AddAllKeys(data, databases, add);
+    };
+    return rdb::WriteFile(data, list_keys, PathOf(file), {}).status();
+  };
+  const auto written =
+      node.Transact({}, write_file,
+                    {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
+  if (!written.ok()) return written.status();
+  return file;
+}
+
+std::string PathOf(const Descriptor& file) {
+  return absl::StrCat("/proc/self/fd/", file.get());
 }
 
 }  // namespace vigil::redis

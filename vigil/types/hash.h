@@ -86,6 +86,11 @@ class HashHandle : public Handle<Target> {
                                        const AckOptions& options = {}) const {
     return this->Write("hash.remove", options, fields);
   }
+  // Removes the fields, and returns their values; nullopt: there was no such field (HGETDEL).
+  WriteOf<Target, std::vector<std::optional<std::string>>> PopMany(
+      Names fields, const AckOptions& options = {}) const {
+    return this->Write("hash.pop", options, fields);
+  }
 
   // These return the sum. A missing field counts as 0, and an expiry stays. The errors are
   // those of WriteCommands::Increment and IncrementFloat (HINCRBY, HINCRBYFLOAT).

@@ -100,11 +100,14 @@ struct ConsumerGroupInfo {
 struct ConsumerInfo {
   std::string name = {};
   uint64_t pending = 0;
-  absl::Time seen_at =
-      {};  // a Read or a claim that finds nothing does not count
+  // Its last delivery, or within a second its last ReadPending. A Read or a claim that finds
+  // nothing writes nothing, and does not count.
+  absl::Time seen_at = {};
+  std::optional<absl::Time> active_at =
+      {};  // its last Read or claim that got an entry
 
   static auto Members(auto& self) {
-    return std::tie(self.name, self.pending, self.seen_at);
+    return std::tie(self.name, self.pending, self.seen_at, self.active_at);
   }
 };
 

@@ -13,7 +13,14 @@ std::string_view WithoutPrefix(std::string_view key, std::string_view prefix) {
 ConsumerGroup::Consumer DecodeConsumer(std::string_view name,
                                        std::string_view value) {
   TupleReader in(value);
-  return {name, in.Unsigned(), {in.Integer()}};
+  ConsumerGroup::Consumer consumer{name, in.Unsigned(), {in.Integer()}, {}};
+  // The time is left out if it is that of the last contact.
+  if (!in.Bool()) {
+    consumer.active_at = consumer.seen_at;
+  } else if (in.More()) {
+    consumer.active_at = WallTime{in.Integer()};
+  }
+  return consumer;
 }
 
 ConsumerGroup::Pending DecodePending(EntryId id, std::string_view value) {
@@ -69,9 +76,11 @@ void ConsumerGroup::Save() {
 // --- The position
 
 void ConsumerGroup::Advance(EntryId id) {
-  entries_read = entries_read && !stream_.HasGapFrom(id)
-                     ? *entries_read + 1
-                     : stream_.AddedUpTo(id);
+  // Counting on is right only if nothing was trimmed or deleted behind the position.
+  entries_read =
+      entries_read && last_id >= stream_.IdAt(0) && !stream_.HasGapFrom(last_id)
+          ? *entries_read + 1
+          : stream_.AddedUpTo(id);
   last_id = id;
 }
 
@@ -110,11 +119,18 @@ std::string_view ConsumerGroup::NameOf(uint64_t consumer) const {
   return tree_.Find(NumericKey({number_, kNames, consumer})).value_or("");
 }
 
-uint64_t ConsumerGroup::MarkSeen(std::string_view name, WallTime now) {
+uint64_t ConsumerGroup::MarkSeen(std::string_view name, WallTime now,
+                                 std::optional<WallTime> active_at) {
   const std::optional<Consumer> known = FindConsumer(name);
   const uint64_t consumer = known ? known->number : stream_.NewNumber();
   if (!known) tree_.Put(NumericKey({number_, kNames, consumer}), name);
-  Put(ConsumerKey(name), consumer, now.ms);
+  if (known && !active_at) active_at = known->active_at;
+  if (active_at == now) {
+    Put(ConsumerKey(name), consumer, now.ms);
+  } else {
+    Put(ConsumerKey(name), consumer, now.ms, true, active_at.has_value(),
+        active_at.value_or(WallTime{}).ms);
+  }
   return consumer;
 }
 

@@ -4,7 +4,7 @@
 // All is in tree 1. Groups and consumers have numbers, so no pending entry repeats a name.
 //
 //   0 · name                          ─▶ group, last id, entries read
-//   group · kConsumers · name         ─▶ consumer, when it was seen
+//   group · kConsumers · name         ─▶ consumer, when it was seen, when it was active
 //   group · kNames · consumer         ─▶ name
 //   group · kPending · kAnyone · id   ─▶ consumer, when it was delivered, how often
 //   group · kPending · consumer · id  ─▶ nothing: an index
@@ -33,6 +33,7 @@ class ConsumerGroup {
     std::string_view name;
     uint64_t number;
     WallTime seen_at;
+    std::optional<WallTime> active_at;  // when it last got an entry
   };
   struct Pending {
     EntryId id;
@@ -64,8 +65,9 @@ class ConsumerGroup {
   std::optional<Consumer> FindConsumer(std::string_view name) const;
   void ForEachConsumer(absl::FunctionRef<void(const Consumer&)> visit) const;
   std::string_view NameOf(uint64_t consumer) const;
-  // Creates the consumer if it is new, and returns its number.
-  uint64_t MarkSeen(std::string_view name, WallTime now);
+  // Creates the consumer if it is new, and returns its number. Without `active_at`, that time stays.
+  uint64_t MarkSeen(std::string_view name, WallTime now,
+                    std::optional<WallTime> active_at = {});
   // With its pending entries.
   void EraseConsumer(const Consumer& consumer);
 

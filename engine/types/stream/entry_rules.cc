@@ -93,6 +93,10 @@ void StreamSetLastId(Invocation& op) {
   auto stream = Stream::OpenExisting(op);
   if (!stream) return;
   stream->last_id = EntryId::Read(op.in);
+  if (stream->last_id < stream->max_deleted_id)
+    return op.Fail(
+        absl::OutOfRangeError("The ID specified in XSETID is smaller than "
+                              "current max_deleted_entry_id"));
   if (op.in.More()) stream->entries_added = op.in.Unsigned();
   if (op.in.More()) stream->max_deleted_id = EntryId::Read(op.in);
   const uint64_t size = stream->entries().size();

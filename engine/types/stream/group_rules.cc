@@ -77,14 +77,17 @@ void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
 }
 
 // For data that come from elsewhere. The entries need not be in the stream.
-// consumer, when it was seen, list of pending (id, when it was delivered, how often) ─▶ true
+// consumer, when it was seen, optional when it was active, list of pending (id, when it was
+// delivered, how often) ─▶ true
 void GroupRestoreConsumer(Invocation& op, ConsumerGroup& group) {
   const auto read_time = [&] {
     return WallTime{
         std::max<int64_t>(0, std::min(op.in.Integer(), op.now().ms))};
   };
   const std::string_view name = op.in.String();
-  const uint64_t consumer = group.MarkSeen(name, read_time());
+  const WallTime seen_at = read_time();
+  const uint64_t consumer = group.MarkSeen(
+      name, seen_at, op.in.More() ? std::optional(read_time()) : std::nullopt);
   while (op.in.More())
     group.PutPending(
         {EntryId::Read(op.in), consumer, read_time(), op.in.Unsigned()});
@@ -111,7 +114,8 @@ class Recipient {
       : group_(group), name_(op.in.String()), now_(op.now()) {}
 
   uint64_t Number() {
-    if (number_ == 0) number_ = group_.MarkSeen(name_, now_);
+    if (number_ == 0)
+      number_ = group_.MarkSeen(name_, now_, /*active_at=*/now_);
     return number_;
   }
 
@@ -281,10 +285,12 @@ void StreamGroups(Invocation& op) {
   op.out.End();
 }
 
-// ─▶ list of (name, pending entries, when it was seen)
+// ─▶ list of (name, pending entries, when it was seen, optional when it was active)
 void GroupConsumers(Invocation& op, ConsumerGroup& group) {
   group.ForEachConsumer([&](const ConsumerGroup::Consumer& each) {
-    op.out.Item(each.name, group.CountPending(each.number), each.seen_at.ms);
+    op.out.Item(each.name, group.CountPending(each.number), each.seen_at.ms,
+                each.active_at.has_value());
+    if (each.active_at) op.out.Add(each.active_at->ms);
   });
   op.out.End();
 }

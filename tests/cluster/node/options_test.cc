@@ -166,6 +166,26 @@ TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
       [&] { return node.status().durable_index >= set->receipt.index; }));
 }
 
+TEST(NodeDisk, FsyncChangesWhileTheNodeRuns) {
+  for (const Fsync opened : {Fsync::kNever, Fsync::kAlways}) {
+    testing::Group group(1, {.directories = true, .configure = [&](Options& o) {
+                               o.fsync = opened;
+                             }});
+    Node& node = group[0];
+    for (const Fsync fsync :
+         {Fsync::kAlways, Fsync::kNever, Fsync::kEverySecond}) {
+      ASSERT_TRUE(node.admin().SetOptions({.fsync = fsync}).ok());
+      EXPECT_TRUE(node.Set("k", "v", {.ack = Ack::kQuorum}).ok());
+      EXPECT_EQ(node.Set("k", "v")->receipt.reached,
+                fsync == Fsync::kAlways ? Ack::kDisk : Ack::kMemory);
+    }
+    EXPECT_TRUE(Eventually([&] {
+      const NodeStatus status = node.status();
+      return status.durable_index == status.last_index;
+    }));
+  }
+}
+
 TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
   testing::Group group(1, {.directories = true, .configure = [](Options& o) {
                              o.fsync = Fsync::kAlways;

@@ -37,6 +37,14 @@ TEST_F(Hashes, SetReplacesAnExpiryUnlessItIsToBeKept) {
               ElementsAre(FieldExpiry::kDeleted));
 }
 
+TEST_F(Hashes, PopManyReturnsEachValueOnce) {
+  const auto hash = node_->Hash("h");
+  ASSERT_TRUE(hash.Set("a", "1").ok());
+  EXPECT_THAT(hash.PopMany({"a", "b", "a"})->value,
+              ElementsAre("1", std::nullopt, std::nullopt));
+  EXPECT_EQ(*node_->KeyCount(), 0u);
+}
+
 TEST_F(Hashes, ABadTtlChangesNothing) {
   const auto hash = node_->Hash("h");
   const absl::Duration ttl = absl::Hours(1);

@@ -40,6 +40,14 @@ TEST_F(Streams, AutomaticIdsGrowEvenIfTheClockIsBehind) {
   EXPECT_TRUE(absl::IsOutOfRange(stream.Add({{"a", "3"}}).status()));
 }
 
+TEST_F(Streams, AGroupReadsAsManyLongEntriesAsItAsksFor) {
+  const auto stream = node_->Stream("s");
+  ASSERT_TRUE(stream.Group("g").Create().ok());
+  for (int i = 0; i < 30; ++i)
+    ASSERT_TRUE(stream.Add({{"f", std::string(1 << 20, 'v')}}).ok());
+  EXPECT_EQ(stream.Group("g").Read("c", {.count = 20})->value.size(), 20u);
+}
+
 TEST_F(Streams, AnEntryNeedsAField) {
   EXPECT_TRUE(absl::IsInvalidArgument(node_->Stream("s").Add({}).status()));
   EXPECT_FALSE(node_->Stream("s").Info()->exists);

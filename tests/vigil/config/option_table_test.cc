@@ -64,7 +64,7 @@ TEST(OptionTable, ErrorsSayWhatIsAllowed) {
   const std::string rows[][3] = {
       {"maxmemory", "1",
        "not an option; these change at run time: max_memory, "},
-      {"fsync", "always", "only when the node is opened again"},
+      {"databases", "2", "only when the node is opened again"},
       {"max_memory", "", "a whole number"},
       {"max_memory", "1.5gb", "a whole number"},
       {"max_memory", "17179869184gb", "a whole number"},

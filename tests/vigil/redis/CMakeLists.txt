@@ -18,10 +18,10 @@ if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
     LINK vigil_redis_parts vigil_live vigil_test_group vigil_fakes
     SLOW RedisPort.TenThousand*)
   if(VIGIL_SANITIZE)
-    set(forwarded_again *.ThroughAReplica*)  # redis_port_test shows it the forwarding
+    set(slow_again SLOW *.ThroughAReplica*)  # redis_port_test shows it the forwarding
   endif()
   vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc
-    LINK vigil_redis_parts vigil_live vigil_test_group SLOW NewRedis/* ${forwarded_again})
+    LINK vigil_redis_parts vigil_live vigil_test_group ${slow_again})
 endif()
 
 if(VIGIL_BUILD_LUA)

@@ -84,8 +84,8 @@ TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
       Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"),
       false);
   EXPECT_THAT(config->WithoutEffect(),
-              ElementsAre(StartsWith("hz: expiry"),
-                          StartsWith("rdbchecksum: there is always a log")));
+              ElementsAre(StartsWith("rdbchecksum: Vigil's log has"),
+                          StartsWith("hz: expiry")));
 }
 
 TEST(RedisConf, ErrorsNameTheLineButNoValue) {
@@ -106,14 +106,14 @@ TEST(RedisConf, OtherVersionsAreUnderstood) {
   const Config config =
       Config::Read(
           Lines(
-              "locale-collate ''\nset-max-listpack-value 9\nprimaryauth "
+              "locale-collate ''\nlookahead 9\nprimaryauth "
               "p\nmin-slaves-to-write 1\nmin-slaves-max-lag 0\nuser a alldbs"),
           false)
           .value();
   EXPECT_EQ(config.Text("masterauth"), "p");
   EXPECT_EQ(config.NodeOptions().min_replicas_to_write, 0);
   EXPECT_THAT(config.WithoutEffect(),
-              ElementsAre(StartsWith("locale-collate, set-max")));
+              ElementsAre(StartsWith("locale-collate, lookahead")));
 }
 
 TEST(RedisConf, ARestrictionIsNeverIgnored) {

@@ -37,15 +37,13 @@ class Differential : public testing::Test {
       : forms_(ReadForms(group)) {}
 
   void SetUp() override {
-    if (forms_.needs_new_redis &&
-        std::system("command -v new-redis-server >/dev/null") != 0)
-      GTEST_SKIP() << "new-redis-server is not in PATH: .ci/setup slow_tools";
+    if (forms_.needs_new_redis && !HasNewRedis())
+      GTEST_SKIP() << "new-redis-server is not in PATH: .ci/setup tools";
     // A blocked command times out only at a tick.
     auto redis = process::Child::Spawn(
-        forms_.needs_new_redis ? "new-redis-server" : "redis-server",
-        {"--port", "0", "--unixsocket", sockets_.theirs, "--save", "", "--hz",
-         "500", "--dir", folder_.path(), "--logfile", "log",
-         "--notify-keyspace-events", kEvents});
+        peer_, {"--port", "0", "--unixsocket", sockets_.theirs, "--save", "",
+                "--hz", "500", "--dir", folder_.path(), "--logfile", "log",
+                "--notify-keyspace-events", kEvents});
     ASSERT_TRUE(redis.ok()) << redis.status();
     redis_ = *std::move(redis);
     ASSERT_TRUE(test::Eventually(
@@ -73,12 +71,25 @@ class Differential : public testing::Test {
   ClientPair Connect() { return ClientPair(sockets_, forms_); }
 
   Forms forms_;
+  std::string peer_ = HasNewRedis() ? "new-redis-server" : "redis-server";
   const TempDir folder_;
   const Sockets sockets_{folder_.path() + "/vigil", folder_.path() + "/redis"};
   std::unique_ptr<process::Child> redis_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<test::Group> group_;
   std::unique_ptr<RedisServer> server_;
+};
+
+// For what has changed since Redis 7.0.
+class NewDifferential : public Differential {
+ protected:
+  NewDifferential() { forms_.needs_new_redis = true; }
+};
+
+// For the list of commands: Vigil is not meant to have all of Redis 8.
+class OldDifferential : public Differential {
+ protected:
+  OldDifferential() { peer_ = "redis-server"; }
 };
 
 class RandomCommands : public Differential,
@@ -150,22 +161,13 @@ TEST_P(RandomCommands, ThroughAReplicaAndOnEveryNode) {
   }
 }
 
-Words GroupsFor(bool new_redis) {
-  Words groups = FormGroups();
-  std::erase_if(groups, [&](const std::string& group) {
-    return ReadForms(group).needs_new_redis != new_redis;
-  });
-  return groups;
-}
 std::string GroupName(const testing::TestParamInfo<std::string>& group) {
   return group.param;
 }
-INSTANTIATE_TEST_SUITE_P(Redis, RandomCommands,
-                         testing::ValuesIn(GroupsFor(false)), GroupName);
-INSTANTIATE_TEST_SUITE_P(NewRedis, RandomCommands,
-                         testing::ValuesIn(GroupsFor(true)), GroupName);
+INSTANTIATE_TEST_SUITE_P(Redis, RandomCommands, testing::ValuesIn(FormGroups()),
+                         GroupName);
 
-TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
+TEST_F(NewDifferential, ConversationsAreTheSameUntilTheConnectionCloses) {
   for (const char* lines :
        {"subscribe a b a;psubscribe c*;ssubscribe d;ping;ping x;get a;client "
         "id;unsubscribe b x;"
@@ -181,9 +183,25 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "echo 1;echo 2;client reply x",
         "client reply off;subscribe a b;ping;unsubscribe a b;client reply on;"
         "client reply skip;psubscribe a;ping",
-        "auth;auth x;auth a b;auth default x;auth a b c;hello 4;hello x;hello "
+        // Redis leaves out WRONGPASS behind other replies.
+        "auth a b;auth;auth x;auth default x;auth a b c;hello 4;hello x;hello "
         "3 auth;"
-        "hello 3 auth a b;hello 2 setname \"a b\"",
+        "hello 2 setname \"a b\"",
+        "hello 3 auth a b;ping",
+        "client setinfo LIB-NAME x;client setinfo lib-ver \"1 2\";client "
+        "setinfo x y;"
+        "client no-touch on;client no-touch x;client kill maxage 0;client kill "
+        "maxage x;"
+        "client kill maxage 9999;waitaof 2 0 0;waitaof 0 -1 0;waitaof 0 0 "
+        "-1;waitaof 1 0 0;"
+        "waitaof 0 0 0;waitaof 0 1 1;latency histogram nonsense;command "
+        "getkeys get",
+        "zadd n 1e15 a 1e17 b 1.5e20 c 1e-4 d 1e-6 e 1e-7 f 1.2345e-5 g "
+        "123456789.12345679 h "
+        "4611686018427387904 i 9223372036854775807 j 1.2345678901234568e22 k "
+        "-1.25e-10 l "
+        "0.00123456789 m 5e-324 n 1.1 o -inf p 1234.5678901 q;zrange n 0 -1 "
+        "withscores",
         "client;client kill x;client kill id 0;client kill id 99999;client "
         "kill type x;"
         "client kill user x;client kill skipme x;client kill addr x y;client "
@@ -206,7 +224,7 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "y;"
         "command getkeys get a b;command info x;command list filterby pattern "
         "GETR*;"
-        "command list x;get|x;client|id",
+        "command list x;get|x y;client|id y",
         "set k v ex 9223372036854775807;expire k 9223372036854775807;set k 1;"
         "pexpire k 9223372036854775807;expire k -9223372036854775808;"
         "decrby k -9223372036854775808;setrange k 536870912 x;setbit k "
@@ -218,10 +236,13 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
         "config set hash-max-ziplist-entries 1 hash-max-ziplist-value 2 "
         "set-max-intset-entries 1 zset-max-ziplist-entries 1 "
         "zset-max-listpack-value 2;"
+        "config set set-max-listpack-entries 2 set-max-listpack-value 2;"
+        "sadd u abc;object encoding u;sadd v a b c;object encoding v;"
+        "hsetex x ex 9000 fields 1 a b;object encoding x;"
         "config get zset-max-ziplist-value;rpush l a;object encoding l;"
         "hset h a bb;object encoding h;hset h b c;object encoding h;hset i a "
         "bbb;object encoding i;"
-        "sadd s 1;object encoding s;sadd s 2;object encoding s;sadd t "
+        "sadd s 1;object encoding s;sadd r 1 2;object encoding r;sadd t "
         "01;object encoding t;"
         "zadd y 1 aa;object encoding y;zadd y 1 b;object encoding y;zadd z 1 "
         "aaa;object encoding z",
@@ -241,7 +262,7 @@ TEST_F(Differential, ConversationsAreTheSameUntilTheConnectionCloses) {
 }
 
 #ifdef VIGIL_HAS_LUA
-TEST_F(Differential, ScriptsGiveTheSameRepliesAndErrors) {
+TEST_F(NewDifferential, ScriptsGiveTheSameRepliesAndErrors) {
   for (const char* hello : {"hello 2", "hello 3"}) {
     ClientPair pair = Connect();
     pair.ours(hello);
@@ -265,7 +286,7 @@ std::set<std::string> CommandsOf(SocketClient& client) {
   return names;
 }
 
-TEST_F(Differential, UsersAreRefusedAndLoggedAlike) {
+TEST_F(NewDifferential, UsersAreRefusedAndLoggedAlike) {
   ClientPair admin = Connect(), client = Connect();
   std::ifstream file(VIGIL_SOURCE_DIR "/tests/vigil/redis/acl.txt");
   ASSERT_TRUE(file.is_open());
@@ -286,7 +307,7 @@ TEST_F(Differential, UsersAreRefusedAndLoggedAlike) {
   EXPECT_THAT(log(admin.ours), testing::ElementsAreArray(log(admin.theirs)));
 }
 
-TEST_F(Differential, EachCommandNeedsTheSameRights) {
+TEST_F(NewDifferential, EachCommandNeedsTheSameRights) {
   ClientPair pair = Connect();
   const Words users = {
       "+@all",
@@ -319,7 +340,7 @@ TEST_F(Differential, EachCommandNeedsTheSameRights) {
   }
 }
 
-TEST_F(Differential, EveryDataCommandHasAForm) {
+TEST_F(NewDifferential, EveryDataCommandHasAForm) {
   std::set<std::string> covered;
   for (const std::string& group : FormGroups()) {
     const Forms forms = ReadForms(group);
@@ -334,14 +355,15 @@ TEST_F(Differential, EveryDataCommandHasAForm) {
   for (const std::string& name : CommandsOf(client)) {
     const std::string categories =
         ElementsOf(ElementsOf(client("command info " + name)).at(0)).at(6);
-    if (covered.contains(name)) continue;
+    // lua/scripts.txt has those of FUNCTION.
+    if (covered.contains(name) || name.starts_with("function|")) continue;
     EXPECT_THAT(categories,
                 testing::Not(testing::ContainsRegex("@read|@write")))
         << name << " has no form";
   }
 }
 
-TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {
+TEST_F(NewDifferential, CommandTellsTheSameArityFlagsKeysAndCategories) {
   ClientPair pair = Connect();
   const std::set<std::string> theirs = CommandsOf(pair.theirs);
   for (const std::string& name : CommandsOf(pair.ours)) {
@@ -353,6 +375,8 @@ TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {
       // Vigil refuses no command while a sync runs beside its data.
       Words flags = ElementsOf(fields[2]);
       std::erase(flags, "+no_async_loading\r\n");
+      if (name.ends_with("subscribe"))
+        std::erase(flags, "+denyoom\r\n");  // since Redis 8
       fields.insert(fields.end(), flags.begin(), flags.end());
       fields[2].clear();
       return fields;
@@ -361,7 +385,7 @@ TEST_F(Differential, CommandTellsTheSameArityFlagsKeysAndCategories) {
   }
 }
 
-TEST_F(Differential, CommandFindsTheSameKeys) {
+TEST_F(NewDifferential, CommandFindsTheSameKeys) {
   ClientPair pair = Connect();
   const std::set<std::string> theirs = CommandsOf(pair.theirs);
   for (const std::string& name : CommandsOf(pair.ours)) {
@@ -427,7 +451,7 @@ std::map<std::string, std::string> DocumentedCommands() {
   return headings;
 }
 
-TEST_F(Differential, TheDocumentListsEachCommandWhereItBelongs) {
+TEST_F(OldDifferential, TheDocumentListsEachCommandWhereItBelongs) {
   ClientPair pair = Connect();
   const std::set<std::string> ours = CommandsOf(pair.ours),
                               theirs = CommandsOf(pair.theirs);
@@ -439,7 +463,9 @@ TEST_F(Differential, TheDocumentListsEachCommandWhereItBelongs) {
   for (const std::string& name : all) {
     const std::string container = name.substr(0, name.find('|'));
 #ifndef VIGIL_HAS_LUA
-    if (name.starts_with("eval") || container == "script") continue;
+    if (name.starts_with("eval") || name.starts_with("fcall") ||
+        container == "script" || container == "function")
+      continue;
 #endif
     // A container that is missing stands for its subcommands, and else they for it.
     if (name.ends_with("|help") || ours.contains(name + "|help") ||
@@ -447,7 +473,7 @@ TEST_F(Differential, TheDocumentListsEachCommandWhereItBelongs) {
       continue;
     if (!ours.contains(name)) {
       EXPECT_EQ(headings[name], "### Missing") << name;
-    } else if (!theirs.contains(name) || headings[name] != "### As in Redis") {
+    } else if (headings[name] != "### As in Redis") {
       EXPECT_EQ(headings[name], "### Different") << name;
     }
   }

@@ -59,13 +59,39 @@ TEST_F(RedisForwarding, IncrOfOneKeyFromAllNodesNeverFails) {
   EXPECT_EQ(node(0).Get("n")->data, std::to_string(total));
 }
 
+TEST_F(RedisForwarding, WaitAofCountsNoNodeWithoutADisk) {
+  SocketClient client = Connect(0);
+  client("set k 1");
+  EXPECT_EQ(client("wait 2 0"), ":2\r\n");
+  EXPECT_EQ(client("waitaof 0 1 1"), "*2\r\n:0\r\n:0\r\n");
+}
+
+TEST(RedisWaitAof, CountsOnlyTheDisksThatHaveSynced) {
+  test::LiveGroup group(3, [](Options& options) {
+    options.sentinel.down_after = absl::Seconds(10);
+    options.fsync = Fsync::kNever;
+  });
+  Node& master = *group.live(group.master_index());
+  const auto port = RedisServer::Start(master, {.port = 0}).value();
+  SocketClient client(port->port());
+  client("set k 1");
+  const uint64_t written = master.status().last_index;
+  EXPECT_THAT(client("waitaof 1 0 0"), testing::StartsWith("*2\r\n:1\r\n"));
+  EXPECT_GE(master.status().durable_index, written);
+  EXPECT_EQ(client("waitaof 1 2 0"), "*2\r\n:1\r\n:2\r\n");
+  for (size_t i = 0; i < 3; ++i)
+    EXPECT_GE(group.live(i)->status().durable_index, written);
+  EXPECT_EQ(client("waitaof 1 3 1"), "*2\r\n:1\r\n:2\r\n");
+}
+
 #ifdef VIGIL_HAS_LUA
 TEST_F(RedisForwarding, AScriptHasOnTheMasterTheRightsThatItHasOnTheReplica) {
   const auto port = Start(1, {.users = {"default on nopass ~own* +@all"}});
   SocketClient client(port->port());
   const std::string eval =
       R"(eval "redis.call('set', ARGV[1], 1) return redis.call('dbsize') " 0 )";
-  EXPECT_THAT(client(eval + "other"), testing::HasSubstr("can't access"));
+  EXPECT_THAT(client(eval + "other"),
+              testing::HasSubstr("No permissions to access"));
   EXPECT_EQ(client(eval + "own"), ":1\r\n");
   EXPECT_THAT(client("acl log"), testing::HasSubstr("other"));
   EXPECT_THAT(client("sort own1 get other* store own2"),

@@ -13,6 +13,7 @@
 #include "engine/base/input_file.h"
 #include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/vigil.h"
@@ -100,14 +101,14 @@ TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
   OpenWithValuesUpTo(16'000);
   std::vector<std::string> listed;
   const auto list = [&](const RdbUnsupported& part) {
-    listed.push_back(part.key.value_or("functions"));
+    listed.push_back(part.key.value());
   };
   EXPECT_TRUE(absl::IsFailedPrecondition(
       ImportRdb(*node_, FileOf("redis-8.8"), {.on_unsupported = list})
           .status()));
-  EXPECT_THAT(listed, ::testing::UnorderedElementsAre(
-                          "functions", "array", "vectors", "string12", "list",
-                          "set", "hash", "wide_stream"));
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAre("array", "vectors",
+                                                      "string12", "list", "set",
+                                                      "hash", "wide_stream"));
   EXPECT_EQ(node_->status().keys, 0u);
   EXPECT_EQ(ImportRdb(*node_, FileOf("redis-8.8"), {.skip_unsupported = true})
                 .value()
@@ -116,6 +117,30 @@ TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
   EXPECT_FALSE(node_->Exists("list").value());
   EXPECT_EQ(node_->Stream({"released", 2}).Group("g").Pending().value().size(),
             1u);
+}
+
+TEST_F(Rdb, LibrariesJoinThoseOfTheStoreAndGoOutAgain) {
+  namespace rdb = redis::rdb;
+  const auto [key, database] = rdb::kLibrariesKey;
+  const std::string mine = "#!lua NAME='mine'\n" + std::string(2000, ' ');
+  ASSERT_TRUE(node_
+                  ->Set(key, rdb::LibrariesPayload({{"mine", mine}}),
+                        {.database = database})
+                  .ok());
+  EXPECT_EQ(ExportRdb(*node_, path_).value().keys, 0u);
+  EXPECT_TRUE(absl::IsUnimplemented(
+      ExportRdb(*node_, path_, {RdbVersion::kRedis62}).status()));
+
+  testing::Group group(1);
+  Client& client = group.Connect();
+  for (const std::string& file : {path_, FileOf("redis-7.0"), path_})
+    ASSERT_EQ(ImportRdb(client, file).status(), absl::OkStatus());
+  EXPECT_THAT(
+      rdb::ReadLibraries(client.Get(key, ReadOptions{database})->data).value(),
+      ElementsAre(HasSubstr("name=library"), mine));
+
+  OpenWithValuesUpTo(1024);
+  EXPECT_TRUE(absl::IsFailedPrecondition(ImportRdb(*node_, path_).status()));
 }
 
 TEST_F(Rdb, AClientDumpsAndRestoresAKey) {
@@ -200,6 +225,16 @@ TEST_F(Rdb, TheLoaderStopsAfterTheChecksum) {
   EXPECT_EQ(source.rest(), "more");
 }
 
+TEST_F(Rdb, TheLargestElementThatIsTakenLoadsAgain) {
+  OpenWithValuesUpTo(4000);
+  const std::string name(100, 'n'), value(4000, 'v');
+  ASSERT_TRUE(node_->Hash("h").Set(name, value).ok());
+  ASSERT_TRUE(ExportRdb(*node_, path_).ok());
+  OpenWithValuesUpTo(4000);
+  ASSERT_EQ(ImportRdb(*node_, path_).status(), absl::OkStatus());
+  EXPECT_EQ(node_->Hash("h").Get(name).value(), value);
+}
+
 TEST_F(Rdb, CollectionsMayBeLargerThanARecord) {
   for (int i = 0; i < 1100; ++i) {
     const std::string text = std::to_string(i) + std::string(100, '.');
@@ -212,7 +247,7 @@ TEST_F(Rdb, CollectionsMayBeLargerThanARecord) {
   ASSERT_TRUE(node_->Stream("x").Group("g").Read("c").ok());
   ASSERT_TRUE(ExportRdb(*node_, path_).ok());
   const std::unique_ptr<Node> source = std::move(node_);
-  OpenWithValuesUpTo(40'000);
+  OpenWithValuesUpTo(4000);
   ASSERT_TRUE(node_->List("l").PushBack("replaced").ok());
   ASSERT_EQ(ImportRdb(*node_, path_).status(), absl::OkStatus());
   for (const char* key : {"l", "z", "x"})

@@ -21,7 +21,7 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
   client_("INCRBY a x");
   const std::string all = client_("INFO ALL");
   for (const char* line :
-       {"# Server\r\nredis_version:7.0.15\r\n", "\r\n\r\n# Clients\r\n",
+       {"# Server\r\nredis_version:7.4.0\r\n", "\r\n\r\n# Clients\r\n",
         "\nconnected_clients:1\r", "\nmaxmemory_policy:noeviction\r",
         "\nloading:0\r", "\nrole:master\r", "\nkeyspace_hits:1\r",
         "\ncmdstat_get:calls=1,", "\nerrorstat_ERR:count=1\r",
@@ -38,6 +38,46 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
     EXPECT_THAT(client_("INFO ALL"), HasSubstr("\ncmdstat_get:calls=1,"));
     client_("CONFIG RESETSTAT");
   }
+}
+
+TEST_F(ServerCommands, ClientListTellsTheLibraryAndKillGoesByAge) {
+  for (const char* line :
+       {"client setinfo lib-name x", "client setinfo lib-ver 1", "reset",
+        "watch a b", "client no-touch on"})
+    client_(line);
+  EXPECT_THAT(client_("client info"),
+              AllOf(HasSubstr(" flags=T "), HasSubstr(" watch=2 "),
+                    HasSubstr(" lib-name=x lib-ver=1\n")));
+  TestClient killer(service_);
+  EXPECT_THAT(killer("info clients"), HasSubstr("watching_clients:1\r"));
+  killer.Advance(absl::Hours(2));
+  EXPECT_EQ(killer("client kill maxage 36000"), ":0\r\n");
+  EXPECT_EQ(killer("client kill maxage 3600"), ":1\r\n");
+}
+
+TEST_F(ServerCommands, HistogramsAndMemoryStatsTellWhatWasCounted) {
+  for (const int64_t nanoseconds : {500, 3'000, 4'000})
+    service_.statistics().AddCall(*service_.commands().Find("get"), nanoseconds,
+                                  false);
+  client_("set a 1");
+  EXPECT_EQ(
+      client_("latency histogram GET del"),
+      "*2\r\n$3\r\nget\r\n*4\r\n$5\r\ncalls\r\n:3\r\n$14\r\nhistogram_usec\r\n"
+      "*4\r\n:1\r\n:1\r\n:4\r\n:3\r\n");
+  EXPECT_THAT(client_("memory stats"), HasSubstr("keys.count\r\n:1\r"));
+  EXPECT_EQ(client_("module list"), "*0\r\n");
+}
+
+TEST_F(ServerCommands, WithNoTouchOnlyTouchCountsAsAUse) {
+  ASSERT_EQ(client_("config set maxmemory 99mb maxmemory-policy allkeys-lfu"),
+            "+OK\r\n");
+  client_("hset h f v");
+  client_("client no-touch on");
+  const std::string before = client_("object freq h");
+  for (const char* line : {"hget h f", "get h"}) client_(line);
+  EXPECT_EQ(client_("object freq h"), before);
+  client_("touch h");
+  EXPECT_NE(client_("object freq h"), before);
 }
 
 TEST_F(ServerCommands, ConfigIsTheOptionsOfTheNodeAndOfThePort) {
@@ -60,6 +100,7 @@ TEST_F(ServerCommands, ConfigSetIsAllOrNothing) {
   EXPECT_EQ(client_("CONFIG SET timeout 7 databases 3"),
             failed + "databases') - can't set immutable config\r\n");
   EXPECT_EQ(client_("CONFIG SET loglevel NOTICE"), "+OK\r\n");  // as it is
+  EXPECT_THAT(client_("config set loglevel debug"), HasSubstr("immutable"));
   EXPECT_EQ(client_("CONFIG SET timeout 7 timeout 8"),
             failed + "timeout') - duplicate parameter\r\n");
   EXPECT_THAT(client_("CONFIG SET timeout 7 min-replicas-max-lag 99999"),

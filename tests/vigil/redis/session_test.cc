@@ -290,6 +290,38 @@ TEST_F(RedisSession, ATrackingClientIsToldOnceOfEachKeyThatItHasRead) {
   EXPECT_EQ(client_.Next(), ">2\r\n$10\r\ninvalidate\r\n_\r\n");
 }
 
+TEST_F(RedisSession, AnInvalidationComesBeforeTheNextReply) {
+  const std::string invalidated =
+      ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({"k"});
+  for (const std::string mode : {"", "bcast"}) {
+    TestClient reader(service_);
+    reader("hello 3");
+    reader("client tracking on " + mode);
+    reader("exists k");
+    client_("rpush k v");
+    reader.Send("ping\r\n");
+    EXPECT_EQ(reader.Arrived(), invalidated + "+PONG\r\n");
+  }
+  client_("hello 3");
+  client_("client tracking on");
+  client_.Send("exists k\r\ndel k\r\nping\r\n");
+  EXPECT_EQ(client_.Arrived(), ":1\r\n:1\r\n" + invalidated + "+PONG\r\n");
+}
+
+TEST_F(RedisSession, WithNoLoopAClientIsToldOnlyOfTheWritesOfOthers) {
+  for (const std::string mode : {"", "bcast"}) {
+    TestClient tracker(service_);
+    tracker("hello 3");
+    tracker("client tracking on noloop " + mode);
+    for (const char* line :
+         {"get k", "set k 1", "multi", "incr k", "get k", "exec"})
+      EXPECT_THAT(tracker(line), testing::Not(StartsWith(">")));
+    EXPECT_EQ(tracker.Arrived(), "");
+    client_("del k");
+    EXPECT_THAT(tracker.Arrived(), HasSubstr("invalidate"));
+  }
+}
+
 TEST_F(RedisSession, InResp2ASubscriberIsToldInsteadAndPrefixesNeedNoRead) {
   TestClient subscriber(service_);
   subscriber("subscribe __redis__:invalidate");

@@ -51,6 +51,14 @@ TEST_F(RedisUsers, ABlockedClientPopsNothingOnceItHasLostTheKey) {
   EXPECT_EQ(client_("llen k"), ":1\r\n");
 }
 
+TEST_F(RedisUsers, ExecChecksTheKeysAgainAndDenialsAreCounted) {
+  for (const char* line : {"multi", "get k", "get k"}) bob_(line);
+  client_("acl setuser bob resetkeys");
+  EXPECT_THAT(bob_("exec"), StartsWith("*2\r\n-NOPERM"));
+  EXPECT_THAT(client_("info stats"), HasSubstr("acl_access_denied_key:2\r"));
+  EXPECT_THAT(client_("acl log"), HasSubstr("entry-id\r\n:0\r"));
+}
+
 TEST_F(RedisUsers, AFileIsLoadedWhollyOrNotAtAll) {
   const TempDir folder;
   const std::string path = folder.path() + "/users";

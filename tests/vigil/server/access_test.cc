@@ -57,6 +57,31 @@ TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
   }
 }
 
+TEST(GroupAccess, AServerWithOnlyHashesTakesTheLoginOfNoRestrictedUser) {
+  const std::string users =
+      "user default on >a +@all\nuser copy on >c +psync\nuser app on >b +get\n";
+  const struct {
+    std::string more, user, password;
+    bool taken;
+  } cases[] = {{"", "", "a", true},
+               {"", "", "wrong", false},
+               {"", "nobody", "a", false},
+               {"", "app", "b", false},
+               {"", "copy", "c", false},
+               {"masteruser copy", "copy", "c", true},
+               {"masterauth other", "", "a", false},
+               {"group-secret sixteen-bytes-long", "", "a", false}};
+  for (const auto& [more, user, password, taken] : cases) {
+    const Config config =
+        Config::Read(SplitLines({"f", users + more}).value(), false).value();
+    EXPECT_EQ(
+        GroupSecurityOf(WithLogin(config, {user, password}), false).secrets ==
+            std::vector{SecretOf(password)},
+        taken)
+        << more << " " << user << " " << password;
+  }
+}
+
 TEST(SecretChange, OnlyAMajorityShutsANodeOut) {
   NodeStatus status;
   const auto add = [&](const char* name, MemberKind kind, Reason reason) {

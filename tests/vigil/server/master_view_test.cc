@@ -174,5 +174,60 @@ TEST_F(MasterViewTest, ASentinelThatRestartsIsCountedOnce) {
   EXPECT_TRUE(view_.IsLeader("3"));
 }
 
+// a is a Redis, and b a vigil-server that follows it.
+class MasterViewOfRedis : public MasterViewTest {
+ protected:
+  MasterViewOfRedis() {
+    view_.OnRedisFound();
+    Survey(kRedis, kFollower);
+  }
+  // Empty: no answer.
+  void Survey(const std::string& a, const std::string& b,
+              const std::string& hello = "") {
+    RedisSurvey survey{.hellos = {hello}};
+    if (!a.empty()) survey.answers.emplace_back(a_, ServerInfo(a));
+    if (!b.empty())
+      survey.answers.emplace_back(Endpoint{"b", 1}, ServerInfo(b));
+    view_.OnSurvey(survey, now_ += absl::Minutes(1));
+  }
+
+  const std::string kRedis = "run_id:1\r\nrole:master\r\nslave0:ip=b,port=1";
+  const std::string kFollower = "address:b:1\r\nrole:slave\r\nredis_source:a:1";
+  const std::string kPromoted = "address:b:1\r\nrole:master";
+  const Endpoint a_ = view_.last_master();
+  absl::Time now_;
+};
+
+TEST_F(MasterViewOfRedis, ItIsReportedWithItsReplicasButNotReplaced) {
+  EXPECT_THAT(view_.Summary(), HasSubstr("status=ok,address=a:1,slaves=1"));
+  EXPECT_THAT(view_.config().servers, ElementsAre(a_, Endpoint{"b", 1}));
+  EXPECT_THAT(view_.WhyNoSuccessor(), HasSubstr("is a Redis"));
+  Survey("", kFollower);
+  EXPECT_THAT(view_.Summary(), HasSubstr("status=sdown,address=a:1"));
+}
+
+TEST_F(MasterViewOfRedis, APromotionCountsWhenASentinelOfRedisAnnouncesIt) {
+  Survey(kRedis, kPromoted, "s,2,id,1,other,b,1,1");
+  EXPECT_EQ(Master(), "a");
+  Events();
+  Survey(kRedis, kFollower, "s,2,id,2,m,b,1,2");
+  EXPECT_THAT(Events(), ElementsAre("+switch-master m a 1 b 1"));
+  Survey(kRedis, "", "s,2,id,1,m,a,1,1");
+  EXPECT_EQ(view_.last_master().host, "b");
+  Survey(kRedis, kPromoted);
+  EXPECT_FALSE(view_.watches_redis());
+  EXPECT_THAT(view_.Seeds(), ElementsAre("b:1"));
+}
+
+TEST_F(MasterViewOfRedis, WithoutAnAnnouncementItCountsOnceRedisHasGone) {
+  const MasterView before = view_;
+  for (const char* a : {"", "run_id:1\r\nrole:slave",
+                        "run_id:2\r\nrole:master\r\naddress:a:1"}) {
+    view_ = before;
+    Survey(a, kPromoted);
+    EXPECT_EQ(view_.last_master().host, "b") << a;
+  }
+}
+
 }  // namespace
 }  // namespace vigil::redis::master_view_test

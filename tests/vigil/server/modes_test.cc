@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <functional>
 #include <future>
 #include <memory>
@@ -101,6 +102,25 @@ TEST_F(Modes, AServerTakesOrdersClaimsAndPasswordsAtOnce) {
         EXPECT_EQ(client("config rewrite"), kOk);
       });
   EXPECT_GE(rewrites_, 30);
+}
+
+TEST_F(Modes, AServerAnswersWhileItLoadsMuchData) {
+  Configure("port 0\nrequirepass p", /*sentinel=*/false);
+  std::filesystem::create_directories("vigil-0/data");
+  std::ofstream("vigil-0/data/table") << std::string(5 << 20, 'x');
+  host_.shutdown = [&] { process_->Stop(); };
+  const auto open = [&](const auto&, const Options& given, const auto&) {
+    SocketClient client("socket");
+    EXPECT_THAT(client("info"), HasSubstr("NOAUTH"));
+    EXPECT_EQ(client("auth p"), kOk);
+    for (const char* command : {"ping", "get k", "role"})
+      EXPECT_THAT(client(command), ::testing::StartsWith("-LOADING"));
+    given.on_progress({.what = "load", .bytes = 1, .total_bytes = 4});
+    EXPECT_THAT(client("info"), HasSubstr("loading_loaded_perc:25.00\r"));
+    EXPECT_EQ(client("shutdown"), kOk);
+    return Node::Open({});
+  };
+  EXPECT_EQ(RunServer(host_, {}, *process_, open), absl::OkStatus());
 }
 
 TEST_F(Modes, ASentinelChangesItsMonitorsForSeveralClientsAtOnce) {

@@ -90,7 +90,7 @@ TEST(Placement, ReplicaOfNoOne) {
       {"a voter that is cut off", kLostVoter, {}, kTakeOver},
       {"the same, strict", kLostVoter, {}, kRefuse, 0, {.strict = true}},
       {"no vote", kReader, {}, kFork},
-      {"nor a disk", kReader, {}, kRefuse, 0, {.stores = false}},
+      {"nor a disk", kReader, {}, kFork, 0, {.stores = false}},
       {"nor a master", kLostReader, {}, kTakeOver, 0, {.stores = false}}});
 }
 
@@ -130,6 +130,17 @@ TEST(Placement, ARealRedisNeverReplacesAServersOwnKeys) {
       {"keys of its own", promoted, {redis}, kRefuse},
       {"a replica", kReader, {redis}, kRefuse}});
   Check([](Placement& b) { b.OnOrder("", {}); }, {{"NO ONE", external_replica, {}, kLeaveRedis}});
+}
+
+TEST(Placement, AFollowerJoinsTheServerThatHasTakenItsRedisPlace) {
+  ServerFacts follower = WithKeys(kAlone);
+  follower.source = "c";
+  follower.source_lost = true;
+  Check([](Placement&) {}, {
+      {"Redis is down", follower, {}, kStay},
+      {"Redis is back", follower, {{.name = "c", .address = "c", .is_redis = true}}, kStay},
+      {"a server with keys", follower, {WithKeys(kOther)}, kReplace},
+      {"an empty one", follower, {kOther}, kStay}});
 }
 
 TEST(Placement, Claims) {

@@ -409,6 +409,15 @@ Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
       Subscription([waiters, ticket] { waiters->Leave(ticket); }));
 }
 
+Subscription NodeImpl::ListenToKeys(KeyListener listener) {
+  if (guard_.refuses()) return {};
+  const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
+  const auto kept = std::make_shared<KeyListener>(std::move(listener));
+  Subscription listening([waiters, kept] { waiters->Unlisten(*kept); });
+  waiters->Listen(*kept);
+  return OfThisProcess(std::move(listening));
+}
+
 Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
   if (guard_.refuses()) return {};
   return OfThisProcess(parts_->callbacks.roles.Subscribe(std::move(listener)));

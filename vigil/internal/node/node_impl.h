@@ -110,6 +110,9 @@ class NodeImpl final : public HookedNode {
   void SuspendWrites(bool suspended) override {
     if (!guard_.refuses()) parts_->commands->Suspend(suspended);
   }
+  bool SyncsEachWrite() const override {
+    return parts_->commands->writer().sync_all();
+  }
   absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                           absl::AnyInvocable<void(absl::Status)> done) override;
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
@@ -154,6 +157,7 @@ class NodeImpl final : public HookedNode {
   Subscription WakeOnChange(absl::Span<const KeyName> keys,
                             std::string_view queue,
                             std::function<void()> wake) override;
+  Subscription ListenToKeys(KeyListener listener) override;
   Subscription OnRole(std::function<void(const RoleView&)> listener) override;
   Subscription OnEvent(std::function<void(const Event&)> listener) override {
     if (guard_.refuses()) return {};

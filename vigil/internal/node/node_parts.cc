@@ -379,6 +379,8 @@ void NodeParts::OpenOperations() {
 replication::Options NodeParts::ReplicationOptionsOf(
     const Options& from) const {
   replication::Options to = MakeReplicationOptions(from);
+  // It belongs to the boot identity that was saved at the start.
+  to.all_synced = MakeReplicationOptions(options).all_synced;
   to.policy = PolicyOf(from, options);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
   return to;
@@ -477,6 +479,7 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
 void NodeParts::ApplyOptions(const Options& changed) {
   engine->SetOptions(MakeEngineOptions(changed));
   policy->SetOwn(PolicyOf(changed, options));
+  commands->writer().set_sync_all(changed.fsync == Fsync::kAlways);
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.
   replicator->SetOptions(ReplicationOptionsOf(changed));
@@ -512,7 +515,7 @@ void NodeParts::PublishRole() {
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));
   admin_server.polls().OnChange();
-  engine->waiters()->OnAnyChange();
+  engine->waiters()->WakeAll();
   role_published_.Notify();
 }
 

@@ -48,7 +48,8 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now,
          .held_index = progress.held,
          // Both values are of the replicator's last step.
          .lag = Behind(from.view.position.index, progress.held),
-         .silence = now - progress.heard});
+         .silence = now - progress.heard,
+         .durable_index = progress.durable});
   }
 }
 

@@ -40,6 +40,7 @@ struct Transactions::Call {
   absl::Status verdict;
   Ack ack;
   bool popped = false;
+  bool touches = true;
   uint64_t gate = 0;  // as in TransactionScope
   uint64_t epoch = 0;
   bool in_loop = false;  // see CommitAndContinue
@@ -67,6 +68,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     call.verdict = call.body(handle);
     call.ack = handle.ack();
     call.popped = transaction->popped();
+    call.touches = transaction->touches();
     if (!handle.misuse().ok()) {
       call.verdict = handle.misuse();
       call.ack = call.options.ack;
@@ -105,7 +107,9 @@ absl::Status Transactions::RunReadOnly(Call& call) {
   if (!has_data()) return presence.NoData();
   const auto ran = Run(call, TransactionMode::kRead, {});
   if (!ran.ok()) return ran.status();
-  for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
+  if (call.touches) {
+    for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
+  }
   // A full sync may have freed the data meanwhile.
   if (!has_data()) return presence.NoData();
   return std::move(call.verdict);

@@ -80,7 +80,7 @@ VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority),
 VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
              F(ended), F(took), F(cause), F(candidates), F(steps))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
-             F(held_index), F(lag), F(silence))
+             F(held_index), F(lag), F(silence), F(durable_index))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
              F(refusal), F(down_reason), F(refusal_reason))
 VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address),

@@ -174,6 +174,10 @@ bool OverMemoryLimit(Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).engine().OverMemoryLimit();
 }
 
+void SetReadsTouch(Transaction& transaction, bool touch) {
+  static_cast<TransactionImpl&>(transaction).engine().set_touches(touch);
+}
+
 ExternalReplicaState GetExternalReplica(Transaction& transaction) {
   auto [phase, position] =
       static_cast<TransactionImpl&>(transaction).engine().external_replica();

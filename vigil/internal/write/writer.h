@@ -27,6 +27,7 @@
 #ifndef VIGIL_INTERNAL_WRITE_WRITER_H_
 #define VIGIL_INTERNAL_WRITE_WRITER_H_
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -104,6 +105,9 @@ class Writer {
 
   // Whether a write with this Ack has anything to wait for.
   bool Waits(Ack ack) const { return ack != Ack::kMemory || SyncsAll(); }
+  // WriterOptions::sync_all.
+  bool sync_all() const { return sync_all_; }
+  void set_sync_all(bool sync_all) { sync_all_ = sync_all; }
   AckProgress progress() const;
   std::optional<engine::Entry> ReadDedupEntry(std::string_view key) const {
     return engine_.ReadDedupEntry(key);
@@ -172,7 +176,7 @@ class Writer {
   engine::Engine& engine_;
   ReplicationPort& port_;
   const Clock& clock_;
-  const bool sync_all_;
+  std::atomic<bool> sync_all_;
   const int databases_;
   WriteAdmission admission_;
   LoadLeases leases_;

@@ -17,6 +17,8 @@ void DenialLog::Add(Entry entry, size_t length_max) {
            old.object == entry.object && old.user == entry.user &&
            entry.at - old.at <= kRecentTime;
   });
+  entry.id = alike != end ? alike->id : next_id_++;
+  entry.first_at = alike != end ? alike->first_at : entry.at;
   if (alike != end) {
     entry.count += alike->count;
     entries_.erase(alike);

@@ -27,6 +27,9 @@ class DenialLog {
     absl::Time at = {};
     std::string client = {};  // its line of CLIENT LIST
     int64_t count = 1;
+    // Add sets these two.
+    int64_t id = 0;
+    absl::Time first_at = {};
   };
 
   // It replaces a recent entry that is alike, and adds that one's count.
@@ -36,6 +39,7 @@ class DenialLog {
 
  private:
   std::deque<Entry> entries_;
+  int64_t next_id_ = 0;
 };
 
 }  // namespace vigil::redis::acl

@@ -46,7 +46,6 @@ absl::Status User::ApplyOne(std::string_view rule, const Dialect& dialect) {
     selectors_.erase(selectors_.begin() + 1, selectors_.end());
   } else if (Is(rule, "reset")) {
     *this = User(name_, dialect);
-    payload_flag_ = "sanitize-payload";
   } else if (!rule.empty()) {
     return selectors_[0].Apply(rule, dialect);
   }
@@ -110,7 +109,7 @@ bool User::HasPassword(std::string_view password) const {
 std::vector<std::string_view> User::Flags() const {
   std::vector<std::string_view> flags = {on_ ? "on" : "off"};
   if (nopass_) flags.push_back("nopass");
-  if (!payload_flag_.empty()) flags.push_back(payload_flag_);
+  flags.push_back(payload_flag_);
   return flags;
 }
 

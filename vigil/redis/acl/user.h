@@ -53,7 +53,7 @@ class User {
   std::vector<std::string_view> Flags() const;
   // The rules of the selectors.
   std::string Rights() const;
-  // "user default on nopass ~* &* +@all": a line of ACL LIST, and of an ACL file.
+  // "user default on nopass sanitize-payload ~* &* +@all": a line of ACL LIST, and of an ACL file.
   std::string Line() const;
 
  private:
@@ -64,7 +64,8 @@ class User {
   std::string name_;
   bool on_ = false;
   bool nopass_ = false;
-  std::string payload_flag_;  // only shown: it is about RESTORE
+  // Only shown: it is about RESTORE.
+  std::string payload_flag_ = "sanitize-payload";
   std::vector<std::string> hashes_;
   std::vector<Selector> selectors_;  // never empty
 };

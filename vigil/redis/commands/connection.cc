@@ -36,15 +36,15 @@ void Auth(Call& call) {
     call.reply.Ok();
 }
 
-bool SetName(Call& call, std::string_view name) {
-  if (std::any_of(name.begin(), name.end(),
-                  [](char c) { return c < '!' || c > '~'; })) {
-    return Reject(call,
-                  "ERR Client names cannot contain spaces, newlines or special "
-                  "characters.");
-  }
-  call.session().state().name = name;
-  return true;
+// Whether `text` can be shown in CLIENT LIST.
+bool CheckClientText(Call& call, std::string_view what, std::string_view text) {
+  return std::ranges::all_of(text,
+                             [](char c) { return c >= '!' && c <= '~'; }) ||
+         Reject(
+             call,
+             Concat(
+                 {"ERR ", what,
+                  " cannot contain spaces, newlines or special characters."}));
 }
 
 void ReplyHello(Call& call) {
@@ -78,6 +78,7 @@ void Hello(Call& call) {
       auth_at = (i += 2) - 1;
     } else if (Is(call[i], "setname") && i + 1 < call.size()) {
       name_at = ++i;
+      if (!CheckClientText(call, "Client names", call[i])) return;
     } else {
       return call.reply.Error(
           Concat({"ERR Syntax error in HELLO option '", call[i], "'"}));
@@ -92,7 +93,7 @@ void Hello(Call& call) {
         "authenticate the client and select the RESP protocol version at the "
         "same time");
   }
-  if (name_at != 0 && !SetName(call, call[name_at])) return;
+  if (name_at != 0) session.state().name = call[name_at];
   session.state().protocol = static_cast<int>(*protocol);
   session.PublishInfo();  // messages are encoded by it
   session.FlushPushed();
@@ -184,6 +185,15 @@ bool FilterClients(Call& call, size_t i,
     return CheckClientType(call, value) &&
            keep([&](Mailbox& client) { return HasType(client, value); });
   }
+  if (Is(filter, "maxage")) {
+    const auto age =
+        call.Integer(i + 1, "ERR maxage is not an integer or out of range");
+    if (!age) return false;
+    if (*age <= 0) return Reject(call, "ERR maxage should be greater than 0");
+    const absl::Time latest = call.session().now() - absl::Seconds(*age);
+    return keep(
+        [&](Mailbox& client) { return client.info().connected_at <= latest; });
+  }
   if (const int64_t id = ParseInteger(value).value_or(0);
       Is(filter, "id") && id > 0)
     return keep(
@@ -236,7 +246,7 @@ void ClientUnblock(Call& call) {
   const auto client = call.service().clients().Find(*id);
   const bool blocked = client && client->info().blocked;
   if (blocked)
-    client->Post([with_error](Session& its) { its.Unblock(with_error); });
+    client->Interrupt([with_error](Session& its) { its.Unblock(with_error); });
   call.reply.Integer(blocked);
 }
 
@@ -276,10 +286,11 @@ void ClientReply(Call& call) {
   call.reply.Ok();
 }
 
-void ClientNoEvict(Call& call) {
+template <bool SessionState::*flag>
+void ClientSwitch(Call& call) {
   if (!Is(call[2], "on") && !Is(call[2], "off"))
     return call.reply.Error(kSyntaxError);
-  call.session().state().no_evict = Is(call[2], "on");
+  call.session().state().*flag = Is(call[2], "on");
   call.reply.Ok();
 }
 
@@ -293,7 +304,21 @@ void ClientGetName(Call& call) {
 }
 
 void ClientSetName(Call& call) {
-  if (SetName(call, call[2])) call.reply.Ok();
+  if (!CheckClientText(call, "Client names", call[2])) return;
+  call.session().state().name = call[2];
+  call.reply.Ok();
+}
+
+void ClientSetInfo(Call& call) {
+  const bool is_name = Is(call[2], "lib-name");
+  if (!is_name && !Is(call[2], "lib-ver"))
+    return call.reply.Error(
+        Concat({"ERR Unrecognized option '", call[2], "'"}));
+  if (!CheckClientText(call, call[2], call[3])) return;
+  ClientLibrary library = call.session().mailbox().library();
+  (is_name ? library.name : library.version) = call[3];
+  call.session().mailbox().SetLibrary(std::move(library));
+  call.reply.Ok();
 }
 
 // Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
@@ -351,9 +376,12 @@ void AddClientCommands(CommandTable& table) {
           {"client|info", 2, kOwn, ClientInfoCommand},
           {"client|kill", -3, kOwn | kAdmin, ClientKill},
           {"client|list", -2, kOwn | kAdmin, ClientList},
-          {"client|no-evict", 3, kOwn | kAdmin, ClientNoEvict},
+          {"client|no-evict", 3, kOwn | kAdmin,
+           ClientSwitch<&SessionState::no_evict>},
+          {"client|no-touch", 3, kOwn, ClientSwitch<&SessionState::no_touch>},
           {"client|pause", -3, kOwn | kAdmin, ClientPause},
           {"client|reply", 3, kOwn, ClientReply},
+          {"client|setinfo", 4, kOwn, ClientSetInfo},
           {"client|setname", 3, kOwn, ClientSetName},
           {"client|unblock", -3, kOwn | kAdmin, ClientUnblock},
           {"client|unpause", 2, kOwn | kAdmin, ClientUnpause},

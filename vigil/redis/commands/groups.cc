@@ -31,6 +31,7 @@ void AddAllCommands(CommandTable& table) {
   AddTrackingCommands(table);
   AddTransactionCommands(table);
   AddScriptCommands(table);
+  AddFunctionCommands(table);
   AddPublishCommands(table);
   AddServerCommands(table);
 }

@@ -78,8 +78,8 @@ struct KeySearchStep {
   static KeySearchStep Range(int last, int step, int limit = 0) {
     return {"range", {{"lastkey", last}, {"keystep", step}, {"limit", limit}}};
   }
-  static KeySearchStep Counted() {
-    return {"keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}}};
+  static KeySearchStep Counted(int step) {
+    return {"keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", step}}};
   }
 
   void Write(std::string_view name, Reply& reply) const {
@@ -101,7 +101,8 @@ void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
     specs.emplace_back(Step::Index(first),
                        Step::Range(last < 0 ? last : last - first, step));
   if (keys.search == KeySpec::Search::kCounted) {
-    specs.emplace_back(Step::Index(keys.from), Step::Counted());
+    specs.emplace_back(Step::Index(keys.from),
+                       Step::Counted(keys.counted_step));
   } else if (keys.search == KeySpec::Search::kStreams) {
     // The shortest call ends with STREAMS, a key and an id.
     specs.emplace_back(Step::Keyword("STREAMS", -command.arity - 3),
@@ -125,6 +126,8 @@ void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
 void Describe(const RedisCommand& command, Reply& reply) {
   std::vector<std::string> flags;
   for (const auto& [flag, name] : kFlagNames) {
+    // To Redis, libraries are no data.
+    if (flag == kReadOnly && command.name.starts_with("function|")) continue;
     if (flag == kMovableKeys ? command.keys.movable() : command.has(flag))
       flags.emplace_back(name);
   }
@@ -288,8 +291,8 @@ void AddIntrospectionCommands(CommandTable& table) {
                 {"command", -1, kFlags, CommandInfo},
                 {"command|count", 2, kFlags, CommandCount},
                 {"command|docs", -2, kFlags, CommandDocs},
-                {"command|getkeys", -4, kFlags, CommandGetKeys<false>},
-                {"command|getkeysandflags", -4, kFlags, CommandGetKeys<true>},
+                {"command|getkeys", -3, kFlags, CommandGetKeys<false>},
+                {"command|getkeysandflags", -3, kFlags, CommandGetKeys<true>},
                 {"command|info", -2, kFlags, CommandInfo},
                 {"command|list", -2, kFlags, CommandList},
             });

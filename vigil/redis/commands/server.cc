@@ -18,13 +18,6 @@ void RefuseToRewrite(Call& call) {
       "BGSAVE or vigil-cli backup");
 }
 
-void FunctionFlush(Call& call) {
-  if (call.size() == 2 ||
-      (call.size() == 3 && (Is(call[2], "sync") || Is(call[2], "async"))))
-    return call.reply.Ok();
-  call.reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-}
-
 void ConfigResetStat(Call& call) {
   call.service().statistics().Reset();
   call.reply.Ok();
@@ -46,7 +39,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
   };
   constexpr uint32_t kAlways = kLoading | kStale;
   constexpr uint32_t kOperator = kAdmin | kNoScript;
-  table.Add("", {{"info", -1, kAlways | kDangerous, with(Info)},
+  table.Add("", {{"info", -1, kAlways | kDangerous | kShowsNode, with(Info)},
                  {"shutdown", -1, kOperator | kAlways | kNoMulti | kAllowBusy,
                   with(Shutdown)}});
   AddAclCommands(table, state);
@@ -60,7 +53,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
       {"replicaof", 3, kOperator | kStale, with(ReplicaOf)},
       {"slaveof", 3, kOperator | kStale, with(ReplicaOf)},
       {"failover", -1, kOperator | kStale, with(Failover)},
-      {"replconf", -1, kOperator | kAlways | kAllowBusy, with(ReplConf)},
+      {"replconf", -1, kOperator | kAlways | kAllowBusy | kSensitive, with(ReplConf)},
       {"save", 1, kOperator | kNoMulti, with(Save)},
       {"bgsave", -1, kOperator, with(BackgroundSave)},
       {"sync", 1, kOperator | kNoMulti, with(Sync)},
@@ -70,15 +63,17 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
       {"slowlog|reset", 2, kAdmin | kAlways, SlowLogReset},
       {"latency|latest", 2, kOperator | kAlways, with(LatencyLatest)},
       {"latency|history", 3, kOperator | kAlways, with(LatencyHistory)},
+      {"latency|histogram", -2, kOperator | kAlways, LatencyHistogram},
       {"latency|reset", -2, kOperator | kAlways, with(LatencyReset)},
+      {"module|list", 2, kOperator, [](Call& call) { call.reply.Array(0); }},
+      {"memory|stats", 2, 0, with(MemoryStats)},
       {"memory|usage", -3, kReadOnly, MemoryUsage, {2, 2, 1}}});
   table.Add("admin", {
       {"role", 1, kNoScript | kAlways | kFast | kDangerous, with(Role)},
       {"lastsave", 1, kAlways | kFast | kDangerous, with(LastSave)}});
   // clang-format on
-  table.Add("connection", {{"wait", 3, kNoScript, Wait}});
-  table.Add("scripting",
-            {{"function|flush", -2, kWrite | kNoScript, FunctionFlush}});
+  table.Add("connection",
+            {{"wait", 3, kBlocking, Wait}, {"waitaof", 4, kBlocking, WaitAof}});
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -33,8 +34,12 @@ struct ServerHost {
   std::function<absl::Status(const std::optional<Endpoint>&, bool has_sentinel)>
       replicaof = {};
   // Gets the directives and users as a command is about to leave them, so that the process'
-  // other ports refuse whom this one will. An error refuses the command.
+  // other ports refuse whom this one will. It also obeys those that are about the process,
+  // such as loglevel. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};
+  // Another server says with what it has logged in. Does not wait.
+  std::function<void(std::string_view user, std::string_view password)>
+      offer_password = {};
   // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
   std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.
@@ -46,6 +51,8 @@ struct ServerHost {
   std::function<absl::Status(const std::string& path,
                              absl::FunctionRef<void()> on_taken)>
       write_rdb = {};
+  // Renames such a file to `dbfilename`, durably.
+  std::function<absl::Status(const std::string& path)> replace_dump = {};
   // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
   // ACL, INFO and SHUTDOWN.
   std::function<std::vector<InfoField>()> sentinel_info = {};
@@ -67,9 +74,9 @@ struct SaveSchedule {
 
 SaveSchedule AddServerCommands(CommandTable& table, ServerHost host = {});
 
-// Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.
-absl::Status ReplaceDump(const Config& config, const std::string& next);
 std::string TemporaryDumpName();
+// Save points hold only then.
+bool IsDirWritable();
 
 // 40 hexadecimal digits.
 std::string NewRunId();

@@ -19,6 +19,15 @@ bool IsHidden(const Directive& directive) {
   return directive.name == "loadmodule" || directive.name == "group-secret";
 }
 
+// What is about the process can change only where the host obeys it: not in an application.
+bool IsFixed(const Directive& directive, const ServerHost& host) {
+  const std::string_view name = directive.name;
+  return directive.effect == Directive::kAtStart ||
+         (!host.set_access &&
+          (name == "loglevel" || name.starts_with("shutdown-on-") ||
+           name.starts_with("replica-announce-")));
+}
+
 std::string SetError(const std::string& name, const absl::Status& why) {
   return absl::StrCat("ERR CONFIG SET failed (possibly related to argument '",
                       name, "') - ", why.message());
@@ -39,13 +48,12 @@ std::string SetAll(State& state, Service& service,
     }
     // Operators send all their settings again and again.
     const std::string& present = config.Text(directive->name);
-    if (directive->effect == Directive::kAtStart &&
-        directive->Parse({pairs[i + 1]}, present) ==
-            absl::StatusOr<std::string>(present))
+    const bool fixed = IsFixed(*directive, state.host);
+    if (fixed && directive->Parse({pairs[i + 1]}, present) ==
+                     absl::StatusOr<std::string>(present))
       continue;
     const absl::Status set =
-        directive->effect == Directive::kAtStart
-            ? absl::InvalidArgumentError("can't set immutable config")
+        fixed ? absl::InvalidArgumentError("can't set immutable config")
         : !seen.insert(directive).second
             ? absl::InvalidArgumentError("duplicate parameter")
             : config.Set(*directive, {pairs[i + 1]});
@@ -146,7 +154,8 @@ void ConfigRewrite(State& state, Call& call) {
     const MutexLock lock(state.config_mutex);
     Config config = PresentConfig(state, service);
     // Only `save ""` lets such a server start.
-    if (!service.limits().has_disk) config.set_by_command.erase("save");
+    if (!service.limits().has_disk && !IsDirWritable())
+      config.set_by_command.erase("save");
     return std::bind_front(
         ReplyWith, state.host.rewrite(std::bind_front(RewriteConfig, config)));
   });

@@ -1,5 +1,7 @@
 // SLOWLOG, LATENCY and MEMORY.
 #include <algorithm>
+#include <iterator>
+#include <utility>
 #include <vector>
 
 #include "vigil/redis/commands/server_state.h"
@@ -24,6 +26,20 @@ std::map<int64_t, int64_t> LatencySamples(State& state, Service& service) {
     longest = std::max(longest, took);
   }
   return samples;
+}
+
+// Cumulative, and without the empty buckets.
+void ReplyHistogram(Reply& reply, const CommandCounts& counts) {
+  reply.Map(2);
+  reply.Field("calls", counts.calls);
+  reply.Bulk("histogram_usec");
+  reply.Map(counts.buckets.size() - std::ranges::count(counts.buckets, 0u));
+  int64_t calls = 0;
+  for (size_t i = 0; i < counts.buckets.size(); ++i) {
+    if (counts.buckets[i] == 0) continue;
+    reply.Integer((int64_t{1024} << i) / 1000);
+    reply.Integer(calls += static_cast<int64_t>(counts.buckets[i]));
+  }
 }
 
 }  // namespace
@@ -81,6 +97,59 @@ void LatencyReset(State& state, Call& call) {
   call.reply.Integer(LatencySamples(state, call.service()).empty() ? 0 : 1);
   const MutexLock lock(state.mutex);
   state.latency_reset = absl::Now();
+}
+
+void LatencyHistogram(Call& call) {
+  const Arguments names = call.arguments.subspan(2);
+  std::vector<std::pair<std::string_view, CommandCounts>> called;
+  for (const RedisCommand& command : call.service().commands().all()) {
+    const std::string_view name = command.name;
+    const auto is_it = [&](std::string_view word) {
+      return Is(word, name) || Is(word, name.substr(0, name.find('|')));
+    };
+    if (!names.empty() && std::ranges::none_of(names, is_it)) continue;
+    const CommandCounts counts = call.service().statistics().Get(command);
+    if (counts.calls > 0) called.emplace_back(name, counts);
+  }
+  call.reply.Map(called.size());
+  for (const auto& [name, counts] : called) {
+    call.reply.Bulk(name);
+    ReplyHistogram(call.reply, counts);
+  }
+}
+
+void MemoryStats(State& state, Call& call) {
+  const NodeStatus status = call.service().node()->status();
+  const MemoryStatus& memory = status.memory;
+  const uint64_t used = memory.used_bytes;
+  uint64_t keys = 0;
+  for (const KeyspaceStatus& each : status.keyspaces) keys += each.keys;
+  const MutexLock lock(state.mutex);
+  const uint64_t peak = state.sample.memory_peak =
+      std::max(state.sample.memory_peak, used);
+  const auto percent = [](uint64_t part, uint64_t whole) {
+    return 100 * static_cast<double>(part) /
+           std::max(static_cast<double>(whole), 1.0);
+  };
+  const std::pair<const char*, uint64_t> counts[] = {
+      {"peak.allocated", peak},
+      {"total.allocated", used},
+      {"replication.backlog", memory.log_bytes},
+      {"overhead.db.hashtable.lut", memory.table_bytes},
+      {"overhead.total", memory.table_bytes + memory.overhead_bytes},
+      {"keys.count", keys},
+      {"keys.bytes-per-key", keys == 0 ? 0 : used / keys},
+      {"dataset.bytes", memory.entries_bytes}};
+  const std::pair<const char*, double> ratios[] = {
+      {"dataset.percentage", percent(memory.entries_bytes, used)},
+      {"peak.percentage", percent(used, peak)},
+      {"fragmentation", memory.fragmentation}};
+  call.reply.Map(std::size(counts) + std::size(ratios));
+  for (const auto& [name, count] : counts) call.reply.Field(name, count);
+  for (const auto& [name, ratio] : ratios) {
+    call.reply.Bulk(name);
+    call.reply.Double(ratio);
+  }
 }
 
 void MemoryUsage(Call& call) {

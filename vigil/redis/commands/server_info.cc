@@ -42,7 +42,8 @@ class Fields {
 struct Facts {
   State& state;
   Service& service;
-  NodeStatus status;  // a sentinel's is empty
+  NodeStatus status;       // a sentinel's is empty
+  const ShownNode* shown;  // in a script
 };
 
 void ServerSection(Facts& facts, Fields& fields) {
@@ -70,11 +71,13 @@ void ServerSection(Facts& facts, Fields& fields) {
 }
 
 void ClientsSection(Facts& facts, Fields& fields) {
-  size_t blocked = 0, input = 0, output = 0;
+  size_t blocked = 0, subscribers = 0, watching = 0, input = 0, output = 0;
   const auto clients = facts.service.clients().List();
   for (const auto& client : clients) {
     const ClientInfo info = client->info();
     blocked += info.blocked || info.paused;
+    subscribers += info.is_subscriber();
+    watching += info.watched > 0;
     input = std::max(input, info.input_bytes);
     output = std::max(output, info.output_bytes);
   }
@@ -83,6 +86,8 @@ void ClientsSection(Facts& facts, Fields& fields) {
   fields.Add("client_recent_max_input_buffer", input);
   fields.Add("client_recent_max_output_buffer", output);
   fields.Add("blocked_clients", blocked);
+  fields.Add("pubsub_clients", subscribers);
+  fields.Add("watching_clients", watching);
 }
 
 void MemorySection(Facts& facts, Fields& fields) {
@@ -150,6 +155,12 @@ void StatsSection(Facts& facts, Fields& fields) {
       {"keyspace_hits", Counter::kKeyspaceHits},
       {"keyspace_misses", Counter::kKeyspaceMisses},
       {"total_error_replies", Counter::kErrorReplies},
+      {"acl_access_denied_auth", Counter::kDeniedAuth},
+      {"acl_access_denied_cmd", Counter::kDeniedCommand},
+      {"acl_access_denied_key", Counter::kDeniedKey},
+      {"acl_access_denied_channel", Counter::kDeniedChannel},
+      {"client_query_buffer_limit_disconnections",
+       Counter::kInputLimitDisconnections},
       {"client_output_buffer_limit_disconnections",
        Counter::kOutputLimitDisconnections}};
   for (const auto& [name, counter] : kCounters)
@@ -181,7 +192,8 @@ void AddFollowing(const RedisFollowerStatus& following, int priority,
 }
 
 void ReplicationSection(Facts& facts, Fields& fields) {
-  if (const auto following = facts.service.Following())
+  if (const auto following =
+          facts.shown ? facts.shown->following : facts.service.Following())
     AddFollowing(*following,
                  facts.service.node()->admin().GetOptions().priority, fields);
   const NodeStatus& status = facts.status;
@@ -320,8 +332,12 @@ bool IsAskedFor(const InfoSection& section, Arguments words) {
 
 void Info(State& state, Call& call) {
   const Node* const node = call.service().node();
+  const ShownNode* const shown = call.shown();
   Facts facts{state, call.service(),
-              node ? call.service().ShownStatus() : NodeStatus{}};
+              shown  ? shown->status
+              : node ? call.service().ShownStatus()
+                     : NodeStatus{},
+              shown};
   std::string text;
   for (const InfoSection& section : kInfoSections) {
     if (!(section.flags & (node ? kOfServer : kOfSentinel)) ||

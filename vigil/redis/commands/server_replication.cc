@@ -1,6 +1,7 @@
-// ROLE, REPLICAOF, FAILOVER, WAIT and REPLCONF.
+// ROLE, REPLICAOF, FAILOVER, WAIT, WAITAOF and REPLCONF.
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
@@ -39,45 +40,78 @@ Receipt AwaitedWrite(Node& node, const Receipt& own) {
   return {.epoch = end->epoch, .index = end->index};
 }
 
-// One WAIT, as long as its session waits. An Ack tells at once when enough members hold the
-// write. Read replicas are counted by a timer.
+// Who has synced a write to its disk: the answer of WAITAOF.
+struct SyncedCopies {
+  SyncedCopies(Node& node, const Receipt& write) {
+    const NodeStatus status = node.status();
+    // After a failover, its index may be that of another write.
+    if (write.index != 0 && write.epoch != status.role.epoch &&
+        !node.Wait(write, Ack::kMemory, absl::ZeroDuration()).ok())
+      return;
+    local = status.persistent && status.durable_index >= write.index;
+    replicas =
+        std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
+          return each.linked && !each.syncing &&
+                 each.durable_index >= std::max<uint64_t>(write.index, 1);
+        });
+  }
+  void operator()(Reply& reply) const {
+    reply.Array(2);
+    reply.Integer(local);
+    reply.Integer(replicas);
+  }
+
+  bool local = false;
+  int64_t replicas = 0;
+};
+
+// One WAIT or WAITAOF, as long as its session waits. An Ack tells at once what the members have
+// done. Read replicas are counted by a timer.
 class ReplicaWait {
  public:
-  ReplicaWait(Node& node, const Receipt& write, int wanted,
-              std::function<void(WriteReply)> answer, absl::Time now)
-      : node_(node),
-        write_(write),
-        wanted_(wanted),
-        answer_(answer),
-        next_(now + pause_) {
-    ack_ = node.async().Wait(
-        write, Ack::Replicas(wanted), absl::InfiniteDuration(),
-        [&node, write, wanted, answer](absl::StatusOr<Receipt> reached) {
-          if (!reached.ok()) return;
-          answer([&node, write, wanted](Reply& reply) {
-            reply.Integer(std::max(wanted, node.CountReplicas(write)));
-          });
-        });
+  struct Goal {
+    Receipt write;
+    Ack ack;
+    WriteReply on_ack;  // empty: the Ack is not enough
+    std::function<WriteReply()>
+        poll;  // returns an empty one until it is reached
+    WriteReply on_timeout;
+  };
+  static void Start(Session& session, Goal goal, absl::Duration timeout) {
+    const auto wait =
+        std::make_shared<ReplicaWait>(session, std::move(goal), timeout);
+    session.CheckWhileDeferred(
+        [wait, &session] { return wait->Check(session.now()); });
+  }
+
+  ReplicaWait(Session& session, Goal goal, absl::Duration timeout)
+      : node_(*session.service().node()),
+        poll_(std::move(goal.poll)),
+        answer_(session.Defer(session.now() + timeout, goal.on_timeout)),
+        next_(session.now() + pause_) {
+    ack_ = node_.async().Wait(goal.write, goal.ack, absl::InfiniteDuration(),
+                              [answer = answer_, on_ack = goal.on_ack](
+                                  absl::StatusOr<Receipt> reached) {
+                                if (reached.ok() && on_ack) answer(on_ack);
+                              });
   }
   ReplicaWait(const ReplicaWait&) = delete;
   ~ReplicaWait() { ack_.Cancel(); }
 
+ private:
   absl::Time Check(absl::Time now) {
     if (now < next_) return next_;
     if (node_.role().role != NodeRole::kMaster) {
       answer_([](Reply& reply) { reply.Error(kDemotedError); });
-    } else if (const int64_t count = CountHolders(node_, write_);
-               count >= wanted_) {
-      answer_([count](Reply& reply) { reply.Integer(count); });
+    } else if (const WriteReply reached = poll_()) {
+      answer_(reached);
     }
     pause_ = std::min(2 * pause_, absl::Milliseconds(100));
     return next_ = now + pause_;
   }
 
- private:
   Node& node_;
-  const Receipt write_;
-  const int wanted_;
+  const std::function<WriteReply()> poll_;
   const std::function<void(WriteReply)> answer_;
   absl::Duration pause_ = absl::Milliseconds(2);
   absl::Time next_;
@@ -254,11 +288,66 @@ void Wait(Call& call) {
     reply.Integer(CountHolders(node, write));
   };
   if (*wanted <= 0 || !session.may_wait()) return count(call.reply);
-  const auto wait = std::make_shared<ReplicaWait>(
-      node, write, static_cast<int>(std::min<int64_t>(*wanted, 1000)),
-      session.Defer(session.now() + *timeout, count), session.now());
-  session.CheckWhileDeferred(
-      [wait, &session] { return wait->Check(session.now()); });
+  const int replicas = static_cast<int>(std::min<int64_t>(*wanted, 1000));
+  const auto on_ack = [&node, write, replicas](Reply& reply) {
+    reply.Integer(std::max(replicas, node.CountReplicas(write)));
+  };
+  const auto poll = [&node, write, replicas]() -> WriteReply {
+    const int64_t holders = CountHolders(node, write);
+    if (holders < replicas) return {};
+    return [holders](Reply& reply) { reply.Integer(holders); };
+  };
+  ReplicaWait::Start(
+      session, {write, Ack::Replicas(replicas), on_ack, poll, count}, *timeout);
+}
+
+// Unlike Redis', it asks the disks to sync, whatever appendfsync is. Only a quorum's Ack asks those
+// of replicas. Where that is refused, they sync by their own appendfsync.
+void WaitAof(Call& call) {
+  const auto local = call.Integer(1);
+  if (!local) return;
+  if (*local != 0 && *local != 1)
+    return call.reply.Error(
+        "ERR value is out of range, value must between 0 and 1");
+  const auto replicas =
+      ParseAtLeast(call, 2, 0, "ERR value is out of range, must be positive");
+  const auto timeout = replicas ? ParseTimeoutMs(call, 3) : std::nullopt;
+  if (!timeout) return;
+  Node& node = *call.service().node();
+  if (node.role().role != NodeRole::kMaster) {
+    return call.reply.Error(
+        "ERR WAITAOF cannot be used with replica instances. Please also note "
+        "that writes to "
+        "replicas are just local and are not propagated.");
+  }
+  if (*local == 1 && !call.service().limits().has_disk) {
+    return call.reply.Error(
+        "ERR WAITAOF cannot be used when numlocal is set but appendonly is "
+        "disabled.");
+  }
+  Session& session = call.session();
+  const Receipt write = AwaitedWrite(node, session.state().last_write);
+  const WriteReply count = [&node, write](Reply& reply) {
+    SyncedCopies(node, write)(reply);
+  };
+  if ((*local == 0 && *replicas == 0) || !session.may_wait())
+    return count(call.reply);
+  const auto poll = [&node, write, local, replicas]() -> WriteReply {
+    const SyncedCopies copies(node, write);
+    if ((*local == 1 && !copies.local) ||
+        std::cmp_less(copies.replicas, *replicas))
+      return {};
+    return copies;
+  };
+  if (*local == 1 && *replicas > 0)
+    (void)node.async().Wait(write, Ack::kDisk, session.options().write_timeout,
+                            [](const auto&) {});
+  ReplicaWait::Start(
+      session,
+      *replicas == 0
+          ? ReplicaWait::Goal{write, Ack::kDisk, count, poll, count}
+          : ReplicaWait::Goal{write, Ack::kQuorumDurable, {}, poll, count},
+      *timeout);
 }
 
 // REPLCONF SENTINEL id host port: how sentinels find each other. The answer has a
@@ -271,6 +360,11 @@ void ReplConf(State& state, Call& call) {
     const CommandTable& table = call.service().commands();
     const bool tells = table.Find("slaveof") && table.Find("replicaof");
     return call.reply.Bulk(tells ? state.host.witness_secret() : "");
+  }
+  if (call.size() == 4 && Is(call[1], "masterauth") &&
+      state.host.offer_password) {
+    state.host.offer_password(call[2], call[3]);
+    return call.reply.Ok();
   }
   // What redis-cli --rdb sends before SYNC.
   if (call.size() == 3 && (Is(call[1], "capa") || Is(call[1], "rdb-only"))) {

@@ -4,15 +4,12 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <functional>
 #include <optional>
 #include <span>
-#include <system_error>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -23,14 +20,7 @@ std::string TemporaryDumpName() {
   return absl::StrCat("temp-", getpid(), ".rdb");
 }
 
-absl::Status ReplaceDump(const Config& config, const std::string& next) {
-  namespace fs = std::filesystem;
-  const std::string& path = config.Text("dbfilename");
-  std::error_code none;
-  const fs::perms mode = fs::status(path, none).permissions();
-  if (!none) fs::permissions(next, mode, none);
-  return RenameDurably(next, path);
-}
+bool IsDirWritable() { return access(".", W_OK) == 0; }
 
 namespace server {
 namespace {
@@ -60,11 +50,11 @@ absl::Status SaveDump(State& state, Service& service,
   const uint64_t index = node.status().last_index;
   return WithSnapshot(
       state, on_taken, [&](const absl::StatusOr<std::string>& file) {
-        // A restart does not load the file, so what it holds must be on the node's disk, too.
-        absl::Status saved =
-            file.ok() ? node.admin().Checkpoint({.cancel = state.host.stopping})
-                      : file.status();
-        if (saved.ok()) saved = ReplaceDump(state.host.config, *file);
+        absl::Status saved = file.status();
+        // A restart prefers the node's disk to the file, so that must have the same writes.
+        if (saved.ok() && service.limits().has_disk)
+          saved = node.admin().Checkpoint({.cancel = state.host.stopping});
+        if (saved.ok()) saved = state.host.replace_dump(*file);
         state.saves.failed = !saved.ok();
         if (saved.ok()) {
           state.saves.index = index;
@@ -191,11 +181,10 @@ void BackgroundSave(State& state, Call& call) {
 void SaveIfDue(State& state, Service& service) {
   auto& saves = state.saves;
   const absl::Time now = SteadyNow();
-  if (saves.running || now < saves.next_attempt || !service.limits().has_disk)
-    return;
+  if (saves.running || now < saves.next_attempt) return;
   saves.next_attempt = now + absl::Seconds(saves.failed ? 5 : 1);
   const std::optional<uint64_t> changes = ChangesForSave(state, now);
-  if (!changes) return;
+  if (!changes || !IsDirWritable()) return;
   const NodeStatus status = service.ShownStatus();
   // If the log was rewound, the difference wraps around, and the file is outdated indeed.
   if (AwaitsData(status) || status.last_index - saves.index < *changes) return;
@@ -216,10 +205,9 @@ void Shutdown(State& state, Call& call) {
         "ERR this port belongs to an application, which ends by itself");
   }
   Service& service = call.service();
-  const bool saves =
-      state.host.write_rdb && !flags.no_save &&
-      (flags.save || (HasSavePoints(state) && service.limits().has_disk &&
-                      !AwaitsData(service.ShownStatus())));
+  const bool saves = state.host.write_rdb && !flags.no_save &&
+                     (flags.save || (HasSavePoints(state) && IsDirWritable() &&
+                                     !AwaitsData(service.ShownStatus())));
   // As in Redis, the answer to a success is the closed connection.
   const auto end = [&state, flags, saves, answer = call.session().Defer()](
                        const absl::Status& saved) {

@@ -87,6 +87,7 @@ void Role(State& state, Call& call);
 void ReplicaOf(State& state, Call& call);
 void Failover(State& state, Call& call);
 void Wait(Call& call);
+void WaitAof(Call& call);
 void ReplConf(State& state, Call& call);
 
 void Save(State& state, Call& call);
@@ -102,7 +103,9 @@ void SlowLogGet(Call& call);
 void LatencyLatest(State& state, Call& call);
 void LatencyHistory(State& state, Call& call);
 void LatencyReset(State& state, Call& call);
+void LatencyHistogram(Call& call);
 void MemoryUsage(Call& call);
+void MemoryStats(State& state, Call& call);
 
 }  // namespace vigil::redis::server
 

@@ -182,7 +182,7 @@ void AclLog(Call& call) {
   entries.resize(std::clamp<int64_t>(*count, 0, std::ssize(entries)));
   reply.Array(entries.size());
   for (const acl::DenialLog::Entry& each : entries) {
-    reply.Map(7);
+    reply.Map(10);
     reply.Field("count", each.count);
     reply.Field("reason", each.reason);
     reply.Field("context", each.context);
@@ -191,6 +191,9 @@ void AclLog(Call& call) {
     reply.Bulk("age-seconds");
     reply.Double(absl::ToDoubleSeconds(call.session().now() - each.at));
     reply.Field("client-info", each.client);
+    reply.Field("entry-id", each.id);
+    reply.Field("timestamp-created", absl::ToUnixMillis(each.first_at));
+    reply.Field("timestamp-last-updated", absl::ToUnixMillis(each.at));
   }
 }
 
@@ -207,10 +210,7 @@ void AclDryRun(Call& call) {
   if (command == nullptr) return call.reply.Error(error);
   const auto denial = CheckRights(*user, *command, words);
   if (!denial) return call.reply.Ok();
-  call.reply.Bulk(Concat(
-      {"This user has no permissions to ",
-       denial->reason == acl::Denial::kCommand ? "run" : "access", " the '",
-       denial->object, "' ", WordsFor(denial->reason).reason}));
+  call.reply.Bulk(DenialText(*denial, *user, /*names_object=*/true));
 }
 
 }  // namespace

@@ -85,12 +85,11 @@ void ClientTracking(Call& call) {
 
   Clients& clients = call.service().clients();
   const auto self = clients.Find(static_cast<int64_t>(session.mailbox().id()));
-  if (!call.Check(call.service().tracking().Start(
-          *call.service().node(),
-          {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self,
-           mode.redirect, mode.prefixes,
-           session.options().subscriber_output_bytes_max})))
-    return;
+  call.service().tracking().Start(
+      *call.service().node(),
+      {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self,
+       mode.redirect, mode.prefixes,
+       session.options().subscriber_output_bytes_max});
   present = std::move(mode);
   call.reply.Ok();
 }

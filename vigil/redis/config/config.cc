@@ -90,6 +90,11 @@ std::optional<Endpoint> Config::replicaof() const {
   return Endpoint::Of(text.substr(0, space), text.substr(space + 1));
 }
 
+bool Config::wants_no_disk() const {
+  return was_set("save") && Text("save").empty() && !Flag("appendonly") &&
+         Text("write-ack") != "disk" && Text("write-ack") != "quorum-durable";
+}
+
 const std::string& Config::GroupPassword(bool as_replica) const {
   const std::string& master = Text("masterauth");
   const std::string& own = Text("requirepass");

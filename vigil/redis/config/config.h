@@ -45,10 +45,8 @@ class Config {
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
   bool was_set(std::string_view name) const { return set_.contains(name); }
-  // `save ""` and `appendonly no`.
-  bool wants_no_disk() const {
-    return was_set("save") && Text("save").empty() && !Flag("appendonly");
-  }
+  // `save ""` and `appendonly no`, and no write-ack that needs a disk.
+  bool wants_no_disk() const;
   bool grants_all_channels() const {
     return Text("acl-pubsub-default") == "allchannels";
   }

@@ -14,7 +14,9 @@ namespace vigil::redis {
 
 // The label under which a node publishes its Redis port.
 inline constexpr char kRedisLabel[] = "redis";
-// By that label, or else by the node's own address.
+// Beside it on a vigil-server: the address that its node had when it published that.
+inline constexpr char kAnnouncedByLabel[] = "announced-by";
+// By kRedisLabel, or else by the node's own address.
 Endpoint RedisAddressOf(const MemberStatus& member);
 
 bool Votes(MemberKind kind);

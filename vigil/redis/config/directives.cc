@@ -19,9 +19,8 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kAlwaysALog[] =
-    "there is always a log, with checkpoints of its own; RDB files have one "
-    "form";
+constexpr char kOwnLog[] =
+    "Vigil's log has checkpoints of its own; RDB files have one form";
 constexpr char kFailedDisk[] =
     "a server whose disk has failed always refuses writes";
 constexpr char kEncodings[] = "values do not have Redis' encodings";
@@ -62,18 +61,18 @@ constexpr Directive kOthers[] = {
     {"replicaof", kOwn, "", kAtStart},
     {"masteruser", kText, "", kLive},
     {"masterauth", kText, "", kLive},
-    {"replica-announce-ip", kText, "", kAtStart},
-    {"replica-announce-port", kPort, "0", kAtStart},
+    {"replica-announce-ip", kText, "", kLive},
+    {"replica-announce-port", kPort, "0", kLive},
     {"shutdown-timeout", Number(0), "10", kAtStart},
-    {"shutdown-on-sigint", kWords, "default", kAtStart},
-    {"shutdown-on-sigterm", kWords, "default", kAtStart},
+    {"shutdown-on-sigint", kWords, "default", kLive},
+    {"shutdown-on-sigterm", kWords, "default", kLive},
     // --- The process
     {"daemonize", kFlag, "no", kAtStart},
     {"supervised", Choice("upstart, systemd, auto, no"), "no", kAtStart},
     {"pidfile", kText, "", kAtStart},
     {"logfile", kText, "", kAtStart},
     {"loglevel", Choice("debug, verbose, notice, warning, nothing"), "notice",
-     kAtStart},
+     kLive},
     {"syslog-enabled", kFlag, "no", kAtStart},
     {"syslog-ident", kText, "redis", kAtStart},
     {"syslog-facility",
@@ -85,18 +84,18 @@ constexpr Directive kOthers[] = {
     {"group-secret", kText, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
-    {"aof-disable-auto-gc", kFlag, "no", kNone, kAlwaysALog},
-    {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
-    {"aof-timestamp-enabled", kFlag, "no", kNone, kAlwaysALog},
-    {"aof-use-rdb-preamble", kFlag, "yes", kNone, kAlwaysALog},
-    {"auto-aof-rewrite-min-size", kBytes, "67108864", kNone, kAlwaysALog},
-    {"auto-aof-rewrite-percentage", kBytes, "100", kNone, kAlwaysALog},
-    {"no-appendfsync-on-rewrite", kFlag, "no", kNone, kAlwaysALog},
-    {"rdb-del-sync-files", kFlag, "no", kNone, kAlwaysALog},
-    {"rdb-save-incremental-fsync", kFlag, "yes", kNone, kAlwaysALog},
-    {"rdbchecksum", kFlag, "yes", kNone, kAlwaysALog},
-    {"rdbcompression", kFlag, "yes", kNone, kAlwaysALog},
-    {"sanitize-dump-payload", kText, "no", kNone, kAlwaysALog},
+    {"aof-disable-auto-gc", kFlag, "no", kNone, kOwnLog},
+    {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kOwnLog},
+    {"aof-timestamp-enabled", kFlag, "no", kNone, kOwnLog},
+    {"aof-use-rdb-preamble", kFlag, "yes", kNone, kOwnLog},
+    {"auto-aof-rewrite-min-size", kBytes, "67108864", kNone, kOwnLog},
+    {"auto-aof-rewrite-percentage", kBytes, "100", kNone, kOwnLog},
+    {"no-appendfsync-on-rewrite", kFlag, "no", kNone, kOwnLog},
+    {"rdb-del-sync-files", kFlag, "no", kNone, kOwnLog},
+    {"rdb-save-incremental-fsync", kFlag, "yes", kNone, kOwnLog},
+    {"rdbchecksum", kFlag, "yes", kNone, kOwnLog},
+    {"rdbcompression", kFlag, "yes", kNone, kOwnLog},
+    {"sanitize-dump-payload", kText, "no", kNone, kOwnLog},
     {"stop-writes-on-bgsave-error", kFlag, "yes", kNone, kFailedDisk},
     {"replica-ignore-disk-write-errors", kFlag, "no", kNone, kFailedDisk},
     {"propagation-error-behavior", kWords, "ignore", kNone, kFailedDisk},
@@ -237,7 +236,7 @@ constexpr std::string_view kTuningOfOtherVersions =
     "min-string-size-* mptcp "
     "prefetch-batch-max-size rdb-key-save-delay rdb-version-check rdma-* "
     "repl-mptcp repl-rdb-channel replica-full-sync-buffer-limit "
-    "set-max-listpack-* slot-migration-* slowlog-entry-max-* stream-idmp-* "
+    "slot-migration-* slowlog-entry-max-* stream-idmp-* "
     "use-exit-on-panic vset-* watchdog-period";
 
 absl::Status Invalid(const std::string& what) {

@@ -160,6 +160,8 @@ void ForEachOfPort(RedisServerOptions& o, auto each) {
   visit({"hash-max-listpack-entries", kBytes, "512", kLive}, o.encodings.hash_size_max);
   visit({"hash-max-listpack-value", kBytes, "64", kLive}, o.encodings.hash_bytes_max);
   visit({"set-max-intset-entries", kBytes, "512", kLive}, o.encodings.set_size_max);
+  visit({"set-max-listpack-entries", kBytes, "128", kLive}, o.encodings.set_listpack_size_max);
+  visit({"set-max-listpack-value", kBytes, "64", kLive}, o.encodings.set_listpack_bytes_max);
   visit({"zset-max-listpack-entries", kBytes, "128", kLive}, o.encodings.sorted_set_size_max);
   visit({"zset-max-listpack-value", kBytes, "64", kLive}, o.encodings.sorted_set_bytes_max);
   // clang-format on

@@ -68,6 +68,8 @@ void Call::Run() {
 }
 
 void Call::RunAdmitted() {
+  if (context_.no_touch && command.is_data())
+    SetReadsTouch(data(), command.name == "touch");
   if (command.has(kWrite) && Wants(EventClass::kNew)) {
     absent_.clear();
     command.ForEachKey(arguments, [&](std::string_view key) {
@@ -133,7 +135,7 @@ void Call::Notify(EventClass type, std::string_view event, std::string_view key,
                   int database) {
   if (type == EventClass::kNew ? !Wants(type) : !service().wants_events())
     return;
-  if (IsOfDataType(type) && absent_.erase(key) != 0)
+  if ((IsOfDataType(type) || event == "expire") && absent_.erase(key) != 0)
     Notify(EventClass::kNew, "new", key, database);
   // It fails only if the record is full. The write then stands without its event.
   Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();
@@ -169,12 +171,12 @@ void Call::Deny(const acl::Denial& denial, Reply& out) {
   if (denials.size() < kLoggedMax)
     denials.emplace_back(
         denial.reason, denial.object.substr(0, acl::DenialLog::kNameBytesMax));
-  out.Error(Concat({"ERR The user executing the script can't ",
-                    WordsFor(denial.reason).in_script}));
+  out.Error("ERR ACL failure in script: " + DenialText(denial, *context_.user));
 }
 
 void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
-  if (nested.has(kNoScript) || !(nested.is_data() || nested.has(kPure)))
+  if (nested.has(kNoScript) ||
+      !(nested.is_data() || nested.has(kPure | kShowsNode)))
     return out.Error("ERR This Redis command is not allowed from script");
   if (context_.user) {
     if (const auto denial = CheckRights(*context_.user, nested, words))
@@ -184,6 +186,10 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
     return out.Error(kReadOnlyScriptError);
   if (nested.has(kWrite) && !context_.refusal.ok())
     return out.Error(ErrorOf(context_.refusal));
+  if (nested.has(kShowsNode) && context_.shown == nullptr) {
+    Abort(std::string(kNodeNotShownError));
+    return out.Error(kNodeNotShownError);
+  }
   const size_t begin = out.size();
   Stopwatch stopwatch;
   Call call(context_, nested, words, out);

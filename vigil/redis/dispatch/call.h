@@ -38,6 +38,7 @@ namespace vigil::redis {
 
 class Service;
 class Session;
+struct ShownNode;
 
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnIntegerError =
@@ -48,6 +49,13 @@ inline constexpr std::string_view kReadOnlyError =
     "READONLY You can't write against a read only replica.";
 inline constexpr std::string_view kOutOfMemoryError =
     "OOM command not allowed when used memory > 'maxmemory'.";
+inline constexpr std::string_view kMasterDownError =
+    "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set "
+    "to 'no'.";
+// Undoes a transaction that needs Context::shown. The runner then runs it again with
+// that; only a forwarded one cannot be helped.
+inline constexpr std::string_view kNodeNotShownError =
+    "ERR INFO cannot be called from a script that a replica has forwarded";
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
@@ -62,9 +70,13 @@ struct Context {
   int database = 0;
   uint64_t tracker = 0;  // the client that caches what is read; 0: none
   std::shared_ptr<const acl::User> user = {};  // null: one with all rights
+  uint64_t no_loop = 0;  // the client that is not told of these writes; 0: none
+  bool no_touch = false;  // CLIENT NO-TOUCH
   Transaction* data = nullptr;
   // Not OK: why this transaction is read-only although its commands may write.
   absl::Status refusal = {};
+  const ShownNode* shown = nullptr;  // from just before the transaction
+  bool stale = false;  // it must not serve its data; set only with kAllKeys
 
   // What a run of the transaction leaves to be done once it has counted.
   struct Effects {
@@ -116,6 +128,10 @@ class Call {
   // Never within a transaction.
   bool from_subscriber() const;
   bool from_script() const { return from_script_; }
+  // Null, unless a script has called a command that is kShowsNode.
+  const ShownNode* shown() const {
+    return from_script_ ? context_.shown : nullptr;
+  }
 
   int database() const { return context_.database; }
   // A script that selects a database selects the former one when it ends.
@@ -141,6 +157,7 @@ class Call {
   Transaction& data() const { return *context_.data; }
   // Not OK: why a command that is kMayWrite runs read-only.
   const absl::Status& refusal() const { return context_.refusal; }
+  bool stale() const { return context_.stale; }
   // Argument `i` as the key of a handle: call.data().Hash(call.Key(1)). If the command is
   // kReadOnly, each call counts as a hit or a miss, and for tracking.
   KeyName Key(size_t i) {
@@ -180,7 +197,8 @@ class Call {
 
   // Runs a command of a script in this transaction, and writes its reply, perhaps
   // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
-  // kPure; what the user may not do; and what is kWrite, if this node takes no writes.
+  // kPure or kShowsNode; what the user may not do; and what is kWrite, if this node
+  // takes no writes.
   // REQUIRES: this command is kAllKeys; `nested` is from CommandTable::Resolve.
   void RunNested(const RedisCommand& nested, Arguments words, Reply& out);
 

@@ -127,19 +127,21 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
   if (info.blocked || info.paused) flags += 'b';
   if (peer.is_unix) flags += 'U';
   if (info.no_evict) flags += 'e';
+  if (info.no_touch) flags += 'T';
+  const ClientLibrary library = client.library();
   return absl::StrFormat(
       "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d "
-      "sub=%d psub=%d ssub=%d multi=%d qbuf=%d qbuf-free=0 argv-mem=0 "
+      "sub=%d psub=%d ssub=%d multi=%d watch=%d qbuf=%d qbuf-free=0 argv-mem=0 "
       "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "
-      "user=%s redir=-1 resp=%d\n",
+      "user=%s redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
       client.id(), peer.address, peer.local_address, peer.descriptor, info.name,
       absl::ToInt64Seconds(now - info.connected_at),
       absl::ToInt64Seconds(now - info.active_at), flags.empty() ? "N" : flags,
       info.database, info.channels, info.patterns, info.shard_channels,
-      info.queued, info.input_bytes, info.output_bytes,
+      info.queued, info.watched, info.input_bytes, info.output_bytes,
       info.input_bytes + info.output_bytes,
       info.last_command ? info.last_command->name : "NULL", info.user,
-      info.protocol);
+      info.protocol, library.name, library.version);
 }
 
 std::string MonitorLine(int database, std::string_view source,

@@ -43,6 +43,8 @@ enum CommandFlag : uint32_t {
   // No data command, but it may run within a transaction: it uses neither the
   // session nor the node, and has no effect other than Call::Select.
   kPure = 1 << 4,
+  // Neither, but a script may call it: it then knows the node by Call::shown.
+  kShowsNode = 1 << 30,
 
   kNoAuth = 1 << 5,      // allowed before AUTH
   kNoScript = 1 << 6,    // refused in scripts

@@ -35,10 +35,12 @@ struct ForwardedJob {
   // For the commands of scripts, which the replica cannot check.
   std::string rights = {};  // empty: all
   std::deque<std::string> renamed = {};
+  std::string user = {};  // for the text of a refusal
 
   static auto Members(auto& self) {
     return std::tie(self.database, self.resp3, self.reply_bytes_max,
-                    self.watched, self.commands, self.rights, self.renamed);
+                    self.watched, self.commands, self.rights, self.renamed,
+                    self.user);
   }
 };
 
@@ -100,7 +102,7 @@ bool AddCommand(Context& context, const RedisCommand& command,
 
 bool MayTakeElements(const RedisCommand& command) {
   return command.category == "scripting" || command.has(kBlocking) ||
-         command.name == "getdel" || command.name == "lmove" ||
+         command.name.ends_with("getdel") || command.name == "lmove" ||
          command.name.ends_with("claim") ||
          command.name.find("pop") != std::string::npos;
 }
@@ -112,7 +114,10 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
                                       Async::Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3,
                        job.reply_bytes_max};
-  if (job.context.user) request.rights = job.context.user->Rights();
+  if (job.context.user) {
+    request.rights = job.context.user->Rights();
+    request.user = job.context.user->name();
+  }
   request.renamed = job.context.service.commands().renamed();
   bool pops = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
@@ -191,7 +196,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
       .reply_bytes_max =
           std::min(sent.reply_bytes_max, ResultBytesMax(service))};
   if (!sent.rights.empty()) {
-    const auto user = std::make_shared<acl::User>("");
+    const auto user = std::make_shared<acl::User>(sent.user);
     if (user->Apply(SplitAtSpaces(sent.rights)))
       return absl::UnimplementedError("the master has no such rule");
     job.context.user = user;

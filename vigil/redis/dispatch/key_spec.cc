@@ -29,7 +29,9 @@ KeySpec::Found KeySpec::Find(Arguments arguments) const {
   if (search == Search::kCounted) {
     const int64_t count = ParseInteger(at(from)).value_or(0);
     if (count < 1 || count >= size - from) return {};
-    return {.keys = {from + 1, from + static_cast<int>(count), 1}};
+    const int last = from + 1 + (static_cast<int>(count) - 1) * counted_step;
+    if (last >= size) return {};
+    return {.keys = {from + 1, last, counted_step}};
   }
   Found found;  // Of an option that is repeated, the last counts.
   for (int i = from; i + 1 < size; i += 1 + OperandsOf(at(i))) {

@@ -6,6 +6,7 @@
 //   {1, -2, 1}                 BLPOP key [key ...] timeout
 //   KeySpec::Counted(1)        LMPOP numkeys key [key ...] ...; SINTERCARD, ZUNION
 //   KeySpec::Counted(2)        BLMPOP timeout numkeys key [key ...] ...; EVAL
+//   KeySpec::CountedPairs()    MSETEX numkeys key value [key value ...] ...
 //   KeySpec::StoreCounted()    ZUNIONSTORE destination numkeys key [key ...] ...
 //   KeySpec::Streams()         XREAD ... STREAMS key [key ...] id [id ...]; XREADGROUP
 //   KeySpec::StoreOption(6)    GEORADIUS key x y radius unit ... [STORE[DIST] key]
@@ -61,6 +62,11 @@ struct KeySpec {
   static constexpr KeySpec Counted(int numkeys_at) {
     return {KeyRange{}, Search::kCounted, numkeys_at};
   }
+  static constexpr KeySpec CountedPairs() {
+    KeySpec spec = Counted(1);
+    spec.counted_step = 2;
+    return spec;
+  }
   static constexpr KeySpec StoreCounted() {
     return {{1, 1, 1}, Search::kCounted, 2};
   }
@@ -84,6 +90,7 @@ struct KeySpec {
   KeyRange fixed;
   Search search = Search::kNone;
   int from = 0;  // the argument at which the search begins
+  int counted_step = 1;
 };
 
 }  // namespace vigil::redis

@@ -11,17 +11,15 @@ namespace {
 constexpr std::string_view kForeignCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert "
     "arlastitems arlen armget armset arnext arop arring arscan arseek arset "
-    "asking client|capa client|import-source client|no-touch client|setinfo "
-    "cluster clusterscan commandlog debug delex delifeq digest "
-    "fcall fcall_ro function|delete function|dump function|kill "
-    "function|list function|load function|restore function|stats hgetdel "
-    "hgetex host: hotkeys hsetex increx latency|doctor latency|graph "
-    "latency|histogram lolwut memory|doctor memory|malloc-stats memory|purge "
-    "memory|stats migrate module msetex pfdebug pfselftest post psync publish "
-    "readonly readwrite restore-asking script|show sentinel stralgo "
-    "trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks "
-    "vrandmember vrange vrem vsetattr vsim waitaof xackdel xcfgset xdelex "
-    "xidmprecord xnack";
+    "asking client|capa client|import-source cluster clusterscan commandlog "
+    "debug delex delifeq digest fcall fcall_ro function|delete function|dump "
+    "function|kill function|list function|load function|restore "
+    "function|stats host: hotkeys increx latency|doctor latency|graph lolwut "
+    "memory|doctor memory|malloc-stats memory|purge migrate module pfdebug "
+    "pfselftest post psync publish readonly readwrite restore-asking "
+    "script|show sentinel stralgo trimslots vadd vcard vdim vemb vgetattr "
+    "vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xackdel "
+    "xcfgset xdelex xidmprecord xnack";
 
 acl::AccessRequest RequestOf(const RedisCommand& command, Arguments arguments) {
   const std::string& name = command.name;
@@ -74,15 +72,22 @@ std::optional<acl::Denial> CheckRights(const acl::User& user,
 
 const DenialWords& WordsFor(acl::Denial::Reason reason) {
   static constexpr DenialWords
-      kOfCommand = {"command", "execute the command or subcommand",
-                    "run this command or subcommand"},
-      kOfKey = {"key", "touch the specified keys",
-                "access at least one of the keys mentioned in the command "
-                "arguments"},
-      kOfChannel = {"channel", "access one of the channels used as arguments",
-                    "publish to the channel mentioned in the command"};
+      kOfCommand = {"command", "execute the command or subcommand"},
+      kOfKey = {"key", "touch the specified keys"},
+      kOfChannel = {"channel", "access one of the channels used as arguments"};
   if (reason == acl::Denial::kCommand) return kOfCommand;
   return reason == acl::Denial::kKey ? kOfKey : kOfChannel;
+}
+
+std::string DenialText(const acl::Denial& denial, const acl::User& user,
+                       bool names_object) {
+  const bool of_command = denial.reason == acl::Denial::kCommand;
+  const std::string_view kind = WordsFor(denial.reason).reason;
+  if (!of_command && !names_object)
+    return Concat({"No permissions to access a ", kind});
+  return Concat({"User ", user.name(), " has no permissions to ",
+                 of_command ? "run" : "access", " the '", denial.object, "' ",
+                 kind});
 }
 
 acl::Dialect DialectOf(const CommandTable& table, bool all_channels) {

@@ -4,6 +4,7 @@
 #define VIGIL_REDIS_DISPATCH_RIGHTS_H_
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "vigil/redis/acl/user.h"
@@ -22,9 +23,11 @@ std::optional<acl::Denial> CheckRights(const acl::User& user,
 struct DenialWords {
   std::string_view reason;  // in ACL LOG
   std::string_view in_exec;
-  std::string_view in_script;
 };
 const DenialWords& WordsFor(acl::Denial::Reason reason);
+// Only with `names_object` does it tell the key or channel.
+std::string DenialText(const acl::Denial& denial, const acl::User& user,
+                       bool names_object = false);
 
 // Rules may name the commands of `table`, and those of Redis and Valkey that Vigil lacks.
 // `table` outlives the result.

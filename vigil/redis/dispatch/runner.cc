@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/reason.h"
@@ -55,11 +56,27 @@ class TransactionBody {
 // asks for a quorum may act on the answer. So it gets none from a master without its quorum, nor
 // from a former master that still has its unconfirmed writes.
 bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
-  if (refusal == Reason::kExternalReplica) return true;
+  // A stale server shows a script none of its data.
+  if (refusal == Reason::kExternalReplica || context.stale) return true;
   if (refusal == Reason::kNotMaster)
     return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
   return !IsQuorum(ack) &&
          (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);
+}
+
+// Returns `failure`, unless the transaction was undone for want of Context::shown. Few
+// scripts call INFO, and the status costs too much to ask for it before each.
+template <typename Run>
+[[gnu::noinline]] auto AgainIfNodeNotShown(RunResult failure, Context& context,
+                                           Run run) -> decltype(run()) {
+  if (failure.error != kNodeNotShownError || context.shown != nullptr)
+    return failure;
+  const ShownNode shown{context.service.ShownStatus(),
+                        context.service.Following()};
+  const absl::Cleanup forget = [&] { context.shown = nullptr; };
+  context.shown = &shown;
+  context.refusal = absl::OkStatus();
+  return run();
 }
 
 // Unlike those of a pipeline, the replies of a transaction are all in memory before
@@ -131,10 +148,14 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
                                 const RunMode& mode,
                                 absl::FunctionRef<void()> body) {
   Node& node = *context.service.node();
+  const Tracking::NoLoop no_loop(context.no_loop);
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
   if (!options.read_only) options.ack = mode.ack;
+  if (options.all_keys)
+    context.stale = !context.service.options()->serve_stale_data &&
+                    context.service.IsStale(SteadyNow());
   const int database = context.database;
   const Reason standby =
       options.read_only ? Reason::kNone : context.service.refusal();
@@ -161,19 +182,26 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
     result = node.Transact(plan.keys, run, options);
     if (result.ok()) return RunResult{{}, *result};
   }
-  return run.Failure(result.status(), plan);
+  return AgainIfNodeNotShown(run.Failure(result.status(), plan), context,
+                             [&] { return RunNow(context, plan, mode, body); });
 }
 
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
                      absl::Duration timeout, absl::FunctionRef<void()> body) {
-  context.effects = {};  // of an attempt that could not wait
+  context.effects = {};   // of an attempt that could not wait
+  context.stale = false;  // what counts is the master's data
+  const Tracking::NoLoop no_loop(context.no_loop);
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.ack = ack;
   options.timeout = timeout;
   const absl::StatusOr<Receipt> receipt =
       context.service.node()->Update(plan.keys, run, options);
-  if (!receipt.ok()) return run.Failure(receipt.status(), plan);
+  if (!receipt.ok()) {
+    return AgainIfNodeNotShown(
+        run.Failure(receipt.status(), plan), context,
+        [&] { return RunWaiting(context, plan, ack, timeout, body); });
+  }
   return {{}, {.receipt = *receipt, .changed = true}};
 }
 

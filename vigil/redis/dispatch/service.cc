@@ -12,8 +12,8 @@ namespace {
 Service::Limits LimitsOf(Node* node) {
   if (node == nullptr) return {};
   const Options options = node->admin().GetOptions();
-  return {options.databases, options.value_bytes_max, !options.data_dir.empty(),
-          options.fsync == Fsync::kAlways};
+  return {options.databases, options.value_bytes_max,
+          !options.data_dir.empty()};
 }
 
 }  // namespace

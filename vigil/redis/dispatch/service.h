@@ -28,6 +28,7 @@
 #include "vigil/redis.h"
 #include "vigil/redis/dispatch/clients.h"
 #include "vigil/redis/dispatch/command_table.h"
+#include "vigil/redis/dispatch/ready_clients.h"
 #include "vigil/redis/dispatch/statistics.h"
 #include "vigil/redis/dispatch/users.h"
 #include "vigil/redis/follower.h"
@@ -37,7 +38,13 @@
 namespace vigil::redis {
 
 // The version whose commands these are. Clients decide by it what they send.
-inline constexpr std::string_view kRedisVersion = "7.0.15";
+inline constexpr std::string_view kRedisVersion = "7.4.0";
+
+// The node as of one moment, for a transaction, which cannot ask it.
+struct ShownNode {
+  NodeStatus status;
+  std::optional<RedisFollowerStatus> following;
+};
 
 class Service {
  public:
@@ -46,7 +53,6 @@ class Service {
     int databases = 1;
     size_t value_bytes_max = 0;
     bool has_disk = false;
-    bool syncs_each_write = false;
   };
 
   // Without a node it is a sentinel's port, and its table has no data commands.
@@ -59,6 +65,7 @@ class Service {
   Statistics& statistics() { return statistics_; }
   Users& users() { return users_; }
   Clients& clients() { return clients_; }
+  ReadyClients& ready_clients() { return ready_clients_; }
   Channels& channels() { return channels_; }
   Tracking& tracking() { return tracking_; }
   // For calls that wait, so that the threads that serve clients never do.
@@ -133,6 +140,7 @@ class Service {
   Statistics statistics_;
   Users users_;
   Clients clients_;
+  ReadyClients ready_clients_;
   Channels channels_;
   Tracking tracking_;
   // The last, since its tasks use the others. So many clients at once can wait for

@@ -1,5 +1,8 @@
 #include "vigil/redis/dispatch/statistics.h"
 
+#include <algorithm>
+#include <bit>
+
 #include "absl/strings/str_cat.h"
 #include "vigil/internal/hooks.h"
 
@@ -42,14 +45,14 @@ std::vector<std::string> Abridged(const RedisCommand& command,
   return by_slot_[slot];
 }
 
-inline void Statistics::Count(size_t cell,
-                              std::initializer_list<uint64_t> amounts) {
+inline void Statistics::Count(
+    std::initializer_list<std::pair<size_t, uint64_t>> amounts) {
   constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
   const auto slot = static_cast<size_t>(OwnThreadSlot());
   Row* const known = by_slot_[slot];
   Row& row = known != nullptr ? *known : *NewRow(slot);
-  for (const uint64_t amount : amounts) {
-    std::atomic<uint64_t>& count = row[cell++];
+  for (const auto& [cell, amount] : amounts) {
+    std::atomic<uint64_t>& count = row[cell];
     slot < kThreadSlots ? count.store(count.load(kRelaxed) + amount, kRelaxed)
                         : void(count.fetch_add(amount, kRelaxed));
   }
@@ -62,18 +65,22 @@ uint64_t Statistics::Sum(size_t cell) const {
 }
 
 [[gnu::flatten]] void Statistics::Add(Counter counter, uint64_t amount) {
-  Count(static_cast<size_t>(counter), {amount});
+  Count({{static_cast<size_t>(counter), amount}});
 }
 
 [[gnu::flatten]] void Statistics::AddCall(const RedisCommand& command,
                                           int64_t nanoseconds, bool failed) {
   if (command.number >= kCommandsMax) return;
-  Count(CellOf(command, kCalls), {1, static_cast<uint64_t>(nanoseconds)});
-  if (failed) Count(CellOf(command, kFailed), {1});
+  const auto took = static_cast<uint64_t>(nanoseconds);
+  const size_t bucket =
+      std::min<size_t>(std::bit_width(took >> 10), CommandCounts::kBuckets - 1);
+  Count({{CellOf(command, kFirstBucket) + bucket, 1},
+         {CellOf(command, kNanoseconds), took}});
+  if (failed) Count({{CellOf(command, kFailed), 1}});
 }
 
 void Statistics::AddRejection(const RedisCommand& command) {
-  if (command.number < kCommandsMax) Count(CellOf(command, kRejected), {1});
+  if (command.number < kCommandsMax) Count({{CellOf(command, kRejected), 1}});
 }
 
 void Statistics::AddError(std::string_view reply) {
@@ -94,8 +101,12 @@ uint64_t Statistics::Get(Counter counter) const {
 CommandCounts Statistics::Get(const RedisCommand& command) const {
   if (command.number >= kCommandsMax) return {};
   const MutexLock lock(mutex_);
-  return {Sum(CellOf(command, kCalls)), Sum(CellOf(command, kNanoseconds)),
-          Sum(CellOf(command, kRejected)), Sum(CellOf(command, kFailed))};
+  CommandCounts counts{.nanoseconds = Sum(CellOf(command, kNanoseconds)),
+                       .rejected = Sum(CellOf(command, kRejected)),
+                       .failed = Sum(CellOf(command, kFailed))};
+  for (size_t i = 0; i < counts.buckets.size(); ++i)
+    counts.calls += counts.buckets[i] = Sum(CellOf(command, kFirstBucket) + i);
+  return counts;
 }
 
 std::map<std::string, uint64_t> Statistics::errors() const {

@@ -46,10 +46,20 @@ enum class Counter {
   kKeyspaceHits,
   kKeyspaceMisses,
   kErrorReplies,
+  kDeniedAuth,
+  kDeniedCommand,
+  kDeniedKey,
+  kDeniedChannel,
+  kInputLimitDisconnections,
   kOutputLimitDisconnections,  // the last
 };
 
 struct CommandCounts {
+  // Bucket i has the calls that took less than 1024 << i nanoseconds, and are in no earlier one.
+  // The last also has all that took longer than that, a second.
+  static constexpr size_t kBuckets = 21;
+
+  std::array<uint64_t, kBuckets> buckets = {};
   uint64_t calls = 0;
   uint64_t nanoseconds = 0;
   uint64_t rejected = 0;  // refused before it ran
@@ -90,18 +100,24 @@ class Statistics {
 
  private:
   // First a cell for each Counter; then these, for each command.
-  enum Field { kCalls, kNanoseconds, kRejected, kFailed, kFields };
+  enum Field {
+    kNanoseconds,
+    kRejected,
+    kFailed,
+    kFirstBucket,
+    kFields = kFirstBucket + CommandCounts::kBuckets
+  };
   static constexpr size_t kCounters =
       static_cast<size_t>(Counter::kOutputLimitDisconnections) + 1;
   static constexpr size_t kCells = kCounters + kCommandsMax * kFields;
   static size_t CellOf(const RedisCommand& command, Field field) {
     return kCounters + command.number * kFields + field;
   }
-  // As in StripedCounters, but only threads that count have a row: it takes 16 KiB.
+  // As in StripedCounters, but only threads that count have a row: it takes 96 KiB.
   using Row = std::array<std::atomic<uint64_t>, kCells>;
 
-  // Adds to the cells from `cell` on.
-  void Count(size_t cell, std::initializer_list<uint64_t> amounts);
+  // Each pair is a cell, and what is added to it.
+  void Count(std::initializer_list<std::pair<size_t, uint64_t>> amounts);
   Row* NewRow(size_t slot);
   uint64_t Sum(size_t cell) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

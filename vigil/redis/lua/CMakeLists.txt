@@ -1,7 +1,7 @@
 # vigil_scripts: the commands for scripts, or those of a build without them. VIGIL_LUA_TARGETS are
 # the parts of vigil::redis that are made here, and VIGIL_LUA_OBJECT is Lua itself.
 if(NOT VIGIL_BUILD_LUA)
-  vigil_library(vigil_scripts SOURCES commands_absent.cc LINK vigil_redis_parts)
+  vigil_library(vigil_scripts SOURCES commands_absent.cc library_commands.cc LINK vigil_redis_parts)
   set(VIGIL_LUA_TARGETS vigil_scripts PARENT_SCOPE)
   return()
 endif()
@@ -30,12 +30,14 @@ add_custom_command(OUTPUT ${object}
   VERBATIM)
 
 # The interpreter alone.
-vigil_library(vigil_lua SOURCES *.cc sandbox/*.cc EXCEPT "/commands(_absent)?\\.cc$"
+vigil_library(vigil_lua SOURCES *.cc sandbox/*.cc
+  EXCEPT "(commands|commands_absent|/catalog|/transaction_host)\\.cc$"
   LINK vigil_resp vigil_base absl::cleanup OpenSSL::Crypto)
 target_sources(vigil_lua PRIVATE ${object})
 target_include_directories(vigil_lua SYSTEM PUBLIC ${VIGIL_LUA_INCLUDE}/lua5.1)
 
-vigil_library(vigil_scripts SOURCES commands.cc LINK vigil_lua vigil_redis_parts)
+vigil_library(vigil_scripts SOURCES *commands.cc catalog.cc transaction_host.cc
+  LINK vigil_lua vigil_redis_parts)
 
 set(VIGIL_LUA_TARGETS vigil_scripts vigil_lua PARENT_SCOPE)
 set(VIGIL_LUA_OBJECT ${object} PARENT_SCOPE)

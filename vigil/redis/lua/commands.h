@@ -1,14 +1,28 @@
-// EVAL, EVALSHA, their _RO forms, and SCRIPT.
+// EVAL, EVALSHA, their _RO forms, and SCRIPT; FCALL, FCALL_RO and FUNCTION.
 #ifndef VIGIL_REDIS_LUA_COMMANDS_H_
 #define VIGIL_REDIS_LUA_COMMANDS_H_
 
+#include <cstdint>
+#include <functional>
+
 #include "vigil/redis/dispatch/command_table.h"
+#include "vigil/redis/rdb/libraries.h"
 
 namespace vigil::redis {
+
+inline constexpr uint32_t kRunsScript =
+    kAllKeys | kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys;
 
 // The table owns their interpreter and cache. In a build without Lua, it learns
 // that they are missing.
 void AddScriptCommands(CommandTable& table);
+void AddFunctionCommands(CommandTable& table);
+
+// Whether libraries may be added to those that are kept. If not, it has replied.
+using CheckLibraries = std::function<bool(Call&, const rdb::Libraries& kept,
+                                          const rdb::Libraries& added)>;
+// The part of AddFunctionCommands that needs no Lua. `check` may be null.
+void AddLibraryCommands(CommandTable& table, const CheckLibraries& check);
 
 }  // namespace vigil::redis
 

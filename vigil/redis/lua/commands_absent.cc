@@ -1,11 +1,26 @@
-// In place of commands.cc, in a build without Lua.
+// In place of commands.cc and function_commands.cc, in a build without Lua.
+#include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/lua/commands.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
+namespace {
+
+constexpr std::string_view kNoLua =
+    "this Vigil was built with VIGIL_BUILD_LUA=OFF";
+
+}  // namespace
 
 void AddScriptCommands(CommandTable& table) {
-  table.AddMissing("eval evalsha eval_ro evalsha_ro script",
-                   "this Vigil was built with VIGIL_BUILD_LUA=OFF");
+  table.AddMissing("eval evalsha eval_ro evalsha_ro script", kNoLua);
+}
+
+// The libraries of a file, a master or a Redis are kept all the same, and passed on.
+void AddFunctionCommands(CommandTable& table) {
+  table.AddMissing("fcall fcall_ro", kNoLua);
+  AddLibraryCommands(table, [](Call& call, const auto&, const auto&) {
+    return Reject(call, Concat({"ERR ", kNoLua}));
+  });
 }
 
 }  // namespace vigil::redis

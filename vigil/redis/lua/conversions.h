@@ -1,4 +1,4 @@
-// Replies as Lua values and Lua values as replies, by the rules of Redis 7.0.
+// Replies as Lua values and Lua values as replies, by the rules of Redis 7.4.
 // All functions may raise Lua errors.
 #ifndef VIGIL_REDIS_LUA_CONVERSIONS_H_
 #define VIGIL_REDIS_LUA_CONVERSIONS_H_

@@ -1,6 +1,9 @@
 #include "vigil/redis/lua/interpreter.h"
 
+#include <algorithm>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "vigil/redis/lua/conversions.h"
@@ -9,15 +12,17 @@
 namespace vigil::redis::lua {
 namespace {
 
-// Pushes the function, or else the compiler's message and returns false.
-bool PushFunction(lua_State* L, const Script& script) {
+absl::Status PushScript(lua_State* L, const Script& script) {
   lua_getfield(L, LUA_REGISTRYINDEX, script.sha.c_str());
-  if (lua_isfunction(L, -1)) return true;
+  if (lua_isfunction(L, -1)) return absl::OkStatus();
   lua_pop(L, 1);
-  if (!Compile(L, script.body, "@user_script")) return false;
+  if (!Compile(L, script.body, "@user_script")) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "ERR Error compiling script (new function): ", lua_tostring(L, -1)));
+  }
   lua_pushvalue(L, -1);
   lua_setfield(L, LUA_REGISTRYINDEX, script.sha.c_str());
-  return true;
+  return absl::OkStatus();
 }
 
 void PushWords(lua_State* L, Words words) {
@@ -43,6 +48,29 @@ std::string MessageOfError(lua_State* L) {
       "ERR ", lua_isstring(L, 1) ? lua_tostring(L, 1) : luaL_typename(L, 1));
 }
 
+// Pushes the table of its callbacks. REQUIRES: the stack is empty.
+absl::Status PushLibrary(lua_State* L, const Library& library,
+                         std::vector<Function>& registered) {
+  lua_getfield(L, LUA_REGISTRYINDEX, library.id.c_str());
+  if (lua_istable(L, -1)) return absl::OkStatus();
+  lua_pop(L, 1);
+  std::string_view body = library.source;
+  body.remove_prefix(std::min(body.find('\n'), body.size()));
+  if (!Compile(L, body, "@user_function")) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("ERR Error compiling function: ", lua_tostring(L, -1)));
+  }
+  if (!RunLibrary(L, registered)) {
+    return absl::InvalidArgumentError("ERR Error registering functions: " +
+                                      MessageOfError(L));
+  }
+  if (registered.empty())
+    return absl::InvalidArgumentError("ERR No functions registered");
+  lua_pushvalue(L, -1);
+  lua_setfield(L, LUA_REGISTRYINDEX, library.id.c_str());
+  return absl::OkStatus();
+}
+
 // The message handler: returns the text of the reply, while the frames that
 // tell the line still exist. Its upvalue is the script's name.
 int DescribeError(lua_State* L) {
@@ -61,7 +89,7 @@ int DescribeError(lua_State* L) {
   return 1;
 }
 
-absl::Status OverrunError(Overrun overrun, const Script& script,
+absl::Status OverrunError(Overrun overrun, const std::string& name,
                           const Limits& limits) {
   std::string what;
   switch (overrun) {
@@ -80,34 +108,74 @@ absl::Status OverrunError(Overrun overrun, const Script& script,
       break;
   }
   return absl::AbortedError(absl::StrCat(
-      "ERR Script ", what, " Nothing was written. script: ", script.sha));
+      "ERR Script ", what, " Nothing was written. script: ", name));
 }
 
 }  // namespace
 
 absl::Status Interpreter::Load(const Script& script, const Limits& limits) {
-  return WithFunction(script, limits, [](lua_State*) {});
+  return InSandbox(script.sha, limits,
+                   [&](lua_State* L) { return PushScript(L, script); });
 }
 
 Interpreter::Writes Interpreter::Run(const Script& script, Words keys,
                                      Words arguments, const Limits& limits,
                                      Host& host, Reply& reply) {
-  context_ = {.host = &host};
-  const size_t begin = reply.size();
-  Writes writes = Writes::kKeep;
-  const absl::Status status = WithFunction(script, limits, [&](lua_State* L) {
+  return Call(script.sha, limits, host, reply, [&](lua_State* L) {
     PushWords(L, keys);
     sandbox_->SetGlobal("KEYS");
     PushWords(L, arguments);
     sandbox_->SetGlobal("ARGV");
-    Push(L, script.sha);
+    return PushScript(L, script);
+  });
+}
+
+absl::Status Interpreter::Load(const std::string& name, Library& library,
+                               const Limits& limits, Host& host) {
+  context_ = {.host = &host};
+  std::vector<Function> registered;
+  const absl::Status status = InSandbox(name, limits, [&](lua_State* L) {
+    return PushLibrary(L, library, registered);
+  });
+  if (status.ok()) library.functions = std::move(registered);
+  return status;
+}
+
+Interpreter::Writes Interpreter::Run(const Library& library,
+                                     const std::string& function, Words keys,
+                                     Words arguments, const Limits& limits,
+                                     Host& host, Reply& reply) {
+  return Call(function, limits, host, reply, [&](lua_State* L) {
+    std::vector<Function> known;
+    if (absl::Status s = PushLibrary(L, library, known); !s.ok()) return s;
+    lua_getfield(L, 1, function.c_str());
+    lua_replace(L, 1);
+    PushWords(L, keys);
+    PushWords(L, arguments);
+    return absl::OkStatus();
+  });
+}
+
+Interpreter::Writes Interpreter::Call(const std::string& name,
+                                      const Limits& limits, Host& host,
+                                      Reply& reply, Body push) {
+  context_ = {.host = &host};
+  const size_t begin = reply.size();
+  Writes writes = Writes::kKeep;
+  const absl::Status status = InSandbox(name, limits, [&](lua_State* L) {
+    if (absl::Status s = push(L); !s.ok()) return s;
+    Push(L, name);
     lua_pushcclosure(L, DescribeError, 1);
     lua_insert(L, 1);
-    const int result = lua_pcall(L, 0, 1, 1);
-    if (result == 0) return WriteValue(L, context_.protocol, reply);
+    const int result = lua_pcall(L, lua_gettop(L) - 2, 1, 1);
+    if (result == 0) {
+      WriteValue(L, context_.protocol, reply);
+      return absl::OkStatus();
+    }
     if (result != LUA_ERRRUN || sandbox_->violated()) writes = Writes::kUndo;
     reply.Error(result == LUA_ERRRUN ? ErrorText(ToString(L, -1))
                                      : "ERR error in error handling");
+    return absl::OkStatus();
   });
   if (status.ok()) return writes;
   reply.Truncate(begin);
@@ -115,26 +183,21 @@ Interpreter::Writes Interpreter::Run(const Script& script, Words keys,
   return absl::IsAborted(status) ? Writes::kUndo : Writes::kKeep;
 }
 
-absl::Status Interpreter::WithFunction(
-    const Script& script, const Limits& limits,
-    const std::function<void(lua_State*)>& body) {
+absl::Status Interpreter::InSandbox(const std::string& name,
+                                    const Limits& limits, Body body) {
   if (sandbox_ == nullptr) {
     sandbox_ = Sandbox::Create(
         kill_switch_, [this](lua_State* L) { OpenRedis(L, context_); });
   }
-  if (sandbox_ == nullptr) return OverrunError(Overrun::kNone, script, limits);
+  if (sandbox_ == nullptr) return OverrunError(Overrun::kNone, name, limits);
   lua_State* L = sandbox_->state();
   absl::Status status;
   sandbox_->Begin(limits, static_cast<uint32_t>(seeds_()));
   kill_switch_.Arm();
-  const bool completed = Protected(L, [&] {
-    if (PushFunction(L, script)) return body(L);
-    status = absl::InvalidArgumentError(absl::StrCat(
-        "ERR Error compiling script (new function): ", lua_tostring(L, -1)));
-  });
+  const bool completed = Protected(L, [&] { status = body(L); });
   kill_switch_.Disarm();
   if (!completed || sandbox_->overrun() != Overrun::kNone) {
-    status = OverrunError(sandbox_->overrun(), script, limits);
+    status = OverrunError(sandbox_->overrun(), name, limits);
     sandbox_->Retire();
   }
   if (!sandbox_->reusable()) sandbox_.reset();

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "vigil/redis/lua/conversions.h"
 #include "vigil/redis/lua/openssl_sha1.h"
 #include "vigil/redis/lua/sandbox/budget.h"
 #include "vigil/redis/lua/sandbox/stack.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis::lua {
 namespace {
@@ -42,8 +42,9 @@ std::vector<std::string_view> CommandOfArguments(lua_State* L) {
   }
   size_t bytes = 0;
   for (int i = 1; std::string_view & word : command) {
-    if (lua_type(L, i) == LUA_TNUMBER) {  // Lua's own format loses digits
-      Push(L, absl::StrFormat("%.17g", lua_tonumber(L, i)));
+    if (lua_type(L, i) ==
+        LUA_TNUMBER) {  // Lua's own format loses digits; -0 is 0
+      Push(L, FormatDouble(lua_tonumber(L, i) + 0.0));
       lua_replace(L, i);
     } else if (lua_type(L, i) != LUA_TSTRING) {
       ReturnError(
@@ -132,7 +133,7 @@ int RedisLog(lua_State* L) {
   }
   const lua_Integer level = lua_tointeger(L, 1);
   if (level < 0 || level > static_cast<int>(Host::LogLevel::kWarning)) {
-    return RaiseError(L, "Invalid debug level.");
+    return RaiseError(L, "Invalid log level.");
   }
   std::string message;
   for (int i = 2; i <= lua_gettop(L) && message.size() < kMaxLogBytes; ++i) {
@@ -158,7 +159,7 @@ int SetResp(lua_State* L) {
 
 int SetRepl(lua_State* L) {
   if (lua_gettop(L) != 1) {
-    return RaiseError(L, "redis.set_repl() requires two arguments.");  // sic
+    return RaiseError(L, "redis.set_repl() requires one argument.");
   }
   const lua_Integer flags = lua_tointeger(L, 1);
   if ((flags & ~kReplicateAll) != 0) {
@@ -207,7 +208,7 @@ void OpenRedis(lua_State* L, RedisContext& context) {
       {"REPL_REPLICA", 2},
       {"REPL_SLAVE", 2},
       {"REPL_ALL", kReplicateAll},
-      {"REDIS_VERSION_NUM", 0x07000F},
+      {"REDIS_VERSION_NUM", 0x070400},
   };
   lua_newtable(L);
   for (const auto& [name, function] : kFunctions) {
@@ -219,7 +220,7 @@ void OpenRedis(lua_State* L, RedisContext& context) {
     lua_pushinteger(L, value);
     lua_setfield(L, -2, name);
   }
-  lua_pushliteral(L, "7.0.15");
+  lua_pushliteral(L, "7.4.0");
   lua_setfield(L, -2, "REDIS_VERSION");
 }
 

@@ -19,14 +19,11 @@ absl::Status ReadFlags(const std::string& list, Script& script) {
   if (list.empty()) return absl::OkStatus();
   for (const auto piece : absl::StrSplit(list, ',')) {
     const std::string flag(piece);
-    if (flag == "no-writes") {
-      script.no_writes = true;
-    } else if (flag == "allow-oom") {
-      script.allow_oom = true;
-    } else if (flag != "allow-stale" && flag != "no-cluster" &&
-               flag != "allow-cross-slot-keys") {
+    const auto* known = std::ranges::find_if(
+        kScriptFlags, [&](const auto& each) { return each.second == flag; });
+    if (known == std::end(kScriptFlags))
       return BadScript("Unexpected flag in script shebang: " + flag);
-    }
+    *script.flags |= known->first;
   }
   return absl::OkStatus();
 }
@@ -53,10 +50,10 @@ absl::Status ReadShebang(std::string_view line, Script& script) {
 }  // namespace
 
 absl::StatusOr<Script> Script::Parse(std::string_view source) {
-  Script script{.sha = Sha1Hex(source),
-                .has_shebang = source.starts_with("#!")};
+  Script script{.sha = Sha1Hex(source)};
   if (script.sha.empty()) return BadScript(kNoSha1);
-  if (script.has_shebang) {
+  if (source.starts_with("#!")) {
+    script.flags = 0;
     const size_t end = source.find('\n');
     if (end == source.npos) return BadScript("Invalid script shebang");
     const absl::Status read = ReadShebang(source.substr(0, end), script);

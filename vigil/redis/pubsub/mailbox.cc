@@ -7,6 +7,16 @@ ClientInfo Mailbox::info() const {
   return info_;
 }
 
+ClientLibrary Mailbox::library() const {
+  const MutexLock lock(mutex_);
+  return library_;
+}
+
+void Mailbox::SetLibrary(ClientLibrary library) {
+  const MutexLock lock(mutex_);
+  library_ = std::move(library);
+}
+
 void Mailbox::SetInfo(const ClientInfo& info) {
   const MutexLock lock(mutex_);
   info_ = info;
@@ -32,7 +42,16 @@ void Mailbox::Post(Task task) {
   WakeLocked();
 }
 
+void Mailbox::Interrupt(Task task) {
+  ++interruptions_;
+  Post([this, run = std::move(task)](Session& session) {
+    run(session);
+    --interruptions_;
+  });
+}
+
 void Mailbox::Kill() {
+  ++interruptions_;
   const MutexLock lock(mutex_);
   mail_.killed = true;
   if (wake_) WakeLocked();

@@ -45,16 +45,24 @@ struct ClientInfo {
   size_t patterns = 0;
   size_t shard_channels = 0;
   int64_t queued = -1;  // commands since MULTI; -1: no MULTI
+  size_t watched = 0;   // keys
   size_t input_bytes = 0;
   size_t output_bytes = 0;
   bool blocked = false;
   bool paused = false;  // counts as blocked, except for CLIENT UNBLOCK
   bool monitor = false;
   bool no_evict = false;
+  bool no_touch = false;
 
   bool is_subscriber() const {
     return channels + patterns + shard_channels > 0;
   }
+};
+
+// As told by CLIENT SETINFO. It is no part of ClientInfo, which each run of a session copies.
+struct ClientLibrary {
+  std::string name;
+  std::string version;
 };
 
 class Mailbox {
@@ -71,6 +79,7 @@ class Mailbox {
   uint64_t id() const { return id_; }
   const Peer& peer() const { return peer_; }
   ClientInfo info() const;
+  ClientLibrary library() const;
 
   // Sends encoded replies between those of commands. A leading '>' becomes '*' in
   // RESP2. If more than `bytes_max` (0: no limit) wait here, the session ends.
@@ -79,6 +88,10 @@ class Mailbox {
   void Post(Task task);
   // Ends the session.
   void Kill();
+  // As Post, for a task that ends a blocked command.
+  void Interrupt(Task task);
+  // After Kill, or until such a task has run. Nothing is popped for the client meanwhile.
+  bool interrupted() const { return interruptions_ != 0; }
 
   // --- For the session.
 
@@ -86,6 +99,7 @@ class Mailbox {
   // Session::Run. Empty: the session has ended.
   void SetWake(std::function<void()> wake);
   void SetInfo(const ClientInfo& info);
+  void SetLibrary(ClientLibrary library);
   bool has_mail() const { return has_mail_; }
   Mail Take();
   std::string TakePushed();
@@ -96,11 +110,13 @@ class Mailbox {
   const uint64_t id_;
   const Peer peer_;
   std::atomic<bool> has_mail_ = false;
+  std::atomic<int> interruptions_ = 0;
   mutable Mutex mutex_;
   std::function<void()> wake_ ABSL_GUARDED_BY(mutex_);
   Mail mail_ ABSL_GUARDED_BY(mutex_);
   std::string pushed_ ABSL_GUARDED_BY(mutex_);
   ClientInfo info_ ABSL_GUARDED_BY(mutex_);
+  ClientLibrary library_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace vigil::redis

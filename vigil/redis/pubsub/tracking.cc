@@ -1,9 +1,10 @@
 #include "vigil/redis/pubsub/tracking.h"
 
-#include <algorithm>
 #include <iterator>
+#include <new>
 #include <utility>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/resp/reply.h"
 
 namespace vigil::redis {
@@ -16,7 +17,7 @@ constexpr size_t kTrackedKeyOverhead = 192;
 
 // No `keys`: all.
 void Invalidate(const Tracking::Tracker& tracker,
-                const std::set<std::string_view>& keys) {
+                const std::set<std::string>& keys) {
   const std::shared_ptr<Mailbox> told = tracker.told.lock();
   Mailbox& receiver = told ? *told : *tracker.client;
   const ClientInfo info = receiver.info();
@@ -40,20 +41,16 @@ void Invalidate(const Tracking::Tracker& tracker,
 
 }  // namespace
 
-absl::Status Tracking::Start(Node& node, Tracker tracker) {
+void Tracking::Start(Node& node, Tracker tracker) {
   const MutexLock watch_lock(watch_mutex_);
-  if (!watch_) {
-    // A client caches what it reads here, so old changes concern it, too.
-    auto started = node.Watch(
-        {.values = false, .uncommitted = true, .from_local_data = true},
-        [this](const ChangeBatch& batch) { OnChanges(batch); });
-    if (!started.ok()) return started.status();
-    watch_ = *std::move(started);
-  }
+  if (!watch_)
+    watch_ =
+        Hooks(node).ListenToKeys(std::bind_front(&Tracking::OnChange, this));
   const MutexLock lock(mutex_);
   const uint64_t client = tracker.client->id();
-  trackers_[client] = std::move(tracker);
-  return absl::OkStatus();
+  const Tracker& started = trackers_[client] = std::move(tracker);
+  for (const std::string& prefix : started.prefixes)
+    prefixes_[prefix][client].reset();
 }
 
 void Tracking::Stop(uint64_t client) {
@@ -61,6 +58,10 @@ void Tracking::Stop(uint64_t client) {
   {
     const MutexLock lock(mutex_);
     trackers_.erase(client);
+    for (auto each = prefixes_.begin(); each != prefixes_.end();) {
+      each->second.erase(client);
+      each = each->second.empty() ? prefixes_.erase(each) : std::next(each);
+    }
     if (!trackers_.empty()) return;
     keys_.clear();
     key_bytes_ = 0;
@@ -84,10 +85,16 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
     id = trackers_.contains(*id) ? std::next(id) : readers.erase(id);
 }
 
-void Tracking::Forget(Keys::iterator key) {
+// `except` stays a reader: it may have read the key after its write, in one transaction.
+void Tracking::Forget(Keys::iterator key, uint64_t except) {
   for (const uint64_t reader : key->second) {
-    if (const auto found = trackers_.find(reader); found != trackers_.end())
+    const auto found = trackers_.find(reader);
+    if (found != trackers_.end() && reader != except)
       Invalidate(found->second, {key->first});
+  }
+  if (key->second.contains(except)) {
+    key->second = {except};
+    return;
   }
   key_bytes_ -= key->first.size() + kTrackedKeyOverhead;
   keys_.erase(key);
@@ -99,37 +106,52 @@ void Tracking::ForgetAll() {
   key_bytes_ = 0;
 }
 
-void Tracking::OnChanges(const ChangeBatch& batch) {
+void Tracking::OnChange(std::optional<std::string_view> key, bool by_command) {
   const MutexLock lock(mutex_);
-  if (batch.gap) ForgetAll();
-  std::set<std::string_view> changed;  // by the record at `index`
-  uint64_t index = 0;
-  for (const Change& change : batch.changes) {
-    if (std::exchange(index, change.index) != change.index)
-      Broadcast(std::exchange(changed, {}));
-    if (change.kind == ChangeKind::kFlushed ||
-        change.kind == ChangeKind::kSwapped) {
-      ForgetAll();
-      continue;
+  const uint64_t except = by_command ? writer_ : 0;
+  try {
+    if (!key) return ForgetAll();
+    if (const auto read = keys_.find(*key); read != keys_.end())
+      Forget(read, except);
+    Broadcast(*key, except);
+  } catch (const std::bad_alloc&) {
+    // A client drops its cache when it is disconnected.
+    for (const auto& [id, tracker] : trackers_) {
+      try {
+        tracker.client->Kill();
+      } catch (const std::bad_alloc&) {
+        // It is marked, and ends at its next command.
+      }
     }
-    if (const auto read = keys_.find(change.key); read != keys_.end())
-      Forget(read);
-    changed.insert(change.key);
   }
-  Broadcast(changed);
 }
 
-// As in Redis, one message for each prefix.
-void Tracking::Broadcast(const std::set<std::string_view>& changed) {
-  for (const auto& [id, tracker] : trackers_) {
-    for (const std::string& prefix : tracker.prefixes) {
-      const auto first = changed.lower_bound(prefix);
-      const auto end = std::find_if_not(
-          first, changed.end(),
-          [&](std::string_view key) { return key.starts_with(prefix); });
-      if (first != end) Invalidate(tracker, {first, end});
+// As in Redis, one message for each prefix and turn of the event loop.
+void Tracking::Broadcast(std::string_view key, uint64_t except) {
+  for (auto& [prefix, batches] : prefixes_) {
+    if (!key.starts_with(prefix)) continue;
+    for (auto& [client, open] : batches) {
+      if (client == except) continue;
+      std::shared_ptr<Batch> batch = open.lock();
+      if (!batch || batch->empty()) {
+        open = batch = std::make_shared<Batch>();
+        const Tracker& tracker = trackers_.at(client);
+        const std::shared_ptr<Mailbox> told = tracker.told.lock();
+        (told ? told : tracker.client)
+            ->Post([this, id = client, batch](Session&) {
+              SendBatch(id, *batch);
+            });
+      }
+      batch->emplace(key);
     }
   }
+}
+
+void Tracking::SendBatch(uint64_t client, Batch& batch) {
+  const MutexLock lock(mutex_);
+  const Batch keys = std::exchange(batch, {});
+  if (const auto found = trackers_.find(client); found != trackers_.end())
+    Invalidate(found->second, keys);
 }
 
 }  // namespace vigil::redis

@@ -1,8 +1,8 @@
 // Tracking: tells clients that cache keys when those change (CLIENT TRACKING).
 //
-// It follows the log, so it also sees the writes of the application and of the
-// master. A key is remembered while its read holds the lock: no later change is
-// missed, but one just before may be reported needlessly.
+// The node tells it of each change, also by the application or the master, while the key is
+// locked. A key is remembered while its read holds that lock. So no change is missed, and the
+// invalidation is in the client's mailbox before anybody can learn of the write.
 //
 // Thread-safety: thread-safe. Within a transaction, only Remember.
 #ifndef VIGIL_REDIS_PUBSUB_TRACKING_H_
@@ -18,9 +18,7 @@
 #include <string>
 #include <string_view>
 
-#include "absl/status/status.h"
 #include "engine/base/mutex.h"
-#include "vigil/change.h"
 #include "vigil/node.h"
 #include "vigil/redis/pubsub/mailbox.h"
 
@@ -52,25 +50,41 @@ class Tracking {
     size_t output_bytes_max = 0;
   };
 
+  // While it exists, this thread writes for a client that is not to be told (NOLOOP). 0: none.
+  class NoLoop {
+   public:
+    explicit NoLoop(uint64_t client) { writer_ = client; }
+    ~NoLoop() { writer_ = 0; }
+  };
+
   // Replaces an earlier tracker of that client.
-  absl::Status Start(Node& node, Tracker tracker);
+  void Start(Node& node, Tracker tracker);
   void Stop(uint64_t client);
   void Remember(uint64_t client, std::string_view key);
 
  private:
   using Keys = std::map<std::string, std::set<uint64_t>, std::less<>>;
 
-  void OnChanges(const ChangeBatch& batch);
-  void Broadcast(const std::set<std::string_view>& changed)
+  using Batch = std::set<std::string>;
+  // By client: the changed keys that its session has yet to send. A task in its mailbox owns them.
+  using Batches = std::map<uint64_t, std::weak_ptr<Batch>>;
+
+  void OnChange(std::optional<std::string_view> key, bool by_command);
+  void Broadcast(std::string_view key, uint64_t except)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Forget(Keys::iterator key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SendBatch(uint64_t client, Batch& batch);
+  void Forget(Keys::iterator key, uint64_t except = 0)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  static inline constinit thread_local uint64_t writer_ = 0;
 
   Mutex mutex_;
   std::map<uint64_t, Tracker> trackers_ ABSL_GUARDED_BY(mutex_);
   // With who has read them; as in Redis, of all databases alike.
   Keys keys_ ABSL_GUARDED_BY(mutex_);
   size_t key_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::map<std::string, Batches> prefixes_ ABSL_GUARDED_BY(mutex_);
 
   Mutex watch_mutex_;  // taken first, as in Channels
   std::optional<Subscription> watch_ ABSL_GUARDED_BY(watch_mutex_);

@@ -16,6 +16,7 @@
 #include "vigil/client.h"
 #include "vigil/node.h"
 #include "vigil/redis/rdb.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/rdb/writer.h"
 
@@ -121,6 +122,9 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask,
     const absl::StatusOr<NodeStatus> during = ask();
     if (!during.ok()) return during.status();
     absl::Status status = store.KeyCount().status();  // whether it has its data
+    const auto [libraries, database] = rdb::kLibrariesKey;
+    if (status.ok())
+      status = AddKeys(store, database, {std::string(libraries)}, add);
     for (const KeyspaceStatus& each : during->keyspaces) {
       if (status.ok()) status = AddDatabase(store, each.database, add);
     }

@@ -22,7 +22,8 @@ class ConsumerRestorer : public Handle<WriteCommands> {
   WriteOf<WriteCommands, bool> Restore(const Consumer& consumer,
                                        const AckOptions& options) const {
     return Write("group.restore_consumer", options, consumer.group,
-                 consumer.name, consumer.seen_at, consumer.pending);
+                 consumer.name, consumer.seen_at, consumer.active_at,
+                 consumer.pending);
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include "absl/time/clock.h"
 #include "vigil/redis/rdb/key_builder.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/reader.h"
 
 namespace vigil::redis::rdb {
@@ -27,6 +28,7 @@ class FileLoader final : public Visitor {
   absl::StatusOr<RdbProgress> Load() {
     absl::Status status = ReadFile(in_, plan_.limits, *this);
     if (status.ok()) status = FlushStrings();
+    if (status.ok()) status = WriteLibraries();
     status.Update(builder_.Abandon());
     status.Update(refusal_);
     if (!status.ok()) return status;
@@ -64,6 +66,37 @@ class FileLoader final : public Visitor {
                                                   part.ToString()));
     // A dry run goes on, to list them all.
     return options.dry_run ? absl::OkStatus() : refusal_;
+  }
+
+  absl::Status OnLibrary(const std::string& source) override {
+    constexpr size_t kFramingBytesMax = 16;  // of each, in their payload
+    const std::string name = LibraryName(source);
+    const size_t bytes = library_bytes_ + source.size() + kFramingBytesMax;
+    if (name.empty() || bytes > plan_.limits.value_bytes_max) {
+      return OnUnsupported(
+          {kLibrariesKey.database, std::string(kLibrariesKey.name),
+           "a library of functions has no name, or all together are larger "
+           "than value_bytes_max"});
+    }
+    library_bytes_ = bytes;
+    libraries_[name] = source;
+    return absl::OkStatus();
+  }
+
+  // As keys do, they replace those of the same names.
+  absl::Status WriteLibraries() {
+    if (libraries_.empty() || plan_.options.dry_run) return absl::OkStatus();
+    const auto merge = [this](Transaction& data) {
+      absl::StatusOr<Libraries> all = GetLibraries(data);
+      if (!all.ok()) return all.status();
+      for (const auto& [name, source] : libraries_) (*all)[name] = source;
+      return SetLibraries(data, *all);
+    };
+    if (plan_.transact) return plan_.transact({kLibrariesKey}, merge);
+    return store_
+        .Update({kLibrariesKey}, merge,
+                {.ack = each_write_.ack, .timeout = each_write_.timeout})
+        .status();
   }
 
   void OnAuxiliary(const std::string& name, const std::string& value) override {
@@ -119,6 +152,8 @@ class FileLoader final : public Visitor {
   const absl::Time began_ = absl::Now();
   KeyBuilder builder_;
   Strings strings_;
+  Libraries libraries_;
+  size_t library_bytes_ = 0;
   RdbProgress progress_;
   absl::Status refusal_;  // of the first unsupported key
 };

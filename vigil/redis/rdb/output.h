@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
+#include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/format.h"
 #include "vigil/redis/rdb/packed.h"
 #include "vigil/types/stream_values.h"
@@ -41,6 +42,12 @@ struct Output {
   Output& Id(StreamId id) { return Length(id.ms).Length(id.sequence); }
   Output& FixedId(StreamId id) {
     return BigEndian(id.ms, 8).BigEndian(id.sequence, 8);
+  }
+
+  // Makes a payload of all that it has.
+  Output& EndPayload(RdbVersion version) {
+    LittleEndian(static_cast<int>(version), 2);
+    return LittleEndian(Crc64(bytes), 8);
   }
 
   // Calls `write`, and puts the count that it returns before what it has written.

@@ -20,9 +20,7 @@ absl::StatusOr<std::string> DumpKey(Transaction& transaction,
       rdb::EncodeValue(transaction, key, *found, RdbVersion::kRedis88);
   if (!value.ok()) return value.status();
   rdb::Output out{static_cast<char>(value->encoding) + value->bytes};
-  out.LittleEndian(static_cast<int>(value->oldest), 2);
-  out.LittleEndian(rdb::Crc64(out.bytes), 8);
-  return std::move(out.bytes);
+  return std::move(out.EndPayload(value->oldest).bytes);
 }
 
 absl::StatusOr<std::string> DumpKey(Store& store, const KeyName& key) {

@@ -67,6 +67,7 @@ struct Consumer {
   std::string group;
   std::string name = {};
   absl::Time seen_at = {};
+  std::optional<absl::Time> active_at = {};
   std::vector<Pending> pending = {};
 };
 
@@ -90,6 +91,7 @@ class Visitor {
   virtual absl::Status OnPiece(const Key&, const Piece&) { return {}; }
   virtual absl::Status OnKeyEnd(const Key&) { return {}; }
   virtual absl::Status OnUnsupported(const RdbUnsupported&) { return {}; }
+  virtual absl::Status OnLibrary(const std::string& /*source*/) { return {}; }
   // A fact about the file, such as "redis-ver" or "repl-stream-db".
   virtual void OnAuxiliary(const std::string& /*name*/,
                            const std::string& /*value*/) {}

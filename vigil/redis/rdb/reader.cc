@@ -39,9 +39,6 @@ int ReadVersion(Input& in) {
 
 // False: this is no opcode. `next` is what is known of the next key.
 bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
-  const auto leave_out = [&](const std::string& what) {
-    if (in.ok()) in.Fail(visitor.OnUnsupported({.reason = what}));
-  };
   switch (opcode) {
     case Opcode::kDatabase:
       next.database =
@@ -59,14 +56,15 @@ bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
       return true;
     }
     case Opcode::kFunctions: {
-      const std::string start = in.String().substr(0, 100);
-      leave_out("the library of functions " +
-                absl::CHexEscape(start.substr(0, start.find('\n'))));
+      const std::string source = in.String();
+      if (in.ok()) in.Fail(visitor.OnLibrary(source));
       return true;
     }
-    case Opcode::kModuleState:
-      leave_out("the state of the module " + in.SkipModule());
+    case Opcode::kModuleState: {
+      const std::string what = "the state of the module " + in.SkipModule();
+      if (in.ok()) in.Fail(visitor.OnUnsupported({.reason = what}));
       return true;
+    }
     case Opcode::kFrequency:
       in.Byte();
       return true;
@@ -106,8 +104,7 @@ absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor) {
   return in.status();
 }
 
-absl::Status ReadPayload(std::string_view payload, const Key& key,
-                         Visitor& visitor) {
+absl::StatusOr<Payload> OpenPayload(std::string_view payload) {
   constexpr size_t kFooterBytes = 2 + 8;
   Cursor parts{payload};
   const std::string_view value = parts.Take(payload.size() - kFooterBytes);
@@ -116,12 +113,18 @@ absl::Status ReadPayload(std::string_view payload, const Key& key,
       (version > kRedisVersionMax && version != kValkeyVersion) ||
       parts.LittleEndian(8) != Crc64(payload.substr(0, payload.size() - 8)))
     return absl::DataLossError("DUMP payload version or checksum are wrong");
+  return Payload{value, version};
+}
 
+absl::Status ReadPayload(std::string_view payload, const Key& key,
+                         Visitor& visitor) {
+  const absl::StatusOr<Payload> opened = OpenPayload(payload);
+  if (!opened.ok()) return opened.status();
   const auto read = [&](Visitor& with) {
-    StringSource source(value);
+    StringSource source(opened->contents);
     Input in(source);
     const Encoding encoding{in.Byte()};
-    in.Require(ValueReader(in, key, {}, with).Read(encoding, version),
+    in.Require(ValueReader(in, key, {}, with).Read(encoding, opened->version),
                "there is no value");
     return in.status();
   };

@@ -16,6 +16,13 @@ namespace vigil::redis::rdb {
 //   others          the source's and the visitor's
 absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor);
 
+struct Payload {
+  std::string_view contents;
+  int version;
+};
+// kDataLoss, in the words of RESTORE: its version or checksum is wrong.
+absl::StatusOr<Payload> OpenPayload(std::string_view payload);
+
 // As the value of `key`. If the payload cannot be read, the visitor gets nothing, and the
 // error is kDataLoss, in the words of RESTORE.
 absl::Status ReadPayload(std::string_view payload, const Key& key,

@@ -57,7 +57,7 @@ class StreamReader {
       std::string name = wanted || !shares ? names.Next() : "";
       std::string text = items.Next();
       bytes += name.size() + text.size() + kFieldOverhead;
-      wanted = wanted && value_.Admit(bytes);
+      wanted = wanted && value_.AdmitElement(bytes);
       if (wanted) entry.fields.emplace_back(std::move(name), std::move(text));
     }
     items.Next();
@@ -100,7 +100,10 @@ class StreamReader {
     });
     in_.Repeat([&] {
       Consumer consumer{group.name, in_.String(), Time()};
-      if (encoding_ >= Encoding::kStreamWithActiveTimes) Time();
+      const absl::Time active_at = encoding_ >= Encoding::kStreamWithActiveTimes
+                                       ? Time()
+                                       : consumer.seen_at;
+      if (active_at > absl::UnixEpoch()) consumer.active_at = active_at;
       value_.Admit(consumer.name.size());
       value_.RequireNew(in_group + consumer.name);
       ReadPendingOf(consumer);

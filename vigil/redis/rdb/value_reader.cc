@@ -176,6 +176,13 @@ void ValueReader::SkipArray() {
   }
 }
 
+// Whatever the store has taken must load again, and it leaves an element room for a name.
+bool ValueReader::AdmitElement(size_t bytes) {
+  const size_t room =
+      2 * std::min<size_t>(limits_.key_bytes_max, 64 << 10) + 64;
+  return Admit(bytes - std::min(bytes, room));
+}
+
 bool ValueReader::Admit(size_t bytes) {
   const size_t bytes_max =
       std::min(limits_.value_bytes_max, Input::kStringBytesMax);
@@ -202,7 +209,7 @@ void ValueReader::Add(PieceElement element) {
       element.name.size() > limits_.key_bytes_max)
     unsupported_ = "a field that expires is longer than key_bytes_max";
   const size_t bytes = element.name.size() + element.value.size();
-  if (!Admit(bytes)) return;
+  if (!AdmitElement(bytes)) return;
   if (key_.type != ValueType::kList) RequireNew(element.name);
   elements_.push_back(std::move(element));
   element_bytes_ += bytes;

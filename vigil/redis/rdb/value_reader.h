@@ -32,8 +32,9 @@ class ValueReader {
 
   // --- For the reader of streams.
   void Emit(const Piece& piece);
-  // If an element of this size is too large, the rest of the value is only skipped.
+  // If a string, or an element, of this size is too large, the rest of the value is only skipped.
   bool Admit(size_t bytes);
+  bool AdmitElement(size_t bytes);
   // The data are damaged if the value has a part of this name already. To bound the memory,
   // only the first few hundred thousand are remembered. KeyBuilder counts the others.
   void RequireNew(const std::string& name);

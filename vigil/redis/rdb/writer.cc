@@ -4,12 +4,25 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/piece.h"
 #include "vigil/redis/rdb/value_writer.h"
 
 namespace vigil::redis::rdb {
 namespace {
+
+absl::Status AddLibraries(std::string_view payload, RdbVersion version,
+                          Output& out) {
+  if (version < RdbVersion::kRedis70)
+    return absl::UnimplementedError(
+        "Redis 6.2 cannot load libraries of functions; delete them first");
+  const auto sources = ReadLibraries(payload);
+  if (!sources.ok()) return sources.status();
+  for (const std::string& source : *sources)
+    out.Byte(Opcode::kFunctions).String(source);
+  return absl::OkStatus();
+}
 
 // Unless the options fix the version, it begins again when a value needs a newer one.
 absl::StatusOr<RdbProgress> WriteFileAs(
@@ -34,6 +47,8 @@ absl::StatusOr<RdbProgress> WriteFileAs(
   RdbVersion needed = version;
   absl::Status status = list_keys([&](const KeyName& key,
                                       const ValueView& value) {
+    if (key.database == kLibrariesKey.database)
+      return AddLibraries(value.data, version, out);
     const auto encoded = EncodeValue(
         store, key, value, options.version.value_or(RdbVersion::kRedis88));
     if (absl::IsNotFound(encoded.status())) return absl::OkStatus();

@@ -18,8 +18,9 @@ inline constexpr char kVigilField[] = "made-by-vigil";
 using AddKey =
     absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;
 
-// `list_keys` adds each key of `store` once. If the keys turn out to need a newer version, the
-// file begins anew, and it is called again. OK means that the file is synced.
+// `list_keys` adds each key of `store` once; of the protected database only kLibrariesKey.
+// If the keys turn out to need a newer version, the file
+// begins anew, and it is called again. OK means that the file is synced.
 absl::StatusOr<RdbProgress> WriteFile(
     WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
     const std::string& path, const ExportOptions& options);

@@ -115,7 +115,7 @@ class AofLoader {
 
   ExternalReplica& external_replica_;
   const AofOptions& options_;
-  CommandReplayer replayer_{external_replica_, options_.on_unsupported};
+  CommandReplayer replayer_{external_replica_};
   AofReport report_;
 };
 
@@ -137,7 +137,7 @@ absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
   const absl::Status ended = external_replica.Write(
       [&](Transaction& data, redis::SourceOffset& next) {
         next = {};
-        return report.ok() ? absl::OkStatus() : data.FlushAll().status();
+        return report.ok() ? absl::OkStatus() : redis::DeleteCopy(data);
       },
       Ack::kQuorum);
   if (report.ok() && !ended.ok()) return ended;

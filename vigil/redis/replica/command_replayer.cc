@@ -6,29 +6,16 @@
 
 #include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
+#include "vigil/redis/lua/commands.h"
 #include "vigil/redis/replica/ambiguity.h"
 #include "vigil/redis/replica/translation.h"
 #include "vigil/redis/resp/text.h"
-#include "vigil/types/hash.h"
 
 namespace vigil::redis {
 namespace {
 
 // Readers wait for each record, but a record costs more than a short command.
 constexpr size_t kUnitsPerRecord = 64;
-
-void SetFieldsKeepingTtl(Call& call) {
-  const auto hash = call.data().Hash(call.Key(1));
-  for (size_t i = 3; i < call.size(); i += 2) {
-    if (!call.Check(hash.Set(call[i - 1], call[i], {.keep_ttl = true}))) return;
-  }
-  call.reply.Ok();
-}
-
-bool DefinesFunctions(const CommandWords& words) {
-  return words.size() > 2 && Is(words[0], "function") &&
-         (Is(words[1], "load") || Is(words[1], "restore"));
-}
 
 // With the key, but without values, which may be secret.
 absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
@@ -40,22 +27,17 @@ absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
 
 }  // namespace
 
-CommandReplayer::CommandReplayer(ExternalReplica& external_replica,
-                                 OnUnsupported on_unsupported)
+CommandReplayer::CommandReplayer(ExternalReplica& external_replica)
     : external_replica_(external_replica),
-      on_unsupported_(std::move(on_unsupported)),
       service_(&external_replica.node(), {}) {
   AddAllCommands(service_.commands());
-  service_.commands().Add(
-      "hash",
-      {{kSetFieldsKeepingTtl, -4, kWrite, SetFieldsKeepingTtl, {1, 1, 1}}});
+  // Redis has run them, and this build may have no Lua.
+  AddLibraryCommands(service_.commands(), /*check=*/nullptr);
 }
 
 absl::Status CommandReplayer::Apply(std::vector<Unit> units) {
   for (Unit& unit : units) {
     for (CommandWords& sent : std::exchange(unit.commands, {})) {
-      if (on_unsupported_ && DefinesFunctions(sent))
-        on_unsupported_({.reason = "the library of a FUNCTION " + sent[1]});
       for (CommandWords& words : Translate(std::move(sent)))
         unit.commands.push_back(std::move(words));
     }

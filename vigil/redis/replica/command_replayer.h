@@ -4,7 +4,6 @@
 #ifndef VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 #define VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 
-#include <functional>
 #include <span>
 #include <vector>
 
@@ -17,13 +16,9 @@
 
 namespace vigil::redis {
 
-using OnUnsupported = std::function<void(const RdbUnsupported&)>;
-
 class CommandReplayer {
  public:
-  // `on_unsupported` is told of the functions that are left out.
-  explicit CommandReplayer(ExternalReplica& external_replica,
-                           OnUnsupported on_unsupported = {});
+  explicit CommandReplayer(ExternalReplica& external_replica);
 
   // Adds the bytes of each unit that it applies to the source offset. After an error the
   // source offset stands before the unit that has failed.
@@ -38,7 +33,6 @@ class CommandReplayer {
   Response Read(const CommandWords& words, Context& context);
 
   ExternalReplica& external_replica_;
-  const OnUnsupported on_unsupported_;
   Service service_;  // its own: no command is renamed, and no user restricted
 };
 

@@ -5,6 +5,7 @@
 #include "absl/time/clock.h"
 #include "vigil/internal/tuple.h"
 #include "vigil/reason.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/resp/text.h"
 
@@ -45,6 +46,11 @@ absl::Status CheckEmpty(Node& node, Transaction& data) {
   return absl::OkStatus();
 }
 
+absl::Status DeleteCopy(Transaction& data) {
+  const absl::Status flushed = data.FlushAll().status();
+  return flushed.ok() ? rdb::SetLibraries(data, {}) : flushed;
+}
+
 absl::Status ExternalReplica::Write(
     absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
     Ack ack) {
@@ -82,7 +88,7 @@ absl::Status ExternalReplica::BeginLoading() {
       if (absl::Status s = CheckEmpty(node_, data); !s.ok()) return s;
     }
     next = {SourceOffset::kLoading, next.source};
-    return data.FlushAll().status();
+    return DeleteCopy(data);
   });
 }
 

@@ -51,6 +51,8 @@ struct SourceOffset {
 
 // Only an empty store may become an external replica. Otherwise: kFailedPrecondition.
 absl::Status CheckEmpty(Node& node, Transaction& data);
+// All that a Redis has: the keys, and the libraries of functions.
+absl::Status DeleteCopy(Transaction& data);
 
 class ExternalReplica {
  public:

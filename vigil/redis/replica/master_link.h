@@ -25,6 +25,7 @@ class MasterLink {
  public:
   // Is told what the link begins to do, and whether Redis' writes are now arriving.
   using Report = std::function<void(const std::string& news, bool linked)>;
+  using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 
   MasterLink(RespClient& redis, ExternalReplica& external_replica,
              const RedisFollowerOptions& options, Report report,
@@ -46,7 +47,7 @@ class MasterLink {
   const Report report_;
   const OnUnsupported on_unsupported_;
   Psync psync_;
-  CommandReplayer replayer_{external_replica_, on_unsupported_};
+  CommandReplayer replayer_{external_replica_};
   InputFile snapshot_;
 };
 

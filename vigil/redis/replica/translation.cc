@@ -51,48 +51,17 @@ bool DropStreamOptions(CommandWords& words) {
   return true;
 }
 
-// MSETEX count key value ... [NX | XX] [PXAT time | KEEPTTL]
-std::vector<CommandWords> TranslateMSetEx(const CommandWords& words) {
-  const int64_t count = ParseInteger(words[1]).value_or(0);
-  if (count < 1 || count >= std::ssize(words) / 2) return {words};
-  const auto end = words.begin() + 2 + 2 * count;
-  CommandWords set = {"set", "", ""};
-  for (auto at = end; at != words.end(); ++at) {
-    // Each is copied for each key, so they must be few and short.
-    if (at - end > 2 || at->size() > 20) return {words};
-    if (!IsOneOf(*at, {"nx", "xx"})) set.push_back(*at);
-  }
-  std::vector<CommandWords> sets;
-  for (auto at = words.begin() + 2; at != end; at += 2)
-    std::copy_n(at, 2, sets.emplace_back(set).begin() + 1);
-  return sets;
-}
-
-// HSETEX key, and in any order: [FNX | FXX] [PXAT time | KEEPTTL] FIELDS count field value ...
-std::vector<CommandWords> TranslateHSetEx(const CommandWords& words) {
-  CommandWords set = {"hset", words[1]};
-  CommandWords expire = {"hpexpireat", words[1], "", "fields"};
-  for (size_t i = 2; i < words.size(); ++i) {
-    const bool more = i + 1 < words.size();
-    if (more && Is(words[i], "fields")) {
-      const auto count =
-          static_cast<size_t>(ParseInteger(words[++i]).value_or(-1));
-      if (count > (words.size() - i - 1) / 2) return {words};
-      expire.push_back(words[i]);
-      for (const size_t last = i + 2 * count; i < last; i += 2) {
-        set.insert(set.end(), {words[i + 1], words[i + 2]});
-        expire.push_back(words[i + 1]);
-      }
-    } else if (more && Is(words[i], "pxat")) {
-      expire[2] = words[++i];
-    } else if (Is(words[i], "keepttl")) {
-      set[0] = kSetFieldsKeepingTtl;
-    } else if (!IsOneOf(words[i], {"nx", "xx", "fnx", "fxx"})) {
-      return {words};
+// HSETEX key, and in any order: conditions, an expiry, FIELDS count field value ...
+// Only Valkey has NX and XX.
+void DropFieldConditions(CommandWords& words) {
+  for (size_t i = 2; i < words.size();) {
+    if (IsOneOf(words[i], {"nx", "xx", "fnx", "fxx"})) {
+      words.erase(words.begin() + i);
+    } else if (Is(words[i++], "fields") && i < words.size()) {
+      i += 1 + 2 * std::clamp<int64_t>(ParseInteger(words[i]).value_or(0), 0,
+                                       INT32_MAX);
     }
   }
-  if (expire[2].empty()) return {set};
-  return {set, expire};
 }
 
 // RESTORE key time payload ... ABSTTL would leave out a key whose time is over, which a later
@@ -111,16 +80,15 @@ std::vector<CommandWords> TranslateRestore(CommandWords words) {
 }  // namespace
 
 std::vector<CommandWords> Translate(CommandWords words) {
-  // Scripts and functions arrive as their effects. PFCOUNT has only filled a cache.
+  // Scripts arrive as their effects. PFCOUNT has only filled a cache.
   // The last two concern only what XADD IDMP remembers.
-  if (IsOneOf(words[0], {"ping", "replconf", "script", "function", "pfcount",
-                         "xcfgset", "xidmprecord"}))
+  if (IsOneOf(words[0], {"ping", "replconf", "script", "pfcount", "xcfgset",
+                         "xidmprecord"}))
     return {};
   if (words.size() >= 4) {
-    if (Is(words[0], "msetex")) return TranslateMSetEx(words);
-    if (Is(words[0], "hsetex")) return TranslateHSetEx(words);
     if (Is(words[0], "restore")) return TranslateRestore(std::move(words));
     if (Is(words[0], "set")) DropSetComparison(words);
+    if (Is(words[0], "hsetex")) DropFieldConditions(words);
     if (IsOneOf(words[0], {"xadd", "xtrim"}) && !DropStreamOptions(words))
       return {};
     if (Is(words[0], "hgetdel")) {  // key FIELDS count field ...

@@ -12,9 +12,6 @@ namespace vigil::redis {
 // or malformed is returned as it is. REQUIRES: `words` is not empty.
 std::vector<CommandWords> Translate(CommandWords words);
 
-// In their results: HSET, but the fields keep their expiry.
-inline constexpr char kSetFieldsKeepingTtl[] = "hset-keepttl";
-
 }  // namespace vigil::redis
 
 #endif  // VIGIL_REDIS_REPLICA_TRANSLATION_H_

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "absl/strings/str_format.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
@@ -58,7 +58,7 @@ void Reply::Bool(bool value) {
 }
 
 void Reply::Double(double value) {
-  const std::string text = absl::StrFormat("%.17g", value);
+  const std::string text = FormatDouble(value);
   protocol_ == 2 ? Bulk(text) : Line(',', text);
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <cstdlib>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_format.h"
@@ -65,6 +67,27 @@ std::optional<int64_t> ParseInteger(std::string_view text) {
   const auto [stop, error] = std::from_chars(text.data(), end, value);
   if (error != std::errc() || stop != end) return std::nullopt;
   return value;
+}
+
+std::string FormatDouble(double value) {
+  if (std::isnan(value)) return "nan";
+  if (std::signbit(value)) return Concat({"-", FormatDouble(-value)});
+  if (std::isinf(value)) return "inf";
+  if (value <= 0x1p62 && value == std::floor(value))
+    return std::to_string(static_cast<int64_t>(value));
+  char text[32] = {};  // "1.2345e+02"
+  std::to_chars(text, text + 31, value, std::chars_format::scientific);
+  std::string digits(text, std::string_view(text).find('e'));
+  const int exponent = std::atoi(text + digits.size() + 1);
+  std::erase(digits, '.');
+  const int decimals = static_cast<int>(digits.size()) - 1 - exponent;
+  if (decimals <= 0 && decimals > -8) return digits.append(-decimals, '0');
+  if (decimals > 0 && (decimals < 7 || std::abs(exponent) < 4)) {
+    if (exponent < 0) digits.insert(0, -exponent, '0');
+    return digits.insert(digits.size() - decimals, 1, '.');
+  }
+  if (digits.size() > 1) digits.insert(1, 1, '.');
+  return Concat({digits, exponent < 0 ? "e" : "e+", std::to_string(exponent)});
 }
 
 bool Is(std::string_view word, std::string_view keyword) {

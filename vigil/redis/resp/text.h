@@ -21,6 +21,9 @@ inline std::string Concat(std::initializer_list<std::string_view> parts) {
 // Only the one way to write each number: no space, plus sign or leading zero.
 std::optional<int64_t> ParseInteger(std::string_view text);
 
+// The fewest digits that read as `value`, laid out as Redis does since 7.2.
+std::string FormatDouble(double value);
+
 // Whether `word` is `keyword` in any case. REQUIRES: `keyword` is in lower case.
 bool Is(std::string_view word, std::string_view keyword);
 

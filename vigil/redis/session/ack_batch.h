@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/session/output_buffer.h"
 
@@ -23,7 +24,7 @@ namespace vigil::redis {
 
 // Whether a reply with this Ack waits for Node::PersistLog at most.
 inline bool OnlyPersists(const Service& service, Ack ack) {
-  return ack == Ack::kMemory && !service.limits().syncs_each_write;
+  return ack == Ack::kMemory && !Hooks(*service.node()).SyncsEachWrite();
 }
 
 class AckBatch {

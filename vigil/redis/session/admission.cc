@@ -16,6 +16,11 @@ constexpr std::string_view kProtectedModeError =
 void LogDenial(Session& session, acl::DenialLog::Entry entry) {
   if (entry.context.empty())
     entry.context = session.state().in_multi ? "multi" : "toplevel";
+  session.service().statistics().Add(
+      entry.reason == "auth"      ? Counter::kDeniedAuth
+      : entry.reason == "command" ? Counter::kDeniedCommand
+      : entry.reason == "key"     ? Counter::kDeniedKey
+                                  : Counter::kDeniedChannel);
   entry.at = session.now();
   session.PublishInfo();
   entry.client = ClientLine(session.mailbox(), session.now());
@@ -36,13 +41,13 @@ std::optional<acl::Denial> CheckAndLog(Session& session,
   return denial;
 }
 
-// A write is not among them: a replica refuses or forwards it anyway.
+// A write is not among them: a replica refuses or forwards it anyway. Nor is a script,
+// whose flags decide.
 bool NeedsLinkedReplica(const SessionState& state,
                         const RedisCommand& command) {
   if (command.name == "exec")
     return (state.queue.flags() & (kReadOnly | kAllKeys)) != 0;
-  return !command.has(kWrite) &&
-         (!command.has(kStale) || command.has(kAllKeys));
+  return !command.has(kWrite | kStale);
 }
 
 }  // namespace
@@ -82,20 +87,14 @@ std::string CommandRefusal(Session& session, const RedisCommand& command,
   if (!session.options().serve_stale_data &&
       NeedsLinkedReplica(state, command) &&
       session.service().IsStale(session.now()))
-    return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data "
-           "is set to 'no'.";
+    return std::string(kMasterDownError);
   return {};
 }
 
 std::string RightsRefusal(Session& session, const RedisCommand& command,
                           Arguments arguments) {
   const auto denial = CheckAndLog(session, command, arguments);
-  if (!denial) return {};
-  constexpr std::string_view kStart = "NOPERM this user has no permissions to ";
-  if (denial->reason == acl::Denial::kCommand)
-    return Concat({kStart, "run the '", denial->object, "' command"});
-  return Concat({kStart, "access one of the ", WordsFor(denial->reason).reason,
-                 "s used as arguments"});
+  return denial ? "NOPERM " + DenialText(*denial, session.user()) : "";
 }
 
 void RecheckQueue(Session& session) {

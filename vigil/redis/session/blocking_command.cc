@@ -2,26 +2,93 @@
 
 #include <algorithm>
 #include <functional>
+#include <new>
 #include <utility>
 
+#include "engine/base/clock.h"
 #include "vigil/internal/hooks.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 
-absl::Time BlockingCommand::Wait(Mailbox& mailbox, absl::Time now) {
-  auto [timeout, again] = *std::exchange(request, std::nullopt);
-  if (!again.empty()) words_ = std::move(again);
-  arguments_.assign(words_.begin(), words_.end());
-  if (has_waited()) return *deadline_;
-  place_ = Hooks(node_).WakeOnChange(AwaitedKeys(), Queue(), [this, &mailbox] {
-    if (!woken_.exchange(true)) mailbox.Post([](Session&) {});
+BlockingCommand::~BlockingCommand() {
+  if (!has_waited()) return;
+  service_.ready_clients().Exclusively([this] {
+    place_.Cancel();
+    if (woken_) service_.ready_clients().Remove(*this);
   });
-  return deadline_.emplace(now + timeout);
+}
+
+absl::Time BlockingCommand::Wait(std::optional<Proxy> proxy, absl::Time now) {
+  Context::Effects::Block block = *std::exchange(request, std::nullopt);
+  if (!block.again.empty()) words_ = std::move(block.again);
+  arguments_.assign(words_.begin(), words_.end());
+  service_.ready_clients().Exclusively([&] {
+    SetProxy(std::move(proxy));
+    if (has_waited()) return;
+    deadline_ = now + block.timeout;
+    place_ = Hooks(node_).WakeOnChange(AwaitedKeys(), Queue(), [this] {
+      if (woken_.exchange(true)) return;
+      service_.ready_clients().Add(*this);
+      mailbox_.Post([](Session&) {});  // the writer may be no session
+    });
+  });
+  return *deadline_;
+}
+
+void BlockingCommand::SetProxy(std::optional<Proxy> proxy) {
+  proxy_.reset();  // it cannot be assigned
+  if (proxy) proxy_.emplace(*std::move(proxy));
+}
+
+void BlockingCommand::Delegate(std::optional<Proxy> proxy) {
+  service_.ready_clients().Exclusively([&] { SetProxy(std::move(proxy)); });
+}
+
+std::optional<BlockingCommand::Served> BlockingCommand::Recall() {
+  Delegate(std::nullopt);
+  return std::move(served_);
+}
+
+bool BlockingCommand::Serve() {
+  woken_ = false;
+  if (served_) return false;
+  try {
+    if (RunByProxy() && !served_) return false;
+  } catch (const std::bad_alloc&) {
+    // That must end its own session, if any, and not the one of this thread.
+  }
+  if (served_) place_.Cancel();
+  has_news_ = true;
+  mailbox_.Post([](Session&) {});
+  return served_.has_value();
+}
+
+// False: only the session can do it.
+bool BlockingCommand::RunByProxy() {
+  if (!proxy_ || mailbox_.interrupted() || service_.draining() ||
+      service_.clients().PausedUntil(command_.has(kWrite)) > SteadyNow() ||
+      !service_.users().IsCurrent(proxy_->login) ||
+      CheckRights(*proxy_->login.user, command_, arguments_))
+    return false;
+  // The invalidation of what it reads could overtake the reply.
+  if (proxy_->job.context.tracker != 0 && command_.has(kReadOnly)) return false;
+  if (!IsWorthARun(proxy_->mode.forward)) return true;
+  OwnedRun job = proxy_->job;
+  job.queue.Add(command_, arguments_);
+  std::optional<RunResult> result =
+      RunNow(job.context, job.MakePlan(), proxy_->mode, [&] { job.Run(); });
+  if (result && !job.context.effects.block)
+    served_.emplace(Served{std::move(job), *std::move(result)});
+  return result.has_value();
 }
 
 bool BlockingCommand::TakeTurn(bool forwards) {
-  if (!woken_.exchange(false)) return false;
+  return has_news_.exchange(false) && IsWorthARun(forwards);
+}
+
+bool BlockingCommand::IsWorthARun(bool forwards) const {
   const bool demoted = command_.has(kWrite) && !forwards &&
                        node_.role().role != NodeRole::kMaster;
   // As in Redis, only a consumer group minds if its key is deleted or gets another type.
@@ -31,18 +98,9 @@ bool BlockingCommand::TakeTurn(bool forwards) {
 }
 
 void BlockingCommand::RewordError(Reply& reply, size_t begin) const {
-  const std::string_view error = reply.Since(begin);
-  const bool demoted = error.starts_with("-READONLY");
-  const bool gone = reads_group() && (error.starts_with("-NOGROUP") ||
-                                      error.starts_with("-WRONGTYPE"));
-  if (!has_waited() || !(demoted || gone)) return;
+  if (!has_waited() || !reply.Since(begin).starts_with("-READONLY")) return;
   reply.Truncate(begin);
-  if (demoted) return reply.Error(kDemotedError);
-  if (!std::ranges::all_of(AwaitedKeys(),
-                           std::bind_front(&BlockingCommand::HasType, this)))
-    return reply.Error("UNBLOCKED the stream key no longer exists");
-  reply.Error(
-      "NOGROUP the consumer group this client was blocked on no longer exists");
+  reply.Error(kDemotedError);
 }
 
 ValueType BlockingCommand::type() const {

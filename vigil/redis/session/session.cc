@@ -10,7 +10,6 @@
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/ack_batch.h"
 #include "vigil/redis/session/admission.h"
-#include "vigil/redis/session/blocking_command.h"
 
 namespace vigil::redis {
 namespace {
@@ -82,17 +81,20 @@ void Session::Run(absl::Time now) {
   while (RunNextCommand()) {
   }
   parser_.EndRun();
+  const bool leaves = input_ended_ || service_.draining();
+  if (leaves || closing_) RecallBlocked();
   if (wait_.check) wait_.check_at = wait_.check();
   if (output_.held() && (!awaiting_ack_ || ask_again_at_ <= now)) AwaitAck();
 
   // What is bounded in time is finished for a client that has only shut its side.
-  if ((input_ended_ || service_.draining()) && !awaiting_ack_ &&
-      wait_.kind != Wait::Kind::kWorker)
+  if (leaves && !awaiting_ack_ && wait_.kind != Wait::Kind::kWorker)
     closing_ = true;
   if (input_.bytes().size() + parser_.memory_bytes() +
           state_.queue.memory_bytes() >
-      options_->input_bytes_max)
+      options_->input_bytes_max) {
+    if (!closed_) service_.statistics().Add(Counter::kInputLimitDisconnections);
     Disconnect("its input is over the limit (client-query-buffer-limit)");
+  }
   const auto& soft_limit = state_.has_subscriber_limits()
                                ? options_->subscriber_output_soft_limit
                                : options_->output_soft_limit;
@@ -130,6 +132,7 @@ void Session::TakeChanges() {
 }
 
 bool Session::RunNextCommand() {
+  service_.ready_clients().Serve();
   TakeChanges();
   if (output_.size() > output_bytes_max()) OutputOverflowed();
   if (closed_ || closing_ || awaiting_ack_ || wait_.kind != Wait::Kind::kNone ||
@@ -176,14 +179,15 @@ void Session::Dispatch(Arguments arguments) {
   const std::string refusal = CommandRefusal(*this, *command, arguments);
   if (!refusal.empty()) return Reject(command, refusal);
   if (Paused(*command)) return;
+  if (state_.tracking) FlushPushed();  // what its own pipeline has invalidated
   reply_begin_ = output_.tail().size();
   if (state_.in_multi && !command->has(kNotQueued)) {
     state_.queue.Add(*command, arguments);
     NewReply().Status("QUEUED");
   } else {
     if (command->has(kBlocking) && command->is_data())
-      blocking_ = std::make_unique<BlockingCommand>(*service_.node(), *command,
-                                                    arguments, state_.database);
+      blocking_ = std::make_unique<BlockingCommand>(
+          service_, *mailbox_, *command, arguments, state_.database);
     Execute(*command, arguments);
     // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
     if (command->has(kPubSub) && command->has(kSubscribed))
@@ -249,12 +253,16 @@ void Session::ExecuteRun() {
   const RunMode mode = run_mode();
   // After an eviction, which the next command would need, too.
   bool is_repeated = false;
+  // Blocked clients come before the present command, which has not run.
+  bool yields = false;
   const std::optional<RunResult> result =
       RunNow(context, run_.plan(), mode, [&] {
         if (is_repeated) reply.Truncate(reply_begin_);
-        do {
+        while (!yields) {
           Call(context, run_.command(), run_.arguments(), reply).Run();
-        } while (!is_repeated && GoesOn(context, mode, reply));
+          if (is_repeated || !GoesOn(context, mode, reply)) break;
+          yields = service_.ready_clients().any();
+        }
         is_repeated = true;
       });
   const RedisCommand& command = run_.command();
@@ -262,7 +270,9 @@ void Session::ExecuteRun() {
   const bool failed = !result || !result->error.empty();
   if (failed) reply.Truncate(reply_begin_);
   // The keys of the other commands were locked, too, so they could not be evicted for it.
-  if (result && failed && !result->outcome_unknown && !run_.is_single()) {
+  if (yields ||
+      (result && failed && !result->outcome_unknown && !run_.is_single())) {
+    service_.ready_clients().Serve();
     run_.Begin(command, arguments, state_.database, service_);
     return ExecuteRun();
   }
@@ -429,28 +439,50 @@ bool Session::Blocks(size_t begin) {
   }
   reply.Truncate(begin);
   unacknowledged_.reset();
-  Defer(blocking_->Wait(*mailbox_, now_), &Reply::NullArray);
+  Defer(blocking_->Wait(NewProxy(), now_), &Reply::NullArray);
   return true;
 }
 
 void Session::RetryBlocked() {
+  service_.ready_clients().Serve();
   if (blocking_->unblock) return Unblock(*blocking_->unblock);
   const RedisCommand& command = blocking_->command();
   const absl::Time pause_end =
       service_.clients().PausedUntil(command.has(kWrite));
   wait_.check_at = pause_end > now_ ? pause_end : absl::InfiniteFuture();
   TakeChanges();
-  // Nothing is popped for a client that is leaving.
-  if (pause_end > now_ || awaiting_ack_ || closed_ || closing_ ||
-      input_ended_ || service_.draining() ||
+  const bool has_news = blocking_->has_news();
+  if (has_news && RecallBlocked()) return;
+  if (!has_news || pause_end > now_ || !MayRunBlocked() ||
       !blocking_->TakeTurn(options_->forward_writes))
-    return;
+    return blocking_->Delegate(NewProxy());
   Resume([&](Reply& reply) {
     const Arguments arguments = blocking_->arguments();
     stopwatch_.Lap();
     const std::string error = RightsRefusal(*this, command, arguments);
     error.empty() ? Execute(command, arguments) : reply.Error(error);
   });
+}
+
+// Keeps other threads from running the blocked command. True: one has, and this was its reply.
+bool Session::RecallBlocked() {
+  if (!blocking_ || wait_.kind != Wait::Kind::kDeferred) return false;
+  std::optional<BlockingCommand::Served> served = blocking_->Recall();
+  if (!served) return false;
+  Resume([&](Reply& reply) { FinishJob(served->job, served->result, reply); });
+  return true;
+}
+
+// Nothing is popped for a client that is leaving.
+bool Session::MayRunBlocked() const {
+  return !output_.held() && !closed_ && !closing_ && !input_ended_ &&
+         !service_.draining();
+}
+
+std::optional<BlockingCommand::Proxy> Session::NewProxy() {
+  if (!MayRunBlocked()) return std::nullopt;
+  return BlockingCommand::Proxy{std::move(*NewJob({}, false)), run_mode(),
+                                state_.login};
 }
 
 void Session::EndReply(size_t begin) {
@@ -533,6 +565,7 @@ void Session::Offload(Reply& reply, std::function<WriteReply()> work) {
 }
 
 void Session::Unblock(bool with_error) {
+  if (RecallBlocked()) return;
   if (blocking_) blocking_->unblock = with_error;
   if (!wait_.on_timeout) return;
   if (!with_error) return Resume(WriteReply(std::move(wait_.on_timeout)));
@@ -571,13 +604,21 @@ void Session::PublishInfo() {
   info_.paused = wait_.kind == Wait::Kind::kPause;
   info_.monitor = state_.monitor;
   info_.no_evict = state_.no_evict;
+  info_.no_touch = state_.no_touch;
+  info_.watched = state_.queue.watched().size();
   mailbox_->SetInfo(info_);
 }
 
 Context Session::NewContext() {
   const bool tracked = state_.tracking && state_.tracking->tracks_reads();
-  return {service_, nullptr, state_.database, tracked ? mailbox_->id() : 0,
-          user().allows_everything() ? nullptr : state_.login.user};
+  const bool no_loop = state_.tracking && state_.tracking->no_loop;
+  return {service_,
+          nullptr,
+          state_.database,
+          tracked ? mailbox_->id() : 0,
+          user().allows_everything() ? nullptr : state_.login.user,
+          no_loop ? mailbox_->id() : 0,
+          state_.no_touch};
 }
 
 RunMode Session::run_mode() const {

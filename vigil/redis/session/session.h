@@ -29,13 +29,12 @@
 #include "vigil/redis/pubsub/mailbox.h"
 #include "vigil/redis/resp/reply.h"
 #include "vigil/redis/resp/request_parser.h"
+#include "vigil/redis/session/blocking_command.h"
 #include "vigil/redis/session/input_buffer.h"
 #include "vigil/redis/session/output_buffer.h"
 #include "vigil/redis/session/run.h"
 
 namespace vigil::redis {
-
-class BlockingCommand;
 
 // Writes one reply, on the session's thread.
 using WriteReply = std::function<void(Reply&)>;
@@ -53,6 +52,7 @@ struct SessionState {
   Replies replies = Replies::kOn;
   bool monitor = false;
   bool no_evict = false;
+  bool no_touch = false;
   bool rdb_only = false;  // by REPLCONF: of SYNC it wants only the file
   std::optional<TrackingMode> tracking;
 
@@ -181,6 +181,9 @@ class Session {
   void TellMonitors(std::string_view lines);
   bool Blocks(size_t begin);
   void RetryBlocked();
+  bool RecallBlocked();
+  bool MayRunBlocked() const;
+  std::optional<BlockingCommand::Proxy> NewProxy();
   void EndReply(size_t begin);
   std::function<void(WriteReply)> Suspend(Wait wait);
   void Resume(const WriteReply& write);

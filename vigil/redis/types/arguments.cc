@@ -9,6 +9,14 @@
 
 namespace vigil::redis {
 
+const TimeUnit* UnitNamed(std::string_view word) {
+  if (Is(word, "ex")) return &kSeconds;
+  if (Is(word, "px")) return &kMilliseconds;
+  if (Is(word, "exat")) return &kUnixSeconds;
+  if (Is(word, "pxat")) return &kUnixMilliseconds;
+  return nullptr;
+}
+
 std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
                                       int64_t min) {
   const std::optional<int64_t> number = call.Integer(i);

@@ -16,6 +16,10 @@
 
 namespace vigil::redis {
 
+inline constexpr std::string_view kNotNegatableError =
+    "ERR value is out of range, value must between -9223372036854775807 and "
+    "9223372036854775807";
+
 // Replies with the number that a handle has returned, or its error. True: it is above 0.
 template <typename T>
 bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
@@ -28,6 +32,11 @@ bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
   }
   call.reply.Integer(count);
   return count > 0;
+}
+
+void ReplyOptionalBulks(Reply& reply, const auto& values) {
+  reply.Array(values.size());
+  for (const auto& value : values) value ? reply.Bulk(*value) : reply.Null();
 }
 
 // Runs `store`, which replaces `key` and returns its new size. Replies and notifies.
@@ -50,6 +59,9 @@ inline constexpr TimeUnit kSeconds{1000, true};
 inline constexpr TimeUnit kMilliseconds{1, true};
 inline constexpr TimeUnit kUnixSeconds{1000, false};
 inline constexpr TimeUnit kUnixMilliseconds{1, false};
+
+// Of the option EX, PX, EXAT or PXAT; null for any other word.
+const TimeUnit* UnitNamed(std::string_view word);
 
 // Argument `i`, which must be at least `min`, as a time.
 std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,

@@ -54,20 +54,16 @@ std::optional<bool> ParseCountsBits(Call& call, size_t i) {
   return Refuse(call, kSyntaxError);
 }
 
-// Here and in BITPOS, Redis looks at the key before it parses the range.
 void BitCount(Call& call) {
-  const auto key = call.Inspect(call[1]);
-  if (!key) return call.reply.Integer(0);
-  if (!CheckString(call, key)) return;
   if (call.size() == 3 || call.size() > 5)
     return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end = -1;
   if (call.size() > 2 &&
       (!(start = call.Integer(2)) || !(end = call.Integer(3))))
     return;
-  if (*start < 0 && *end < 0 && *start > *end) return call.reply.Integer(0);
   const auto bits = ParseCountsBits(call, 4);
-  if (!bits) return;
+  if (!bits || !CheckString(call, call.Inspect(call[1]))) return;
+  if (*start < 0 && *end < 0 && *start > *end) return call.reply.Integer(0);
   const auto bitmap = call.data().Bitmap({call[1], call.database()});
   ReplyCount(call, bitmap.Count({*start, end, *bits}));
 }
@@ -78,14 +74,14 @@ void BitPos(Call& call) {
   if (*number != 0 && *number != 1)
     return call.reply.Error("ERR The bit argument must be 1 or 0.");
   const bool wanted = *number == 1;
-  const auto key = call.Inspect(call[1]);
-  if (!key) return call.reply.Integer(wanted ? -1 : 0);
-  if (!CheckString(call, key)) return;
   if (call.size() > 6) return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end;
   if (call.size() > 3 && !(start = call.Integer(3))) return;
   const auto bits = ParseCountsBits(call, 5);
   if (!bits || (call.size() > 4 && !(end = call.Integer(4)))) return;
+  const auto key = call.Inspect(call[1]);
+  if (!key) return call.reply.Integer(wanted ? -1 : 0);
+  if (!CheckString(call, key)) return;
   const auto found = call.data()
                          .Bitmap({call[1], call.database()})
                          .Find(wanted, {*start, end, *bits});

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "engine/base/decimal.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
@@ -40,11 +39,8 @@ std::optional<double> GeoParseUnit(Call& call, size_t i) {
 
 void GeoReplyPoint(Call& call, const GeoPoint& point) {
   call.reply.Array(2);
-  for (const double degrees : {point.longitude, point.latitude}) {
-    const std::string text = FormatDecimal(degrees);
-    call.reply.protocol() == 2 ? call.reply.Bulk(text)
-                               : call.reply.Raw(Concat({",", text, "\r\n"}));
-  }
+  call.reply.Double(point.longitude);
+  call.reply.Double(point.latitude);
 }
 
 void GeoReplyDistance(Call& call, double distance) {

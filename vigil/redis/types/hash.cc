@@ -75,10 +75,7 @@ void HGet(Call& call) {
 
 void HMGet(Call& call) {
   const auto values = HashOf(call).GetMany(call.arguments.subspan(2));
-  if (!call.Check(values)) return;
-  call.reply.Array(values->size());
-  for (const auto& value : *values)
-    value ? call.reply.Bulk(*value) : call.reply.Null();
+  if (call.Check(values)) ReplyOptionalBulks(call.reply, *values);
 }
 
 void HExists(Call& call) { ReplyCount(call, HashOf(call).Contains(call[2])); }

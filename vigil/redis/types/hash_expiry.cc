@@ -1,9 +1,11 @@
-// The expiry of a hash's fields: the commands of Redis 7.4, with the errors of Redis 8.8.
-// A wrong type comes before any other error.
+// The commands of hashes that take FIELDS: those of Redis 7.4 for the expiry of fields, and HSETEX,
+// HGETEX and HGETDEL. The errors are those of Redis 8.8. A wrong type comes first, except in HSETEX.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "vigil/redis/resp/text.h"
@@ -14,12 +16,13 @@
 namespace vigil::redis {
 namespace {
 
-std::optional<absl::Time> ParseFieldExpiry(Call& call, TimeUnit unit) {
+std::optional<absl::Time> ParseFieldExpiry(Call& call, size_t i,
+                                           TimeUnit unit) {
   constexpr int64_t kLatestMs =
       (int64_t{1} << 46) - 1;  // Redis has 46 bits for it
-  if (ParseInteger(call[2]).value_or(0) < 0)
+  if (ParseInteger(call[i]).value_or(0) < 0)
     return Refuse(call, "ERR invalid expire time, must be >= 0");
-  const std::optional<absl::Time> at = ParseExpiry(call, 2, unit, 0);
+  const std::optional<absl::Time> at = ParseExpiry(call, i, unit, 0);
   if (at > absl::FromUnixMillis(kLatestMs))
     return Refuse(
         call, "ERR invalid expire time in '" + call.command.name + "' command");
@@ -86,23 +89,29 @@ std::optional<Arguments> ParseFieldList(Call& call, const HashHandle<>& hash) {
   return call.arguments.subspan(4);
 }
 
-void ReplyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
-                        std::string_view event, int unchanged) {
-  call.reply.Array(results.size());
-  for (const FieldExpiry each : results)
-    call.reply.Integer(
-        each == FieldExpiry::kUnchanged ? unchanged : static_cast<int>(each));
+// `event` is that of kSet.
+void NotifyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
+                         std::string_view event) {
   if (std::ranges::count(results, FieldExpiry::kSet) > 0)
     call.Notify(EventClass::kHash, event, call[1]);
   if (std::ranges::count(results, FieldExpiry::kDeleted) > 0)
     NotifyRemoval(call, EventClass::kHash, "hdel", call[1]);
 }
 
+void ReplyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
+                        std::string_view event, int unchanged) {
+  call.reply.Array(results.size());
+  for (const FieldExpiry each : results)
+    call.reply.Integer(
+        each == FieldExpiry::kUnchanged ? unchanged : static_cast<int>(each));
+  NotifyFieldExpiries(call, results, event);
+}
+
 template <TimeUnit unit>
 void HExpire(Call& call) {
   const auto hash = call.data().Hash(call.Key(1));
   if (!call.Check(hash.Size())) return;
-  const auto at = ParseFieldExpiry(call, unit);
+  const auto at = ParseFieldExpiry(call, 2, unit);
   if (!at) return;
   const auto parsed = ParseFieldsToExpire(call);
   if (!parsed) return;
@@ -140,6 +149,121 @@ void HTtl(Call& call) {
   }
 }
 
+// The arguments of HSETEX and HGETEX.
+struct FieldsWithExpiry {
+  Arguments words;               // the fields; in HSETEX, each with its value
+  std::optional<absl::Time> at;  // infinite: PERSIST
+  bool keep_ttl = false;
+  When when = When::kAlways;
+};
+
+// "FIELDS count ..." at argument `i`, which becomes the last of them.
+bool ParseCountedFields(Call& call, size_t& i, size_t width, Arguments& words) {
+  if (!words.empty())
+    return Reject(call, "ERR FIELDS keyword specified multiple times");
+  if (++i == call.size()) return Reject(call, "ERR wrong number of arguments");
+  const auto count = static_cast<size_t>(ParseInteger(call[i]).value_or(0));
+  if (count == 0 || count > INT32_MAX)
+    return Reject(call, "ERR invalid number of fields");
+  if (i + count * width >= call.size())
+    return Reject(call, "ERR wrong number of arguments");
+  words = call.arguments.subspan(i + 1, count * width);
+  i += words.size();
+  return true;
+}
+
+std::optional<FieldsWithExpiry> ParseFieldsWithExpiry(Call& call, bool is_set) {
+  FieldsWithExpiry parsed;
+  for (size_t i = 2; i < call.size(); ++i) {
+    const std::string_view word = call[i];
+    const TimeUnit* const unit = UnitNamed(word);
+    if (Is(word, "fields")) {
+      if (!ParseCountedFields(call, i, is_set ? 2 : 1, parsed.words))
+        return std::nullopt;
+    } else if (is_set && (Is(word, "fnx") || Is(word, "fxx"))) {
+      if (parsed.when != When::kAlways)
+        return Refuse(call,
+                      "ERR Only one of FXX or FNX arguments can be specified");
+      parsed.when = Is(word, "fnx") ? When::kIfAbsent : When::kIfPresent;
+    } else if (!unit && !Is(word, is_set ? "keepttl" : "persist")) {
+      return Refuse(call, Concat({"ERR unknown argument: ", word}));
+    } else if (parsed.at || parsed.keep_ttl) {
+      return Refuse(call, Concat({"ERR Only one of EX, PX, EXAT, PXAT or ",
+                                  is_set ? "KEEPTTL" : "PERSIST",
+                                  " arguments can be specified"}));
+    } else if (unit) {
+      if (++i == call.size()) return Refuse(call, "ERR missing expire time");
+      parsed.at = ParseFieldExpiry(call, i, *unit);
+      if (!parsed.at) return std::nullopt;
+    } else if (is_set) {
+      parsed.keep_ttl = true;
+    } else {
+      parsed.at = absl::InfiniteFuture();
+    }
+  }
+  if (parsed.words.empty()) return Refuse(call, "ERR missing FIELDS argument");
+  return parsed;
+}
+
+void HSetEx(Call& call) {
+  const auto parsed = ParseFieldsWithExpiry(call, /*is_set=*/true);
+  if (!parsed) return;
+  const auto hash = call.data().Hash(call.Key(1));
+  std::vector<std::string_view> fields;
+  std::vector<std::pair<std::string_view, std::string_view>> entries;
+  for (size_t i = 0; i < parsed->words.size(); i += 2) {
+    fields.push_back(parsed->words[i]);
+    entries.emplace_back(parsed->words[i], parsed->words[i + 1]);
+    if (parsed->when == When::kAlways) continue;
+    const auto exists = hash.Contains(fields.back());
+    if (!call.Check(exists)) return;
+    if (*exists != (parsed->when == When::kIfPresent))
+      return call.reply.Integer(0);
+  }
+  if (!call.Check(hash.SetMany(entries, {.keep_ttl = parsed->keep_ttl})))
+    return;
+  call.Notify(EventClass::kHash, "hset", call[1]);
+  call.reply.Integer(1);
+  if (!parsed->at) return;
+  const auto results = hash.ExpireAt(fields, *parsed->at);
+  // The fields must not stay without their expiry.
+  if (!results.ok()) return call.Abort(ErrorOf(results.status()));
+  NotifyFieldExpiries(call, results->value, "hexpire");
+}
+
+void HGetEx(Call& call) {
+  const auto hash = call.data().Hash(call.Key(1));
+  if (!call.Check(hash.Size())) return;
+  const auto parsed = ParseFieldsWithExpiry(call, /*is_set=*/false);
+  if (!parsed) return;
+  auto values = hash.GetMany(parsed->words);
+  if (!call.Check(values)) return;
+  if (parsed->at) {
+    const auto results = hash.ExpireAt(parsed->words, *parsed->at);
+    if (!call.Check(results)) return;
+    // A field that is named twice may be gone the second time.
+    for (size_t i = 0; i < values->size(); ++i) {
+      if (results->value[i] == FieldExpiry::kNoSuchField) (*values)[i].reset();
+    }
+    NotifyFieldExpiries(
+        call, results->value,
+        parsed->at == absl::InfiniteFuture() ? "hpersist" : "hexpire");
+  }
+  ReplyOptionalBulks(call.reply, *values);
+}
+
+void HGetDel(Call& call) {
+  const auto hash = call.data().Hash(call.Key(1));
+  const auto fields = ParseFieldList(call, hash);
+  if (!fields) return;
+  const auto values = hash.PopMany(*fields);
+  if (!call.Check(values)) return;
+  ReplyOptionalBulks(call.reply, values->value);
+  if (std::ranges::any_of(values->value,
+                          [](const auto& value) { return value.has_value(); }))
+    NotifyRemoval(call, EventClass::kHash, "hdel", call[1]);
+}
+
 }  // namespace
 
 void AddHashExpiryCommands(CommandTable& table) {
@@ -150,12 +274,15 @@ void AddHashExpiryCommands(CommandTable& table) {
           {"hexpire", -6, kWrite | kFast, HExpire<kSeconds>, kKey},
           {"hexpireat", -6, kWrite | kFast, HExpire<kUnixSeconds>, kKey},
           {"hexpiretime", -5, kReadOnly | kFast, HTtl<kUnixSeconds>, kKey},
+          {"hgetdel", -5, kWrite | kFast, HGetDel, kKey},
+          {"hgetex", -5, kWrite | kFast, HGetEx, kKey},
           {"hpersist", -5, kWrite | kFast, HPersist, kKey},
           {"hpexpire", -6, kWrite | kFast, HExpire<kMilliseconds>, kKey},
           {"hpexpireat", -6, kWrite | kFast, HExpire<kUnixMilliseconds>, kKey},
           {"hpexpiretime", -5, kReadOnly | kFast, HTtl<kUnixMilliseconds>,
            kKey},
           {"hpttl", -5, kReadOnly | kFast, HTtl<kMilliseconds>, kKey},
+          {"hsetex", -6, kWrite | kDenyOom | kFast, HSetEx, kKey},
           {"httl", -5, kReadOnly | kFast, HTtl<kSeconds>, kKey},
       });
 }

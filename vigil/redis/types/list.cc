@@ -72,6 +72,7 @@ void LPos(Call& call) {
     if (Is(call[i], "rank")) {
       const auto rank = call.Integer(i + 1);
       if (!rank) return;
+      if (*rank == INT64_MIN) return call.reply.Error(kNotNegatableError);
       if (*rank == 0)
         return call.reply.Error(
             "ERR RANK can't be zero: use 1 to start from the first match, 2 "
@@ -253,14 +254,13 @@ void AddListCommands(CommandTable& table) {
   constexpr KeyRange kKey{1, 1, 1};
   constexpr KeyRange kTwoKeys{1, 2, 1};
   constexpr uint32_t kGrows = kWrite | kDenyOom;
-  constexpr uint32_t kWaits = kBlocking | kNoScript;
   table.Add("list",
             {
-                {"blmove", 6, kGrows | kWaits, LMove, kTwoKeys},
+                {"blmove", 6, kGrows | kBlocking, LMove, kTwoKeys},
                 {"blmpop", -5, kWrite | kBlocking, LMPop, KeySpec::Counted(2)},
-                {"blpop", -3, kWrite | kWaits, BLPop<kLeft>, {1, -2, 1}},
-                {"brpop", -3, kWrite | kWaits, BLPop<kRight>, {1, -2, 1}},
-                {"brpoplpush", 4, kGrows | kWaits, RPopLPush, kTwoKeys},
+                {"blpop", -3, kWrite | kBlocking, BLPop<kLeft>, {1, -2, 1}},
+                {"brpop", -3, kWrite | kBlocking, BLPop<kRight>, {1, -2, 1}},
+                {"brpoplpush", 4, kGrows | kBlocking, RPopLPush, kTwoKeys},
                 {"lindex", 3, kReadOnly, LIndex, kKey},
                 {"linsert", 5, kGrows, LInsert, kKey},
                 {"llen", 2, kReadOnly | kFast, LLen, kKey},

@@ -10,14 +10,12 @@
 namespace vigil::redis {
 namespace {
 
-// As strtoul, by which Redis reads it, this takes a sign and the empty string.
 std::optional<uint64_t> ParseScanCursor(std::string_view text) {
-  const bool has_sign = text.size() > 1 && (text[0] == '+' || text[0] == '-');
+  const bool has_sign = text.starts_with('+');
   const char* const end = text.data() + text.size();
   uint64_t cursor = 0;
   const auto read = std::from_chars(text.data() + has_sign, end, cursor);
-  if (read.ec == std::errc::result_out_of_range || read.ptr != end)
-    return std::nullopt;
+  if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
   return cursor;
 }
 
@@ -37,7 +35,9 @@ std::optional<ScanArguments> ParseScan(Call& call,
   }
   while (++i < call.size()) {
     const bool has_value = i + 1 < call.size();
-    if (Is(call[i], "novalues") && collection == ValueType::kHash) {
+    if (Is(call[i], "novalues")) {
+      if (collection != ValueType::kHash)
+        return Refuse(call, "ERR NOVALUES option can only be used in HSCAN");
       scan.no_values = true;
     } else if (has_value && Is(call[i], "match")) {
       scan.pattern = call[++i];
@@ -81,10 +81,7 @@ std::optional<SampleOptions> ParseSample(Call& call, std::string_view with) {
   if (call.size() == 2) return SampleOptions{};
   const std::optional<int64_t> count = call.Integer(2);
   if (!count) return std::nullopt;
-  if (*count == INT64_MIN)
-    return Refuse(call,
-                  "ERR value is out of range, value must between "
-                  "-9223372036854775807 and 9223372036854775807");
+  if (*count == INT64_MIN) return Refuse(call, kNotNegatableError);
   if (call.size() > 4 || (call.size() == 4 && !Is(call[3], with)))
     return Refuse(call, kSyntaxError);
   if (call.size() == 4 && std::abs(*count) > INT64_MAX / 2)

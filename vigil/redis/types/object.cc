@@ -1,8 +1,9 @@
-// OBJECT. Vigil has none of Redis' encodings, so ENCODING tells the one that Redis 7.0
+// OBJECT. Vigil has none of Redis' encodings, so ENCODING tells the one that Redis 7.4
 // would choose if it were given the present content.
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/dispatch/service.h"
@@ -22,6 +23,14 @@ bool IsCompact(const auto& collection, size_t size_max, const auto& fits) {
   return all.ok() && std::ranges::all_of(*all, fits);
 }
 
+bool HasExpiringField(const HashHandle<>& hash) {
+  const auto times =
+      hash.ExpiresAt(hash.Fields().value_or(std::vector<std::string>()));
+  return times.ok() && std::ranges::any_of(*times, [](const auto& at) {
+           return at != absl::InfiniteFuture();
+         });
+}
+
 std::string_view EncodingOf(Call& call, const KeyName& key,
                             const ValueView& value) {
   const RedisServerOptions::Encodings limits =
@@ -36,15 +45,22 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
   const auto integer = [](std::string_view text) {
     return ParseInteger(text).has_value();
   };
+  const auto short_text = [&](std::string_view text) {
+    return text.size() <= limits.set_listpack_bytes_max;
+  };
+  constexpr size_t kListPackBytesMax = 8 << 10;  // Redis' default
   Transaction& data = call.data();
   switch (value.type) {
     case ValueType::kHash:
-      return IsCompact(data.Hash(key), limits.hash_size_max, short_field)
-                 ? "listpack"
-                 : "hashtable";
+      if (!IsCompact(data.Hash(key), limits.hash_size_max, short_field))
+        return "hashtable";
+      return HasExpiringField(data.Hash(key)) ? "listpackex" : "listpack";
     case ValueType::kSet:
-      return IsCompact(data.UnorderedSet(key), limits.set_size_max, integer)
-                 ? "intset"
+      if (IsCompact(data.UnorderedSet(key), limits.set_size_max, integer))
+        return "intset";
+      return IsCompact(data.UnorderedSet(key), limits.set_listpack_size_max,
+                       short_text)
+                 ? "listpack"
                  : "hashtable";
     case ValueType::kSortedSet:
       return IsCompact(data.SortedSet(key), limits.sorted_set_size_max,
@@ -52,7 +68,10 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
                  ? "listpack"
                  : "skiplist";
     case ValueType::kList:
-      return "quicklist";
+      return data.Inspect(key.name, {key.database})->memory_bytes <=
+                     kListPackBytesMax
+                 ? "listpack"
+                 : "quicklist";
     case ValueType::kStream:
       return "stream";
     case ValueType::kString:

@@ -113,9 +113,18 @@ void ZMScore(Call& call) {
 
 template <ScoreEnd from>
 void ZRank(Call& call) {
-  const auto rank = ZSet(call).Rank(call[2], from);
+  if (call.size() > 4)
+    return call.reply.Error(WrongArityError(call.command.name));
+  const bool with_score = call.size() == 4;
+  if (with_score && !Is(call[3], "withscore"))
+    return call.reply.Error(kSyntaxError);
+  const auto set = ZSet(call);
+  const auto rank = set.Rank(call[2], from);
   if (!call.Check(rank)) return;
-  *rank ? call.reply.Integer(static_cast<int64_t>(**rank)) : call.reply.Null();
+  if (!*rank) return with_score ? call.reply.NullArray() : call.reply.Null();
+  if (with_score) call.reply.Array(2);
+  call.reply.Integer(static_cast<int64_t>(**rank));
+  if (with_score) ZReplyScore(call, set.Score(call[2]).value_or(std::nullopt));
 }
 
 void ZRandMember(Call& call) {
@@ -343,7 +352,7 @@ void AddSortedSetCommands(CommandTable& table) {
   constexpr KeySpec kCounted = KeySpec::Counted(1);
   constexpr KeySpec kStored = KeySpec::StoreCounted();
   constexpr uint32_t kGrows = kWrite | kDenyOom;
-  constexpr uint32_t kWaits = kWrite | kBlocking | kNoScript | kFast;
+  constexpr uint32_t kWaits = kWrite | kBlocking | kFast;
   table.Add(
       "sortedset",
       {
@@ -369,7 +378,7 @@ void AddSortedSetCommands(CommandTable& table) {
           {"zrangebylex", -4, kReadOnly, ZRangeBy<kLex, kMin>, kKey},
           {"zrangebyscore", -4, kReadOnly, ZRangeBy<kScore, kMin>, kKey},
           {"zrangestore", -5, kGrows, ZRange, {1, 2, 1}},
-          {"zrank", 3, kReadOnly | kFast, ZRank<kMin>, kKey},
+          {"zrank", -3, kReadOnly | kFast, ZRank<kMin>, kKey},
           {"zrem", -3, kWrite | kFast, ZRem, kKey},
           {"zremrangebylex", 4, kWrite, ZRemRange<kLex>, kKey},
           {"zremrangebyrank", 4, kWrite, ZRemRange<kRank>, kKey},
@@ -377,7 +386,7 @@ void AddSortedSetCommands(CommandTable& table) {
           {"zrevrange", -4, kReadOnly, ZRangeBy<kRank, kMax>, kKey},
           {"zrevrangebylex", -4, kReadOnly, ZRangeBy<kLex, kMax>, kKey},
           {"zrevrangebyscore", -4, kReadOnly, ZRangeBy<kScore, kMax>, kKey},
-          {"zrevrank", 3, kReadOnly | kFast, ZRank<kMax>, kKey},
+          {"zrevrank", -3, kReadOnly | kFast, ZRank<kMax>, kKey},
           {"zscan", -3, kReadOnly, ZScan, kKey},
           {"zscore", 3, kReadOnly | kFast, ZScore, kKey},
           {"zunion", -3, kReadOnly, kUnion, kCounted},

@@ -34,7 +34,7 @@ std::string StringPart(Call& call, uint64_t offset, uint64_t length) {
       .value_or("");
 }
 
-// The options of SET and GETEX.
+// The options of SET, MSETEX and GETEX.
 struct StringOptions {
   When when = When::kAlways;
   bool get = false;
@@ -42,21 +42,18 @@ struct StringOptions {
   bool persist = false;
   const TimeUnit* unit = nullptr;
   absl::Time expires_at = absl::InfiniteFuture();
-  size_t time_at = 0;  // the argument, if there is a unit
+  size_t time_at = 0;   // the argument, if there is a unit
+  size_t equal_at = 0;  // the argument of IFEQ, if any
 };
 
-const TimeUnit* UnitNamed(std::string_view word) {
-  if (Is(word, "ex")) return &kSeconds;
-  if (Is(word, "px")) return &kMilliseconds;
-  if (Is(word, "exat")) return &kUnixSeconds;
-  if (Is(word, "pxat")) return &kUnixMilliseconds;
-  return nullptr;
-}
+enum class OptionsOf { kSet, kMSetEx, kGetEx };
 
-// An option may be repeated, but not contradicted.
-std::optional<StringOptions> ParseStringOptions(Call& call, bool is_set) {
+// From argument `i` on. An option may be repeated, but not contradicted.
+std::optional<StringOptions> ParseStringOptions(Call& call, size_t i,
+                                                OptionsOf command) {
+  const bool is_set = command != OptionsOf::kGetEx;
   StringOptions o;
-  for (size_t i = is_set ? 3 : 2; i < call.size(); ++i) {
+  for (; i < call.size(); ++i) {
     const std::string_view word = call[i];
     const TimeUnit* const unit = UnitNamed(word);
     if (unit && (!o.unit || o.unit == unit) && !o.keep_ttl && !o.persist &&
@@ -67,8 +64,11 @@ std::optional<StringOptions> ParseStringOptions(Call& call, bool is_set) {
       o.when = When::kIfAbsent;
     } else if (is_set && Is(word, "xx") && o.when != When::kIfAbsent) {
       o.when = When::kIfPresent;
-    } else if (is_set && Is(word, "get")) {
+    } else if (command == OptionsOf::kSet && Is(word, "get")) {
       o.get = true;
+    } else if (command == OptionsOf::kSet && Is(word, "ifeq") &&
+               i + 1 < call.size()) {
+      o.equal_at = ++i;
     } else if (is_set && Is(word, "keepttl") && !o.unit) {
       o.keep_ttl = true;
     } else if (!is_set && Is(word, "persist") && !o.unit) {
@@ -76,6 +76,8 @@ std::optional<StringOptions> ParseStringOptions(Call& call, bool is_set) {
     } else {
       return Refuse(call, kSyntaxError);
     }
+    if (o.equal_at != 0 && o.when != When::kAlways)
+      return Refuse(call, kSyntaxError);
   }
   return o;
 }
@@ -94,8 +96,15 @@ std::optional<bool> Store(Call& call, std::string_view key,
                           std::string_view value, StringOptions options) {
   if (!ResolveExpiry(call, options)) return std::nullopt;
   std::optional<ValueView> former;
-  if (options.get) former = call.Get(key);
-  if (!CheckString(call, former)) return std::nullopt;
+  if (options.get || options.equal_at != 0) {
+    former = call.Get(key);
+    if (!CheckString(call, former)) return std::nullopt;
+    if (options.equal_at != 0 &&
+        (!former || former->data != call[options.equal_at])) {
+      if (options.get) ReplyValue(call.reply, former);
+      return false;
+    }
+  }
   const auto set = call.data().Set(key, value,
                                    {.expires_at = options.expires_at,
                                     .keep_ttl = options.keep_ttl,
@@ -110,7 +119,7 @@ std::optional<bool> Store(Call& call, std::string_view key,
 }
 
 void Set(Call& call) {
-  const auto options = ParseStringOptions(call, true);
+  const auto options = ParseStringOptions(call, 3, OptionsOf::kSet);
   if (!options) return;
   const auto applied = Store(call, call[1], call[2], *options);
   if (applied && !options->get) *applied ? call.reply.Ok() : call.reply.Null();
@@ -143,7 +152,7 @@ void GetDel(Call& call) {
 }
 
 void GetEx(Call& call) {
-  auto options = ParseStringOptions(call, false);
+  auto options = ParseStringOptions(call, 2, OptionsOf::kGetEx);
   if (!options) return;
   const auto key = call.Inspect(call[1]);
   if (!key || (!options->unit && !options->persist)) return Get(call);
@@ -162,20 +171,49 @@ void MGet(Call& call) {
     ReplyValue(call.reply, call.Get(key));
 }
 
-template <bool if_absent>
+// Sets all keys of `pairs`, or none if one fails `options.when`. False: the latter.
+bool StoreAll(Call& call, Arguments pairs, const StringOptions& options) {
+  for (size_t i = 0; options.when != When::kAlways && i < pairs.size();
+       i += 2) {
+    if (call.Inspect(pairs[i]).has_value() !=
+        (options.when == When::kIfPresent))
+      return false;
+  }
+  for (size_t i = 0; i < pairs.size(); i += 2) {
+    const auto set = call.data().Set(pairs[i], pairs[i + 1],
+                                     {.expires_at = options.expires_at,
+                                      .keep_ttl = options.keep_ttl,
+                                      .database = call.database()});
+    if (!set.ok()) {
+      call.Abort(ErrorOf(set.status()));
+      return false;
+    }
+    // In Redis' order, which is not that of SET.
+    if (options.unit) call.Notify(EventClass::kGeneric, "expire", pairs[i]);
+    call.Notify(EventClass::kString, "set", pairs[i]);
+  }
+  return true;
+}
+
+template <When when>
 void MSet(Call& call) {
   if (call.size() % 2 == 0)
     return call.reply.Error(WrongArityError(call.command.name));
-  for (size_t i = 1; if_absent && i < call.size(); i += 2) {
-    if (call.Inspect(call[i])) return call.reply.Integer(0);
-  }
-  for (size_t i = 1; i < call.size(); i += 2) {
-    const auto set =
-        call.data().Set(call[i], call[i + 1], {.database = call.database()});
-    if (!call.Check(set)) return call.Abort(ErrorOf(set.status()));
-    call.Notify(EventClass::kString, "set", call[i]);
-  }
-  if_absent ? call.reply.Integer(1) : call.reply.Ok();
+  const bool stored = StoreAll(call, call.arguments.subspan(1), {when});
+  stored&& when == When::kAlways ? call.reply.Ok() : call.reply.Integer(stored);
+}
+
+void MSetEx(Call& call) {
+  const int64_t count = ParseInteger(call[1]).value_or(0);
+  if (count < 1 || count > INT32_MAX)
+    return call.reply.Error("ERR invalid numkeys value");
+  const size_t end = 2 + 2 * static_cast<size_t>(count);
+  if (end > call.size())
+    return call.reply.Error("ERR wrong number of key-value pairs");
+  auto options = ParseStringOptions(call, end, OptionsOf::kMSetEx);
+  if (options && ResolveExpiry(call, *options))
+    call.reply.Integer(
+        StoreAll(call, call.arguments.subspan(2, end - 2), *options));
 }
 
 void Add(Call& call, int64_t delta) {
@@ -274,8 +312,9 @@ void AddStringCommands(CommandTable& table) {
           {"incrbyfloat", 3, kGrows | kFast, IncrByFloat, kKey},
           {"lcs", -3, kReadOnly, Lcs, {1, 2, 1}},
           {"mget", -2, kReadOnly | kFast, MGet, {1, -1, 1}},
-          {"mset", -3, kGrows, MSet<false>, {1, -1, 2}},
-          {"msetnx", -3, kGrows, MSet<true>, {1, -1, 2}},
+          {"mset", -3, kGrows, MSet<When::kAlways>, {1, -1, 2}},
+          {"msetex", -4, kGrows, MSetEx, KeySpec::CountedPairs()},
+          {"msetnx", -3, kGrows, MSet<When::kIfAbsent>, {1, -1, 2}},
           {"psetex", 4, kGrows, SetEx<kMilliseconds>, kKey},
           {"set", -3, kGrows, Set, kKey},
           {"setex", 4, kGrows, SetEx<kSeconds>, kKey},

@@ -38,7 +38,37 @@ bool MayGuardTheGroup(const Config& config, const std::string& password,
   return as_replica && !is_local;  // the master judges its own password
 }
 
+// Not any user with +psync: that of a backup tool may only read.
+bool MayBeTheServersUser(const Config& config, const acl::User& user) {
+  return user.on() && (MayAdminister(user, "acl|setuser") ||
+                       (user.name() == config.Text("masteruser") &&
+                        MayAdminister(user, "psync")));
+}
+
 }  // namespace
+
+bool AwaitsPassword(const Config& config) {
+  return config.GroupPassword(/*as_replica=*/false).empty() &&
+         !WhyLocked(config, /*as_replica=*/false).empty() &&
+         std::ranges::any_of(config.users, [&](const auto& each) {
+           return !each.second->hashes().empty() &&
+                  MayBeTheServersUser(config, *each.second);
+         });
+}
+
+Config WithLogin(Config config, const ServerCredentials& login) {
+  const auto user =
+      config.users.find(login.user.empty() ? acl::kDefaultUser : login.user);
+  if (login.password.empty() || !AwaitsPassword(config) ||
+      user == config.users.end() ||
+      !user->second->HasPassword(login.password) ||
+      !MayBeTheServersUser(config, *user->second))
+    return config;
+  // Any text is a value of these.
+  config.Set(*FindDirective("masteruser"), {login.user}).IgnoreError();
+  config.Set(*FindDirective("masterauth"), {login.password}).IgnoreError();
+  return config;
+}
 
 std::string WhyLocked(const Config& config, bool as_replica) {
   if (!config.Text("group-secret").empty()) return "";

@@ -19,6 +19,11 @@ inline constexpr char kPublicSecret[] = "redis-without-password";
 
 // Empty: it is not locked. Else the reason, for the operator.
 std::string WhyLocked(const Config& config, bool as_replica);
+// Whether it is locked only because it knows no more than the hash of a fitting password.
+bool AwaitsPassword(const Config& config);
+// For a `config` that AwaitsPassword: as if `login` were its masteruser and masterauth. Unchanged
+// unless that is the login of an administrator, or of the masteruser that `config` names.
+Config WithLogin(Config config, const ServerCredentials& login);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
 // Of a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);

@@ -32,6 +32,8 @@ absl::StatusOr<ServerInfo> ServerConnection::Info() {
   if (!text.ok()) return text.status();
   ServerInfo info(*text);
   if (!info.Text("address").empty()) return info;
+  if (info.Number("loading") != 0 && info.Text("role").empty())  // LoadingPort
+    return Error(absl::StatusCode::kUnavailable, "it is loading its data");
   return Error(absl::StatusCode::kFailedPrecondition,
                "this is no server of Vigil with a group");
 }

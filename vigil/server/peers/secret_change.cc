@@ -103,11 +103,13 @@ bool SecretChange::LetsIn(const MemberStatus& voter,
   });
 }
 
-absl::Status SecretChange::Start(Node& node) {
+absl::Status SecretChange::Start(Node& node, bool awaits_password) {
   const NodeStatus status = node.status();
   const MutexLock lock(mutex_);
   const bool gets_first = GetsFirstPassword();
   if (!gets_first && !IsLocked(wanted_)) return absl::OkStatus();
+  if (awaits_password && WithoutPublic(shared_) == shared_)
+    return absl::OkStatus();
   for (const MemberStatus& voter : OtherVoters(status)) {
     if (Votes(status.kind) && LetsIn(voter, shared_, absl::Seconds(5)))
       return gets_first ? absl::OkStatus() : SplitBySecretError();

@@ -42,7 +42,8 @@ class SecretChange {
   SecurityOptions Load(const std::filesystem::path& file,
                        SecurityOptions wanted);
   // kFailedPrecondition: the node, just opened, is locked, and would split its running group.
-  absl::Status Start(Node& node);
+  // Not if it `awaits_password`, and the group has one.
+  absl::Status Start(Node& node, bool awaits_password = false);
   // kFailedPrecondition: so would `wanted`.
   absl::Status Set(Node& node, const SecurityOptions& wanted);
   // Drops the former secrets if it can; else says who needs them. May wait for others.

@@ -101,7 +101,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   state_.established |= now - keys_since_ >= kEstablishedAfter;
   if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
   if (const auto step = DecideAboutCopy(own, look, now)) return *step;
-  if (const auto step = DecideAboutRedis(own, look)) return *step;
+  if (const auto step = DecideAboutRedis(own, look, now)) return *step;
   if (state_.ordered && state_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
   state_.voted |= own.SharesVotes();
@@ -186,12 +186,19 @@ bool Placement::IsSuperseded(const ServerFacts& own, Look look) const {
 
 // nullopt: no real Redis is concerned.
 std::optional<Placement::Step> Placement::DecideAboutRedis(
-    const ServerFacts& own, Look look) {
+    const ServerFacts& own, Look look, MonoTime now) {
   // The data say whom they follow, so that no stale file undoes a promotion.
   state_.follows_redis = own.is_master() && !own.source.empty();
   if (state_.follows_redis && !state_.ordered) {
     state_.master = own.source;
-    return Step{};
+    // A vigil-server may have taken that Redis' place. If it is empty, this is the only copy.
+    if (!own.source_lost || now < look_at_source_at_) return Step{};
+    look_at_source_at_ = now + kGracePeriod;  // a dead host takes a while
+    const auto master = MasterBehind(look(own.source), look);
+    const bool joins = master && master->lineage != own.lineage &&
+                       !master->lineage.empty() &&
+                       (master->has_keys || !own.has_keys);
+    return joins ? Join(own.source) : Step{};
   }
   if (state_.follows_redis && state_.master.empty()) {
     state_.ordered = state_.follows_redis = false;
@@ -265,13 +272,12 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
   if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
   if (stays) return {Step::kTakeOver};
   if (own.HasVoter(own.name) && !detaches) return {};  // it is electing itself
-  // A takeover would depose a master that lives, which Redis leaves alone.
-  if (settings_.stores) {
-    state_.voted = false;
-    return {Step::kFork};
-  }
-  if (!own.has_master() && !strict_) return {Step::kTakeOver};
-  return Refuse("a replica needs a writable dir to leave its master");
+  // A takeover spares a second copy in memory. But it would depose a master that lives,
+  // which Redis leaves alone.
+  if (!settings_.stores && !own.has_master() && !strict_)
+    return {Step::kTakeOver};
+  state_.voted = false;
+  return {Step::kFork};
 }
 
 // It has nothing to lose, and its node joins whatever group its seed has.

@@ -20,6 +20,7 @@
 // But in strict mode a server that has keys answers a claim by refusing all writes.
 //
 // If replicaof names a real Redis, the server founds a group, whose master follows that Redis.
+// When a vigil-server answers at that address instead, it joins that one.
 //
 // Invariant: two servers never yield to each other. A server shows that it is pending() before
 // it looks at the other, and yields to none that is pending (as in Dekker's algorithm).
@@ -111,7 +112,8 @@ class Placement {
   Step Join(const std::string& master);
   Step Refuse(std::string why);
   void NoteMaster(const ServerFacts& own);
-  std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look);
+  std::optional<Step> DecideAboutRedis(const ServerFacts& own, Look look,
+                                       MonoTime now);
   std::optional<Step> DecideAboutCopy(const ServerFacts& own, Look look,
                                       MonoTime now);
   bool ObeysClaim(const ServerFacts& own, const std::string& by, Look look,
@@ -145,6 +147,7 @@ class Placement {
   MonoTime apart_since_;  // from a master that it should follow
   MonoTime had_master_at_;
   MonoTime look_for_original_at_{INT64_MIN};
+  MonoTime look_at_source_at_{INT64_MIN};
   std::optional<MonoTime>
       suspected_until_;  // by a claim that it cannot obey yet
 };

@@ -42,6 +42,9 @@ struct PlacementState {
     return undecided ? address : follows_redis ? "" : master;
   }
 
+  // Whether a new node gets its data from no other server.
+  bool founds() const { return seed().empty() && !follows_redis; }
+
   // Who may be master without an election: SentinelOptions::initial_master.
   std::string initial_master() const {
     return master.empty() || follows_redis ? address : master;

@@ -18,8 +18,8 @@ ServerFacts ServerFacts::Of(const NodeStatus& status,
           .master_address = status.role.master_address,
           .members = status.members,
           .members_version = status.members_version,
-          .source = followed,
           .has_keys = status.keys != 0,
+          .source = followed,
           .retired = status.retired,
           .strict = status.failover_mode == "strict"};
 }
@@ -58,6 +58,21 @@ int64_t ServerInfo::Number(const std::string& field) const {
   return ParseInteger(Text(field)).value_or(0);
 }
 
+std::vector<Endpoint> ServerInfo::Peers() const {
+  std::vector<Endpoint> peers;
+  if (const auto master =
+          Endpoint::Of(Text("master_host"), Text("master_port")))
+    peers.push_back(*master);
+  for (int i = 0;; ++i) {
+    // ip=...,port=...,state=...
+    const std::vector<std::string> words = absl::StrSplit(
+        Text("slave" + std::to_string(i)), absl::ByAnyChar("=,"));
+    if (words.size() < 4) return peers;
+    if (const auto replica = Endpoint::Of(words[1], words[3]))
+      peers.push_back(*replica);
+  }
+}
+
 ServerFacts ServerInfo::Facts() const {
   ServerFacts facts{
       .name = Text("node_id"),
@@ -77,6 +92,7 @@ ServerFacts ServerInfo::Facts() const {
     facts.master_address = at->ToString();
   }
   for (const auto& [field, text] : fields_) {
+    facts.has_keys |= field.starts_with("db") && text.starts_with("keys=");
     // name=...,address=...,kind=...
     const std::vector<std::string> words =
         absl::StrSplit(text, absl::ByAnyChar("=,"));

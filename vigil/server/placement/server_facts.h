@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "vigil/redis/config/endpoint.h"
 #include "vigil/status.h"
 
 namespace vigil::redis {
@@ -23,11 +24,12 @@ struct ServerFacts {
   uint64_t members_version = 0;
   bool pending = false;   // it is about to follow another server
   bool is_redis = false;  // a real one; only its address is known
+  bool has_keys = false;
   // Known only of this server: the real Redis that its group follows, and more.
   std::string source = {};
-  bool has_keys = false;
-  bool retired = false;  // see NodeStatus
-  bool strict = false;   // the mode of its group
+  bool source_lost = false;  // its link to that Redis is down
+  bool retired = false;      // see NodeStatus
+  bool strict = false;       // the mode of its group
   // Known only of the others.
   bool established = false;  // see PlacementState
   absl::Duration uptime = {};
@@ -53,6 +55,11 @@ class ServerInfo {
   int64_t Number(const std::string& field) const;    // 0: likewise
 
   bool is_master() const { return Text("role") == "master"; }
+  bool is_redis() const {
+    return !Text("redis_version").empty() && Text("vigil_version").empty();
+  }
+  // Its master and its replicas.
+  std::vector<Endpoint> Peers() const;
   ServerFacts Facts() const;
 
  private:

@@ -33,7 +33,7 @@ absl::StatusOr<int> PortSwitch::Listen() {
   if (epoll_.get() >= 0) return epoll_.get();
   const auto opened = PortSockets::Open(options_);
   if (!opened.ok()) return opened.status();
-  redis_sockets_ = *opened;
+  in_use_ = redis_sockets_ = *opened;
   epoll_ = Descriptor(epoll_create1(EPOLL_CLOEXEC));
   timer_ = Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC));
   int ends[2];
@@ -53,6 +53,23 @@ absl::StatusOr<int> PortSwitch::Listen() {
   all.push_back(
       {std::move(relay), port_, options_.tls_port == port_, /*relay=*/true});
   return epoll_.get();
+}
+
+absl::StatusOr<std::shared_ptr<const PortSockets>>
+PortSwitch::DuplicateSockets() {
+  if (absl::Status s = Listen().status(); !s.ok()) return s;
+  const auto duplicate = [](const Descriptor& socket) {
+    return Descriptor(fcntl(socket.get(), F_DUPFD_CLOEXEC, 0));
+  };
+  const auto sockets = std::make_shared<PortSockets>();
+  for (const Descriptor& each : listeners_)
+    sockets->all.push_back(
+        {duplicate(each), port_, options_.tls_port == port_});
+  if (const auto others = in_use_.lock()) {
+    for (const auto& [socket, port, tls, relay] : others->all)
+      sockets->all.push_back({duplicate(socket), port, tls, relay});
+  }
+  return sockets;
 }
 
 std::vector<int> PortSwitch::Accept() {

@@ -38,6 +38,10 @@ class PortSwitch final : public SharedPort {
     return std::move(redis_sockets_);
   }
 
+  // Listens, and returns duplicates of all sockets, for a Redis port that accepts by itself
+  // because no node does yet. It takes other servers for Redis clients, too.
+  absl::StatusOr<std::shared_ptr<const PortSockets>> DuplicateSockets();
+
   enum class Hosts { kNone, kLocal, kAll };
   // Whose new connections may reach the node.
   void Admit(Hosts hosts) { admitted_ = hosts; }
@@ -60,6 +64,8 @@ class PortSwitch final : public SharedPort {
   const int port_;
   std::vector<Descriptor> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
+  std::weak_ptr<const PortSockets>
+      in_use_;  // the same, also when they are taken
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1};
   std::list<Undecided> undecided_;  // the oldest first
   std::atomic<Hosts> admitted_ = Hosts::kNone;

@@ -35,7 +35,6 @@ void NotifySystemd(std::string_view state) {
 
 // For each line, as in Redis, so that logrotate needs no signal.
 Descriptor OpenLog(const std::string& path) {
-  if (path.empty()) return Descriptor(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
   return Descriptor(
       open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
 }
@@ -127,10 +126,16 @@ void Process::Log(LogSeverity severity, std::string_view text) const {
                    absl::FormatTime(" %d %b %Y %H:%M:%E3S ", absl::Now(),
                                     absl::LocalTimeZone()),
                    std::string{".*#"[index]}, " ", std::string(text), "\n");
-  [[maybe_unused]] const ssize_t nobody_to_tell =
-      write(OpenLog(logfile_).get(), line.data(), line.size());
+  // Also if the process has no descriptor for the file, which the line may be about.
+  const Descriptor file = logfile_.empty() ? Descriptor(-1) : OpenLog(logfile_);
+  [[maybe_unused]] const ssize_t nobody_to_tell = write(
+      file.get() < 0 ? STDOUT_FILENO : file.get(), line.data(), line.size());
   constexpr int kPriorities[] = {LOG_DEBUG, LOG_NOTICE, LOG_WARNING};
   if (syslog_) syslog(kPriorities[index], "%s", std::string(text).c_str());
+}
+
+void Process::SetLevel(const Config& config) const {
+  level_ = SeverityOf(config.Text("loglevel"));
 }
 
 void Process::WarnOnce(const std::string& what, const absl::Status& status,

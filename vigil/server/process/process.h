@@ -30,6 +30,8 @@ class Process {
   ~Process();
 
   void Log(LogSeverity severity, std::string_view text) const;
+  // Obeys `loglevel`.
+  void SetLevel(const Config& config) const;
   // Log, for the options of a node, a port or a follower.
   auto logger() const { return std::bind_front(&Process::Log, this); }
   void Notice(std::string_view text) const { Log(LogSeverity::kNotice, text); }
@@ -53,7 +55,7 @@ class Process {
 
   const std::string logfile_;
   const std::string pidfile_;
-  const LogSeverity level_;
+  mutable std::atomic<LogSeverity> level_;
   const bool syslog_;
   const char role_;
   std::stop_source stop_;

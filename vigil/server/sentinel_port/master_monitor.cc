@@ -16,6 +16,8 @@ namespace {
 // A round follows each change at once, and further ones ever more slowly.
 constexpr absl::Duration kRoundPauseMin = absl::Milliseconds(20);
 constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
+// A Redis that is failed over goes on taking writes, which are lost.
+constexpr absl::Duration kSurveyPause = absl::Milliseconds(100);
 
 }  // namespace
 
@@ -90,6 +92,8 @@ absl::Status MasterMonitor::Failover() {
   const MasterView seen = Snapshot();
   const std::shared_ptr<Witness> witness = link_.witness();
   const std::shared_ptr<Client> client = link_.client();
+  if (seen.watches_redis())
+    return absl::UnavailableError(seen.WhyNoSuccessor());
   if (!witness || !client)
     return absl::UnavailableError("no server has answered");
   if (seen.master() && Answers(*seen.master(), seen.config()))
@@ -135,6 +139,7 @@ void MasterMonitor::Run() {
       Link(Snapshot());
     }
     Round();
+    if (Snapshot().watches_redis()) pause = kSurveyPause;
     if (const auto witness = link_.witness();
         witness && pause == kRoundPauseMax)
       WarnOnce("No server answers", witness->health());
@@ -147,8 +152,10 @@ void MasterMonitor::Run() {
 void MasterMonitor::Round() {
   WithView([](MasterView& view) { view.Tick(SteadyNow()); });
   const MasterView seen = Snapshot();
+  if (seen.watches_redis()) return SurveyRedis(seen.config());
   if (!seen.master() || seen.config().auth_pass != own_.password)
     Identify(seen.last_master(), seen);
+  if (Snapshot().watches_redis()) return;
   Link(Snapshot());
   for (const auto& [name, server] : seen.servers()) {
     if (server.down) own_.connections.erase(server.address.ToString());
@@ -168,11 +175,33 @@ void MasterMonitor::Round() {
     Identify(missing[own_.turn++ % missing.size()], seen);
 }
 
+void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
+  const RedisSurvey survey = own_.surveyor.Survey(
+      config.servers,
+      {config.auth_user, config.auth_pass, owner_.addresses.tls()});
+  WithView([&](MasterView& view) { view.OnSurvey(survey, SteadyNow()); });
+  if (Snapshot().watches_redis()) return;
+  own_.surveyor = {};
+  news_.Notify();
+}
+
 // Asks a Redis port for its node's address, and how to get in there.
 void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   const MonitorConfig& config = seen.config();
   auto connection = ConnectTo(server, config);
   const auto info = connection.ok() ? connection->Info() : connection.status();
+  const bool master_is_redis =
+      info.ok()
+          ? info->Text("redis_source") == seen.last_master().ToString()
+          : server == seen.last_master() && connection.ok() &&
+                absl::IsFailedPrecondition(info.status()) &&
+                ServerInfo(connection->Call({"INFO"}).value_or("")).is_redis();
+  if (master_is_redis && own_.group.empty()) {
+    owner_.process.Warn(
+        "The master " + seen.last_master().ToString() +
+        " is a Redis. Only Redis' own sentinels can replace it");
+    return WithView([](MasterView& view) { view.OnRedisFound(); });
+  }
   // The error of a dead host varies.
   WarnOnce("Cannot watch " + server.ToString(),
            absl::IsUnavailable(info.status()) && seen.master()

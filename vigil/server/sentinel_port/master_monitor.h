@@ -24,6 +24,7 @@
 #include "vigil/server/process/process.h"
 #include "vigil/server/sentinel_port/group_link.h"
 #include "vigil/server/sentinel_port/master_view.h"
+#include "vigil/server/sentinel_port/redis_surveyor.h"
 
 namespace vigil::redis {
 
@@ -57,6 +58,7 @@ class MasterMonitor {
   void OnReport(const WitnessReport& report);
   void Run();
   void Round();
+  void SurveyRedis(const MonitorConfig& config);
   absl::StatusOr<ServerConnection> ConnectTo(const Endpoint& server,
                                              const MonitorConfig& config) const;
   bool Answers(const Endpoint& server, const MonitorConfig& config) const;
@@ -88,6 +90,7 @@ class MasterMonitor {
     std::map<std::string, ServerConnection> connections;  // by address
     std::map<std::string, std::string> passed_on;  // to each run of a node
     std::map<std::string, absl::Status> errors;    // the last of each kind
+    RedisSurveyor surveyor;
   } own_;
   GroupLink link_;  // its callbacks use the above
   Thread thread_;

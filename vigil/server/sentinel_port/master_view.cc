@@ -87,11 +87,17 @@ void MasterView::OnFound(const std::string& node, const Endpoint& address,
 
 void MasterView::OnTopology(const Topology& topology) {
   for (const TopologyNode& node : topology.nodes) {
+    if (!node.reachable.ok()) continue;
     // The label of a node that has moved may be older than its address.
     const Endpoint published = RedisAddressOf(node);
-    if (node.reachable.ok() &&
-        published.port != RedisAddressOf({.address = node.address}).port)
+    const auto by = node.labels.find(kAnnouncedByLabel);
+    if ((by != node.labels.end() && by->second == node.address) ||
+        published.port != RedisAddressOf({.address = node.address}).port) {
       spellings_[node.address] = published;
+      labelled_.insert(node.address);
+    } else if (labelled_.erase(node.address) != 0) {
+      spellings_.erase(node.address);
+    }
   }
 }
 
@@ -153,15 +159,17 @@ void MasterView::UpdateServers() {
 }
 
 void MasterView::ListServers() {
-  std::vector<Endpoint> known = {master_.address};
-  const auto add = [&](const Endpoint& server) {
-    if (known.size() < kKnownServersMax && !std::ranges::count(known, server))
-      known.push_back(server);
-  };
+  const std::vector<Endpoint> former =
+      std::exchange(config_.servers, {master_.address});
   for (const WitnessReport::Node& node : report_.nodes)
-    add(servers_.at(node.name).address);
-  std::ranges::for_each(config_.servers, add);
-  config_.servers = std::move(known);
+    Remember(servers_.at(node.name).address);
+  for (const Endpoint& server : former) Remember(server);
+}
+
+void MasterView::Remember(const Endpoint& server) {
+  std::vector<Endpoint>& known = config_.servers;
+  if (known.size() < kKnownServersMax && !std::ranges::count(known, server))
+    known.push_back(server);
 }
 
 void MasterView::JudgeMaster() {
@@ -191,15 +199,99 @@ void MasterView::SetObjectivelyDown(bool odown) {
 
 void MasterView::Confirm(const std::string& name) {
   const Endpoint& to = servers_.at(name).address;
-  const Endpoint& from = master_.address;
   if (master_.epoch != 0 && master_.epoch != report_.epoch)
     events_.push_back({"+new-epoch", absl::StrCat(report_.epoch)});
-  if (to != from) {
-    events_.push_back({"+switch-master",
-                       absl::StrCat(config_.name, " ", from.host, " ",
-                                    from.port, " ", to.host, " ", to.port)});
-  }
+  AnnounceSwitch(to);
   master_ = {name, to, report_.epoch, /*confirmed=*/true};
+}
+
+void MasterView::AnnounceSwitch(const Endpoint& to) {
+  const Endpoint& from = master_.address;
+  if (to == from) return;
+  events_.push_back(
+      {"+switch-master", absl::StrCat(config_.name, " ", from.host, " ",
+                                      from.port, " ", to.host, " ", to.port)});
+}
+
+void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
+  master_.name = master_.address.ToString();
+  servers_[master_.name].address = master_.address;
+  bool has_resigned = NoteAnswers(survey, now);
+  // The answers may be older than the promotion.
+  for (const std::string& hello : survey.hellos) {
+    if (ObeyHello(hello, now)) has_resigned = false;
+  }
+  // The hello may have been missed. But a replica that is promoted beside a master
+  // that goes on is only somebody's copy.
+  std::vector<Endpoint> promoted;
+  for (const RedisInstance* replica : Replicas()) {
+    if (replica->info.is_master() && replica->address != master_.deposed)
+      promoted.push_back(replica->address);
+  }
+  if (promoted.size() == 1 && (has_resigned || servers_.at(master_.name).down))
+    Adopt(promoted.front(), now);
+
+  const RedisInstance& master = servers_.at(master_.name);
+  master_.confirmed = !master.down;
+  if (master.info.Text("address").empty() ||
+      !master.info.Text("redis_source").empty())
+    return;
+  // The others may still have groups of their own, which the witness must not take for this one.
+  config_.servers = {master_.address};
+  master_ = {.name = "", .address = config_.servers.front()};
+  servers_.clear();
+  watches_redis_ = false;
+}
+
+// Returns whether the master has become a replica, or has restarted.
+bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
+  bool has_resigned = false;
+  for (const auto& [address, info] : survey.answers) {
+    const std::string name = address.ToString();
+    RedisInstance& server = servers_[name];
+    server.address = address;
+    if (name == master_.name) {
+      has_resigned =
+          !info.is_master() ||
+          (!server.run_id.empty() && server.run_id != info.Text("run_id"));
+      for (const Endpoint& peer : info.Peers()) Remember(peer);
+    } else if (!server.answered) {
+      events_.push_back({"+slave", DescribeServer(name)});
+    }
+    SetDown(server, false, DescribeServer(name));
+    server.run_id = info.Text("run_id");
+    server.answered = now;
+    server.info = info;
+  }
+  for (auto& [name, server] : servers_) {
+    if (server.answered < now - config_.down_after)
+      SetDown(server, true, DescribeServer(name));
+  }
+  return has_resigned;
+}
+
+// "ip,port,id,epoch,name,master's ip,port,epoch". Returns whether it names a new master.
+bool MasterView::ObeyHello(const std::string& hello, absl::Time now) {
+  const std::vector<std::string> words = absl::StrSplit(hello, ',');
+  if (words.size() != 8 || words[4] != config_.name) return false;
+  const std::optional<Endpoint> named = Endpoint::Of(words[5], words[6]);
+  const int64_t epoch = ParseInteger(words[7]).value_or(0);
+  if (!named || std::cmp_less_equal(epoch, master_.epoch)) return false;
+  master_.epoch = static_cast<uint64_t>(epoch);
+  if (*named == master_.address) return false;
+  Adopt(*named, now);
+  return true;
+}
+
+void MasterView::Adopt(const Endpoint& promoted, absl::Time now) {
+  AnnounceSwitch(promoted);
+  master_.deposed = std::exchange(master_.address, promoted);
+  master_.name = promoted.ToString();
+  RedisInstance& master = servers_[master_.name];
+  master.address = promoted;
+  master.down = false;
+  master.answered = now;
+  ListServers();
 }
 
 void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
@@ -247,7 +339,7 @@ void MasterView::OnServerEvent(const Event& event) {
 
 void MasterView::Tick(absl::Time now) {
   // To a new witness, all servers are down until they have answered.
-  if (now - reset_at_ > absl::Milliseconds(500)) {
+  if (!watches_redis_ && now - reset_at_ > absl::Milliseconds(500)) {
     UpdateServers();
     JudgeMaster();
     ListServers();
@@ -343,6 +435,8 @@ std::vector<Endpoint> MasterView::MissingServers() const {
 }
 
 std::string MasterView::WhyNoSuccessor() const {
+  if (watches_redis_)
+    return "The master is a Redis, which only Redis' own sentinels can replace";
   int survivors = 0;
   bool has_successor = false;
   for (const RedisInstance* replica : Replicas()) {

@@ -4,6 +4,10 @@
 // down. So is a new master that has always been alone, for its first seconds: it may be a member
 // that has lost its disk, and is about to be claimed.
 //
+// While a deployment is being replaced, the master may be a real Redis, which has no witness. The
+// view then reports what surveys find, and follows the failovers of Redis' sentinels, until the
+// master is a vigil-server.
+//
 // Pure. Thread-compatible.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_VIEW_H_
 #define VIGIL_SERVER_SENTINEL_PORT_MASTER_VIEW_H_
@@ -13,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -45,6 +50,12 @@ struct RedisInstance {
   ServerInfo info = {};
 };
 
+// What the Redis ports of the known servers have said since the last survey.
+struct RedisSurvey {
+  std::vector<std::pair<Endpoint, ServerInfo>> answers = {};
+  std::vector<std::string> hellos = {};  // of Redis' sentinels
+};
+
 class MasterView {
  public:
   explicit MasterView(MonitorConfig config);
@@ -62,6 +73,10 @@ class MasterView {
   // A server has heard from this other sentinel at `heard`.
   void OnSentinel(const std::string& id, const Endpoint& address,
                   absl::Time heard);
+  // last_master() is a real Redis. REQUIRES: no witness has reported.
+  void OnRedisFound() { watches_redis_ = true; }
+  // REQUIRES: watches_redis().
+  void OnSurvey(const RedisSurvey& survey, absl::Time now);
   void OnServerEvent(const Event& event);
   void Tick(absl::Time now);
   // Forgets the sentinels, and the servers that are down. A new witness will report.
@@ -91,6 +106,7 @@ class MasterView {
     return servers_;
   }
   int voters() const;
+  bool watches_redis() const { return watches_redis_; }
   // Of all sentinels that are up, the one with this id has the lowest.
   bool IsLeader(const std::string& id) const;
 
@@ -109,6 +125,11 @@ class MasterView {
   void ListServers();
   void JudgeMaster();
   void Confirm(const std::string& name);
+  void AnnounceSwitch(const Endpoint& to);
+  void Remember(const Endpoint& server);
+  bool NoteAnswers(const RedisSurvey& survey, absl::Time now);
+  bool ObeyHello(const std::string& hello, absl::Time now);
+  void Adopt(const Endpoint& promoted, absl::Time now);
   void SetObjectivelyDown(bool odown);
   void SetDown(RedisInstance& instance, bool down,
                const std::string& description);
@@ -122,6 +143,7 @@ class MasterView {
   WitnessReport report_;
   absl::Time reset_at_ = absl::InfinitePast();
   std::map<std::string, Endpoint> spellings_;  // by the address of the node
+  std::set<std::string> labelled_;  // those whose spelling is from a label
   std::set<std::string>
       mapped_;  // those of them that lead to the node by another way
   std::map<std::string, RedisInstance> servers_;    // by the name of the node
@@ -134,7 +156,9 @@ class MasterView {
     bool confirmed = false;
     bool odown = false;
     bool given_up = false;  // by the servers
+    Endpoint deposed = {};  // by Redis' sentinels; it may not know yet
   } master_;
+  bool watches_redis_ = false;  // servers are then named by their addresses
   std::vector<PublishedEvent> events_;
 };
 

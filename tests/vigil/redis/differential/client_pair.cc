@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace {
@@ -36,8 +38,14 @@ std::string ScanToEnd(SocketClient& client, Words scan) {
   do {
     const Words reply = ElementsOf(client.Call(scan));
     cursor = BulkOf(reply.at(0));
-    for (const std::string& element : ElementsOf(reply.at(1)))
-      elements.insert(BulkOf(element));
+    for (const std::string& element : ElementsOf(reply.at(1))) {
+      const std::string text = BulkOf(element);
+      // Of a large sorted set, Redis still scans the scores with 17 digits.
+      double score = 0;
+      const bool is_long = scan[0] == "zscan" && text.size() > 16 &&
+                           absl::SimpleAtod(text, &score);
+      elements.insert(is_long ? FormatDouble(score) : text);
+    }
   } while (cursor != "0");
   return EncodeCommand({elements.begin(), elements.end()});
 }

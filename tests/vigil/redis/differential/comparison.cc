@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <string_view>
 
 #include "absl/strings/numbers.h"
@@ -41,6 +42,34 @@ double NumberIn(const std::string& reply) {
              : std::nan("");
 }
 
+// Redis' algorithm (Grisu2) does not always find the fewest digits, or the nearest last one.
+bool IsSameLongDouble(const std::string& ours, const std::string& theirs) {
+  return ours[0] != ':' && theirs.size() > 19 &&
+         theirs.find('.') != std::string::npos &&
+         NumberIn(ours) == NumberIn(theirs);
+}
+
+// Fields of XINFO that are about commands of Redis 8. And the lag: where Redis does not know it,
+// a script's table lacks it.
+bool IsLeftOut(const std::string& field) {
+  static const Words kNames = ElementsOf(EncodeCommand(
+      {"idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked",
+       "iids-added", "iids-duplicates", "nacked-count", "lag"}));
+  return std::ranges::count(kNames, field) > 0;
+}
+
+// In the order of their names, because a script's table with other keys has another order.
+Words CommonFields(const Words& elements) {
+  std::map<std::string, std::string> fields;
+  for (size_t i = 0; i + 1 < elements.size(); i += 2)
+    fields[elements[i]] = elements[i + 1];
+  Words common;
+  for (const auto& [name, value] : fields) {
+    if (!IsLeftOut(name)) common.insert(common.end(), {name, value});
+  }
+  return common;
+}
+
 bool ScalarsAlike(Comparison::Rule rule, const std::string& ours,
                   const std::string& theirs) {
   const double a = NumberIn(ours), b = NumberIn(theirs);
@@ -50,7 +79,7 @@ bool ScalarsAlike(Comparison::Rule rule, const std::string& ours,
     return times && std::abs(a - b) < 60'000;
   if (rule == Comparison::kFloats)
     return ours[0] != ':' && (a == b || std::abs(a / b - 1) < 1e-9);
-  return rule == Comparison::kShape;
+  return rule == Comparison::kShape || IsSameLongDouble(ours, theirs);
 }
 
 bool AlikeAt(const Path& path, const Comparison& how, const std::string& ours,
@@ -65,7 +94,11 @@ bool AlikeAt(const Path& path, const Comparison& how, const std::string& ours,
     return true;
   if (!IsAggregate(ours)) return ScalarsAlike(how.rule, ours, theirs);
 
-  const Words a = ElementsOf(ours), b = ElementsOf(theirs);
+  Words a = ElementsOf(ours), b = ElementsOf(theirs);
+  if (std::ranges::any_of(b, IsLeftOut) || std::ranges::any_of(a, IsLeftOut)) {
+    a = CommonFields(a);
+    b = CommonFields(b);
+  }
   if (a.size() != b.size()) return false;
   const bool in_pairs = how.rule == Comparison::kPairs;
   if (in_pairs || how.rule == Comparison::kAnyOrder)

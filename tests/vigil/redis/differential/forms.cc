@@ -26,6 +26,8 @@ std::vector<Words> LinesOf(const std::string& group) {
   std::ifstream file(kFolder + group + ".txt");
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with('#')) continue;
+    if (line.starts_with(HasNewRedis() ? "old " : "new ")) continue;
+    if (line.starts_with("old ") || line.starts_with("new ")) line.erase(0, 4);
     const auto words = SplitWords(line);
     if (!words) RefuseLine(line);
     if (!words->empty()) lines.push_back(*words);
@@ -113,6 +115,12 @@ bool Forms::MayDamage(const Words& command) const {
   return std::ranges::none_of(intact, [&](const std::string& pattern) {
     return Fits(pattern, command);
   });
+}
+
+bool HasNewRedis() {
+  static const bool has =
+      std::system("command -v new-redis-server >/dev/null") == 0;
+  return has;
 }
 
 Words FormGroups() {

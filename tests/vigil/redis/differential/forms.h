@@ -28,6 +28,9 @@ struct Forms {
   bool needs_new_redis = false;
 };
 
+// Whether the peer is Redis 8, as new-redis-server in PATH. Otherwise it is redis-server, 7.0.
+bool HasNewRedis();
+
 // The names of all groups, sorted.
 Words FormGroups();
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tests/vigil/redis/test_client.h"
+#include "vigil/redis/rdb/libraries.h"
 
 namespace vigil::redis {
 namespace {
@@ -17,6 +18,16 @@ class ScriptCommands : public RedisTest {
  protected:
   std::string Eval(const std::string& script) {
     return client_.Call({"eval", script, "0"});
+  }
+  // A library with one function, both of this name.
+  static std::string LibraryOf(const std::string& name, const std::string& body,
+                               const std::string& flags = "") {
+    return "#!lua name=" + name + "\nredis.register_function{function_name='" +
+           name + "', flags={" + flags + "}, callback=function(_, a) " + body +
+           " end}";
+  }
+  std::string Load(const std::string& source) {
+    return client_.Call({"function", "load", "replace", source});
   }
 };
 
@@ -62,7 +73,7 @@ TEST_F(ScriptCommands, AScriptThatIsEndedLeavesNoWriteAndNoMessage) {
 TEST_F(ScriptCommands, AScriptThatIsEndedUndoesItsWholeExec) {
   client_("multi");
   client_("set a 1");
-  Eval("os.exit()");
+  Eval("io.exit()");
   client_("set b 1");
   EXPECT_THAT(client_("exec"), StartsWith("-"));
   EXPECT_EQ(client_("dbsize"), ":0\r\n");
@@ -95,6 +106,80 @@ TEST_F(ScriptCommands, KillEndsAndUndoesAScriptThatHasWritten) {
   EXPECT_EQ(other("script kill"), "+OK\r\n");
   EXPECT_THAT(reply.get(), StartsWith("-ERR Script killed by user"));
   EXPECT_EQ(other("exists k"), ":0\r\n");
+}
+
+TEST_F(ScriptCommands, AScriptThatCallsInfoWritesOnce) {
+  client_("set a 1");
+  client_("multi");
+  client_("incr n");
+  Eval("redis.call('incr', 'n') return redis.pcall('info')");
+  EXPECT_THAT(client_("exec"), testing::AllOf(HasSubstr("role:master"),
+                                              HasSubstr("db0:keys=1,")));
+  EXPECT_EQ(node_->Get("n")->data, "2");
+}
+
+TEST_F(ScriptCommands, FunctionsAreThoseOfTheStoreWhoeverChangesIt) {
+  Load(LibraryOf("f", "return 1"));
+  client_("multi");
+  Load(LibraryOf("f", "return 2"));
+  client_("fcall f 0");
+  Eval("io.open('x')");
+  EXPECT_THAT(client_("exec"), StartsWith("-"));
+  EXPECT_EQ(client_("fcall f 0"), ":1\r\n");
+
+  // As replication does it.
+  const std::string payload = rdb::LibrariesPayload(
+      {{"broken", "#!lua name=broken\n("}, {"f", LibraryOf("f", "return 3")}});
+  ASSERT_TRUE(node_
+                  ->Set(rdb::kLibrariesKey.name, payload,
+                        {.database = kProtectedDatabase})
+                  .ok());
+  EXPECT_EQ(client_("fcall f 0"), ":3\r\n");
+  EXPECT_EQ(client_("function delete broken"), "+OK\r\n");
+}
+
+TEST_F(ScriptCommands, AFunctionIsShownKilledUndoneAndCalledAgain) {
+  std::promise<void> running;
+  Configure([&](auto& o) {
+    o.script_time_limit = absl::ZeroDuration();
+    o.logger = [&](LogSeverity, std::string_view) { running.set_value(); };
+  });
+  Load(LibraryOf("f",
+                 "if a[1] then redis.call('set', 'k', 1) redis.log(2, 'x') "
+                 "while true do end end return redis.call('exists', 'k')"));
+  TestClient other(service_);
+  auto reply = std::async(std::launch::async,
+                          [this] { return client_("fcall f 0 spin"); });
+  running.get_future().wait();
+  EXPECT_THAT(other("function stats"),
+              HasSubstr(EncodeCommand({"fcall", "f", "0", "spin"})));
+  EXPECT_EQ(other("function kill"), "+OK\r\n");
+  EXPECT_THAT(reply.get(), StartsWith("-ERR Script killed by user"));
+  EXPECT_EQ(other("fcall f 0"), ":0\r\n");
+}
+
+TEST_F(ScriptCommands, ALibraryHasTheLimitsOfAScript) {
+  Configure([](auto& o) { o.script_bytes_max = 4 << 20; });
+  EXPECT_THAT(Load("#!lua name=l\nlocal text = ('x'):rep(1e5) for i = 1, 99 do "
+                   "redis.register_function{function_name = i, "
+                   "description = text, callback = function() end} end"),
+              HasSubstr("memory limit"));
+  Configure([](auto& o) { o.script_time_limit = absl::Milliseconds(20); });
+  EXPECT_THAT(Load("#!lua name=l\nwhile true do end"), HasSubstr("time limit"));
+  EXPECT_EQ(client_("function list"), "*0\r\n");
+}
+
+TEST_F(ScriptCommands, AStaleServerRunsOnlyWhatAllowsItAndShowsItNoData) {
+  const std::string body = "return redis.call(unpack(a))";
+  Load(LibraryOf("fresh", body, "'no-writes'"));
+  Load(LibraryOf("stale", body, "'no-writes', 'allow-stale'"));
+  Configure([](auto& o) { o.serve_stale_data = false; });
+  service_.SetStandby({.refusal = Reason::kNotMaster});
+  EXPECT_THAT(Eval("return 1"), StartsWith("-MASTERDOWN"));
+  EXPECT_EQ(Eval("#!lua flags=no-writes,allow-stale\nreturn 1"), ":1\r\n");
+  EXPECT_THAT(client_("fcall fresh 0 time"), StartsWith("-MASTERDOWN"));
+  EXPECT_THAT(client_("fcall stale 0 info"), HasSubstr("role:slave"));
+  EXPECT_THAT(client_("fcall_ro stale 0 get k"), HasSubstr("stale replica"));
 }
 
 }  // namespace

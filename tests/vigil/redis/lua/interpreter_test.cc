@@ -100,7 +100,7 @@ TEST_F(InterpreterTest, OrdinaryErrorsKeepTheWrites) {
   EXPECT_THAT(Run("return typo"), StartsWith("-ERR user_script:1: Script att"));
   EXPECT_THAT(Run("return +"), StartsWith("-ERR Error compiling script"));
   EXPECT_THAT(Run("error({})"), StartsWith("-ERR unknown error script: "));
-  EXPECT_EQ(Run("return pcall(function() return os end) or 1"), ":1\r\n");
+  EXPECT_EQ(Run("return pcall(function() return io end) or 1"), ":1\r\n");
 }
 
 TEST_F(InterpreterTest, EndlessLoopIsEndedWhereverItHides) {
@@ -325,20 +325,21 @@ TEST_F(InterpreterTest, BytecodeIsNotLoaded) {
 }
 
 TEST_F(InterpreterTest, NothingLeadsToTheSystem) {
-  ExpectEnded({"io.open('/etc/passwd')", "os.exit()", "dofile('/etc/passwd')",
+  ExpectEnded({"io.open('/etc/passwd')", "dofile('/etc/passwd')",
                "loadfile('/etc/passwd')", "require('os')", "print(1)",
                "package.loadlib('libc.so.6', 'abort')", "debug.sethook()",
-               "getfenv(0)", "newproxy(true)", "loadstring('return os')()",
-               "coroutine.wrap(function() return os end)()"},
+               "getfenv(0)", "newproxy(true)", "loadstring('return io')()",
+               "coroutine.wrap(function() return io end)()"},
               kAmple, "nonexistent global variable");
-  EXPECT_EQ(Run("local names = {} for name in pairs(_G) do "
-                "names[#names + 1] = name end "
-                "table.sort(names) return {ok = table.concat(names, ' ')}"),
-            "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage "
-            "coroutine "
-            "error gcinfo getmetatable ipairs load loadstring math next pairs "
-            "pcall rawequal rawget rawset redis select setmetatable string "
-            "struct table tonumber tostring type unpack xpcall\r\n");
+  EXPECT_EQ(
+      Run("local names = {} for name in pairs(_G) do "
+          "names[#names + 1] = name end "
+          "table.sort(names) return {ok = table.concat(names, ' ')}"),
+      "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage "
+      "coroutine "
+      "error gcinfo getmetatable ipairs load loadstring math next os pairs "
+      "pcall rawequal rawget rawset redis select setmetatable string "
+      "struct table tonumber tostring type unpack xpcall\r\n");
 }
 
 TEST_F(InterpreterTest, GlobalsAndLibrariesCannotBeChanged) {

@@ -9,6 +9,7 @@
 #include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/replica/commands.h"
+#include "vigil/redis/rdb/libraries.h"
 #include "vigil/vigil.h"
 
 namespace vigil::redis {
@@ -53,6 +54,26 @@ TEST_F(Aof, AKeyIsRestoredAlthoughItHasExpiredSince) {
                  StreamOf("persist k")),
             absl::OkStatus());
   EXPECT_EQ(Get("k") + Get("gone"), "vnone");
+}
+
+TEST_F(Aof, LibrariesAreReplayedAndReplaceThoseOfTheStore) {
+  const auto library = [](const std::string& name) {
+    return rdb::Libraries{{name, "#!lua name=" + name + "\n"}};
+  };
+  const auto load = [&](const std::string& name) {
+    return EncodeRequest({"function", "load", library(name)[name]});
+  };
+  const auto stored = [&] {
+    return Get(std::string(rdb::kLibrariesKey.name), kProtectedDatabase);
+  };
+  const std::string c = rdb::LibrariesPayload(library("c"));
+  ASSERT_EQ(Load(load("a") + StreamOf("function flush") + load("b") +
+                 EncodeRequest({"function", "restore", c}) +
+                 StreamOf("function delete b; flushall")),
+            absl::OkStatus());
+  EXPECT_EQ(stored(), c);
+  EXPECT_FALSE(Load(load("a") + "junk").ok());
+  EXPECT_EQ(stored(), "none");
 }
 
 TEST_F(Aof, ATornTailIsLeftOutWithItsTransaction) {

@@ -11,6 +11,7 @@ void OpenBase(lua_State* L);  // the globals; also defines `coroutine`
 void OpenTable(lua_State* L);
 void OpenMath(lua_State* L);
 void OpenBit(lua_State* L);
+void OpenOs(lua_State* L);  // only `clock`
 void OpenString(lua_State* L);
 void OpenCjson(lua_State* L);
 void OpenCmsgpack(lua_State* L);

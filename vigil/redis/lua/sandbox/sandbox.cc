@@ -42,6 +42,12 @@ void MakeReadOnly(lua_State* L, int facade) {
   lua_replace(L, contents);
 }
 
+void RefuseUnknownNames(lua_State* L) {
+  lua_newtable(L);
+  Define(L, "__index", RefuseUnknownGlobal);
+  lua_setmetatable(L, -2);
+}
+
 void OpenLibraries(lua_State* L,
                    const std::function<void(lua_State*)>& open_redis) {
   constexpr int kFacade = 1;
@@ -59,6 +65,7 @@ void OpenLibraries(lua_State* L,
   add("string", OpenString);
   add("math", OpenMath);
   add("bit", OpenBit);
+  add("os", OpenOs);
   add("cjson", OpenCjson);
   add("cmsgpack", OpenCmsgpack);
   add("struct", OpenStruct);
@@ -71,9 +78,7 @@ void OpenLibraries(lua_State* L,
   lua_setfield(L, -2, "__metatable");
   lua_settop(L, kGlobals);
 
-  lua_newtable(L);
-  Define(L, "__index", RefuseUnknownGlobal);
-  lua_setmetatable(L, kGlobals);
+  RefuseUnknownNames(L);
   lua_pushvalue(L, kGlobals);
   MakeReadOnly(L, kFacade);
   lua_pushvalue(L, -1);
@@ -146,6 +151,11 @@ bool Compile(lua_State* L, std::string_view source, const char* name) {
     return piece.data();
   };
   return lua_load(L, read, &input, name) == 0;
+}
+
+void MakeStrict(lua_State* L) {
+  RefuseUnknownNames(L);
+  MakeReadOnly(L, 0);
 }
 
 bool PushReadOnlyContents(lua_State* L, int index) {

@@ -21,8 +21,8 @@ namespace vigil::redis::lua {
 
 // What leads to the system, or to the insides of functions and the collector.
 inline constexpr const char* kWithheldGlobals[] = {
-    "debug",    "dofile", "getfenv", "io",    "loadfile", "module",
-    "newproxy", "os",     "package", "print", "require",  "setfenv"};
+    "debug",    "dofile",  "getfenv", "io",      "loadfile", "module",
+    "newproxy", "package", "print",   "require", "setfenv"};
 
 class Sandbox {
  public:
@@ -72,6 +72,9 @@ class Sandbox {
 // text: Lua does not verify bytecode, which can read and write any memory.
 bool Compile(lua_State* L, std::string_view source, const char* name);
 
+// Replaces the table on top of the stack by a read-only one in which, as in the
+// globals, an unknown name is an error.
+void MakeStrict(lua_State* L);
 // If the value at `index` is a read-only table, pushes the table behind it,
 // which no script may get hold of.
 bool PushReadOnlyContents(lua_State* L, int index);

@@ -1,10 +1,11 @@
-// The base library, `table`, `math` and `bit`.
+// The base library, `table`, `math`, `bit` and `os`.
 
 #include <algorithm>
 #include <climits>
 #include <cmath>
 #include <cstdint>
 #include <cstdlib>
+#include <ctime>
 #include <string_view>
 
 #include "vigil/redis/lua/sandbox/budget.h"
@@ -213,6 +214,14 @@ void OpenMath(lua_State* L) {
 void OpenBit(lua_State* L) {
   OpenOriginal(L, luaopen_bit);
   Wrap(L, "tohex", ToHex);
+}
+
+void OpenOs(lua_State* L) {
+  lua_newtable(L);
+  Define(L, "clock", [](lua_State* state) {
+    lua_pushnumber(state, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+    return 1;
+  });
 }
 
 }  // namespace vigil::redis::lua

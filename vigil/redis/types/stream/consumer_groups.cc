@@ -1,6 +1,7 @@
 // The commands that change consumer groups, apart from XREADGROUP.
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "vigil/redis/resp/text.h"
@@ -26,6 +27,12 @@ bool ParseXGroupOptions(Call& call, GroupSeekOptions& options,
     if (options.entries_read < -1)
       return Reject(call, "ERR value for ENTRIESREAD must be positive or -1");
     if (options.entries_read == -1) options.entries_read.reset();
+  }
+  if (options.entries_read) {
+    const auto info = call.data().Stream(call.Key(2)).Info();
+    if (info.ok() &&
+        std::cmp_greater(*options.entries_read, info->entries_added))
+      options.entries_read = info->entries_added;
   }
   return true;
 }
@@ -168,8 +175,9 @@ void XClaim(Call& call) {
   const NewConsumerNotifier notifier(call, *group);
   const auto claimed =
       group->Claim(call[3], absl::Milliseconds(*idle_ms), ids, options);
-  if (call.Check(claimed))
-    ReplyClaimed(call.reply, claimed->value, options.ids_only);
+  if (!call.Check(claimed)) return;
+  if (claimed->value.empty()) MarkConsumerSeen(*group, call[3]);
+  ReplyClaimed(call.reply, claimed->value, options.ids_only);
 }
 
 void XAutoClaim(Call& call) {
@@ -197,6 +205,7 @@ void XAutoClaim(Call& call) {
   const auto claimed =
       group->ClaimIdle(call[3], absl::Milliseconds(*idle_ms), options);
   if (!call.Check(claimed)) return;
+  if (claimed->value.entries.empty()) MarkConsumerSeen(*group, call[3]);
   call.reply.Array(3);
   call.reply.Bulk(claimed->value.cursor.ToString());
   ReplyClaimed(call.reply, claimed->value.entries, options.ids_only);

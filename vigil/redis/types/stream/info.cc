@@ -87,9 +87,12 @@ void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
     AddPendingEntries(out, group, info.pending, {.count = count});
     out.reply.Bulk("consumers");
     for (const ConsumerInfo& consumer : out.ArrayOf(group.Consumers())) {
-      out.reply.Map(4);
+      out.reply.Map(5);
       out.reply.Field("name", consumer.name);
       out.reply.Field("seen-time", absl::ToUnixMillis(consumer.seen_at));
+      out.reply.Field(
+          "active-time",
+          consumer.active_at ? absl::ToUnixMillis(*consumer.active_at) : -1);
       AddPendingEntries(out, group, consumer.pending,
                         {.count = count, .consumer = consumer.name});
     }
@@ -150,10 +153,13 @@ void XInfoConsumers(Call& call) {
   if (!group) return;
   XInfoReply out(call);
   for (const ConsumerInfo& consumer : out.ArrayOf(group->Consumers())) {
-    out.reply.Map(3);
+    out.reply.Map(4);
     out.reply.Field("name", consumer.name);
     out.reply.Field("pending", consumer.pending);
     out.reply.Field("idle", IdleMsSince(call, consumer.seen_at));
+    out.reply.Field("inactive", consumer.active_at
+                                    ? IdleMsSince(call, *consumer.active_at)
+                                    : -1);
   }
 }
 

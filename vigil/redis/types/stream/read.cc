@@ -26,15 +26,6 @@ struct XReadArguments {
 constexpr char kXReadTooLargeError[] =
     "ERR the reply takes more than 512 MiB; use a smaller COUNT";
 
-std::optional<absl::Duration> ParseXReadBlock(Call& call, size_t i) {
-  if (call.from_script())
-    return Refuse(
-        call,
-        Concat({"ERR ", call[0],
-                " command is not allowed with BLOCK option from scripts"}));
-  return ParseTimeoutMs(call, i);
-}
-
 bool ParseXRead(Call& call, XReadArguments& read) {
   const auto allowed = [&](std::string_view option) {
     return call.command.has(kWrite) ||
@@ -45,7 +36,7 @@ bool ParseXRead(Call& call, XReadArguments& read) {
   for (size_t i = 1; i < call.size(); ++i) {
     const size_t more = call.size() - i - 1;
     if (more >= 1 && Is(call[i], "block")) {
-      read.block = ParseXReadBlock(call, ++i);
+      read.block = ParseTimeoutMs(call, ++i);
       if (!read.block) return false;
     } else if (more >= 1 && Is(call[i], "count")) {
       if (!ParseStreamCount(call, ++i, read.count)) return false;
@@ -61,9 +52,12 @@ bool ParseXRead(Call& call, XReadArguments& read) {
       read.first_key = i + 1;
       read.streams = more / 2;
       return more % 2 == 0 ||
-             Reject(call,
-                    "ERR Unbalanced XREAD list of streams: for each stream key "
-                    "an ID or '$' must be specified.");
+             Reject(
+                 call,
+                 Concat({"ERR Unbalanced '", call.command.name,
+                         "' list of streams: for each stream key an ID",
+                         call.command.has(kWrite) ? " or '>'" : ", '+', or '$'",
+                         " must be specified."}));
     } else {
       break;
     }
@@ -106,7 +100,7 @@ void XRead(Call& call) {
   XReadArguments read;
   if (!ParseXRead(call, read)) return;
   XReadReply reply(call);
-  // For a blocked client, "$" stays what it is now.
+  // For a blocked client, "$" and "+" stay what the last id is now.
   std::vector<std::string> again;
   for (size_t i = read.first_key; i < read.first_key + read.streams; ++i) {
     const auto stream = call.data().Stream(call.Key(i));
@@ -124,7 +118,14 @@ void XRead(Call& call) {
       return call.reply.Error(
           "ERR The > ID can be specified only when calling XREADGROUP using "
           "the GROUP <group> <consumer> option.");
-    if (word != "$") return call.reply.Error(kInvalidStreamIdError);
+    if (word == "+") {
+      const auto last = stream.Range({.count = 1, .reverse = true});
+      if (!call.Check(last)) return;
+      if (!last->empty()) reply.Add(call[i], *last);
+      if (reply.full()) return call.reply.Error(kXReadTooLargeError);
+    } else if (word != "$") {
+      return call.reply.Error(kInvalidStreamIdError);
+    }
     if (again.empty())
       again.assign(call.arguments.begin(), call.arguments.end());
     again[i + read.streams] = info->last_id.ToString();
@@ -135,12 +136,14 @@ void XRead(Call& call) {
 
 // As in Redis, ">" is the highest id.
 bool ParseXReadGroupId(Call& call, std::string_view word, StreamId& id) {
-  if (word == "$")
-    return Reject(call,
-                  "ERR The $ ID is meaningless in the context of XREADGROUP: "
-                  "you want to read the history of this consumer by specifying "
-                  "a proper ID, or use the > ID to get new messages. The $ ID "
-                  "would just return an empty result set.");
+  if (word == "$" || word == "+")
+    return Reject(
+        call,
+        Concat({"ERR The ", word,
+                " ID is meaningless in the context of XREADGROUP: "
+                "you want to read the history of this consumer by specifying "
+                "a proper ID, or use the > ID to get new messages. The ",
+                word, " ID would just return an empty result set."}));
   id = StreamId::Max();
   return word == ">" || ParseStreamId(call, word, id);
 }
@@ -166,8 +169,11 @@ void XReadGroup(Call& call) {
     const auto entries =
         history ? group.ReadPending(read.consumer, {after, read.count})
                 : group.Read(read.consumer, {read.count, read.keep_pending});
-    if (entries.ok() && (history || !entries->value.empty()))
+    if (entries.ok() && (history || !entries->value.empty())) {
       reply.Add(stream.key().name, entries->value);
+    } else if (entries.ok()) {
+      MarkConsumerSeen(group, read.consumer);
+    }
     if (entries.ok() && !reply.full()) continue;
     const std::string error =
         entries.ok() ? kXReadTooLargeError : ErrorOf(entries.status());

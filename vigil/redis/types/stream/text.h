@@ -40,6 +40,14 @@ std::optional<ConsumerGroupHandle<>> FindConsumerGroup(
     Call& call, const StreamHandle<>& stream, std::string_view name,
     NoGroupError error = NoGroupError::kKeyOrGroup);
 
+// After a read or a claim that got nothing. As in Redis, the consumer then exists, and was seen.
+// That writes at most once a second.
+inline void MarkConsumerSeen(const ConsumerGroupHandle<>& group,
+                             std::string_view consumer) {
+  // A failure takes nothing from the answer.
+  group.ReadPending(consumer, {.count = 0}).IgnoreError();
+}
+
 // Notifies if the group gains a consumer while this object lives.
 class NewConsumerNotifier {
  public:

@@ -1,0 +1,75 @@
+#include "vigil/redis/lua/catalog.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+
+namespace vigil::redis {
+
+absl::Status Catalog::Refresh(Transaction& data, TransactionHost& host) {
+  const auto [name, database] = rdb::kLibrariesKey;
+  const std::string_view value =
+      data.Find(name, {database}).value_or(ValueView{}).data;
+  // Not the version, which can come twice: within a transaction, or after a failover.
+  const std::string checksum(
+      value.substr(value.size() - std::min(value.size(), sizeof(uint64_t))));
+  if (checksum == checksum_) return absl::OkStatus();
+  const auto stored = rdb::GetLibraries(data);
+  if (!stored.ok()) return absl::DataLossError(ErrorOf(stored.status()));
+  const absl::Status status = Assume(*stored, {}, host);
+  if (status.ok()) checksum_ = checksum;
+  return status;
+}
+
+absl::Status Catalog::Assume(const rdb::Libraries& kept,
+                             const rdb::Libraries& added,
+                             TransactionHost& host) {
+  Loaded libraries;
+  absl::flat_hash_map<std::string, Entry> functions;
+  const auto add = [&](const std::string& name, const std::string& source) {
+    auto& library = libraries[name];
+    absl::Status status;
+    if (const auto known = libraries_.find(name);
+        known != libraries_.end() && known->second->source == source &&
+        !added.contains(name)) {
+      library = known->second;
+    } else {
+      lua::Library loaded{absl::StrCat("library ", ++loads_), source};
+      status = interpreter_.Load(name, loaded, host.limits(), host);
+      library = std::make_shared<const lua::Library>(std::move(loaded));
+    }
+    for (const lua::Function& function : library->functions) {
+      const auto entry = functions.try_emplace(
+          absl::AsciiStrToLower(function.name), Entry{&*library, &function});
+      if (entry.first->second.library != &*library)
+        status.Update(absl::AlreadyExistsError("ERR Function " + function.name +
+                                               " already exists"));
+    }
+    return status;
+  };
+  for (const auto& [name, source] : kept) {
+    const absl::Status status = add(name, source);
+    if (absl::IsAborted(status)) return status;  // it may run the next time
+    if (status.ok()) continue;
+    host.Log(lua::Host::LogLevel::kWarning,
+             absl::StrCat("The library of functions ", name,
+                          " does not load: ", status.message()));
+  }
+  for (const auto& [name, source] : added) {
+    if (absl::Status s = add(name, source); !s.ok()) return s;
+  }
+  libraries_ = std::move(libraries);
+  functions_ = std::move(functions);
+  checksum_.reset();
+  return absl::OkStatus();
+}
+
+const Catalog::Entry* Catalog::Find(std::string_view function) const {
+  const auto found =
+      functions_.find(absl::AsciiStrToLower(std::string(function)));
+  return found == functions_.end() ? nullptr : &found->second;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,56 @@
+// Catalog: the libraries of a store, as this port has run them, and their functions by name.
+//
+// It is only a cache. The store's libraries change behind its back, by replication or an import,
+// or because a transaction is undone. So each command begins with Refresh.
+//
+// Errors: the message is the reply. Thread-safety: thread-compatible.
+#ifndef VIGIL_REDIS_LUA_CATALOG_H_
+#define VIGIL_REDIS_LUA_CATALOG_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "vigil/redis/lua/transaction_host.h"
+#include "vigil/redis/rdb/libraries.h"
+
+namespace vigil::redis {
+
+class Catalog {
+ public:
+  using Loaded = std::map<std::string, std::shared_ptr<const lua::Library>>;
+  struct Entry {
+    const lua::Library* library;
+    const lua::Function* function;
+  };
+
+  explicit Catalog(lua::Interpreter& interpreter) : interpreter_(interpreter) {}
+
+  // Runs the libraries that are new in the store. One that fails, which only an import or a
+  // Redis can have brought, is logged and has no functions.
+  absl::Status Refresh(Transaction& data, TransactionHost& host);
+  // Takes these for the store's libraries. Fails, with no effect, unless all of `added` run,
+  // and their functions have new names.
+  absl::Status Assume(const rdb::Libraries& kept, const rdb::Libraries& added,
+                      TransactionHost& host);
+
+  const Loaded& libraries() const { return libraries_; }
+  // By its name in any case; null if there is none.
+  const Entry* Find(std::string_view function) const;
+  size_t function_count() const { return functions_.size(); }
+
+ private:
+  lua::Interpreter& interpreter_;
+  Loaded libraries_;
+  absl::flat_hash_map<std::string, Entry> functions_;  // in lower case
+  std::optional<std::string> checksum_;                // of the store's value
+  uint64_t loads_ = 0;
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_LUA_CATALOG_H_

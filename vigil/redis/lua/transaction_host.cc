@@ -1,0 +1,121 @@
+#include "vigil/redis/lua/transaction_host.h"
+
+#include "vigil/internal/hooks.h"
+#include "vigil/redis/dispatch/service.h"
+
+namespace vigil::redis {
+namespace {
+
+// An error that says why a command of Redis is missing stays as it is.
+std::string_view InScriptWords(std::string_view error) {
+  if (error.starts_with("ERR wrong number")) {
+    return "ERR Wrong number of args calling Redis command from script";
+  }
+  if (error.starts_with("ERR unknown")) {
+    return "ERR Unknown Redis command called from script";
+  }
+  return error;
+}
+
+}  // namespace
+
+lua::Limits TransactionHost::limits() const {
+  const auto options = eval_.service().options();
+  return {.time = options->script_time_limit == absl::ZeroDuration()
+                      ? Duration(absl::InfiniteDuration())
+                      : options->script_time_limit,
+          .memory_bytes = options->script_bytes_max};
+}
+
+void TransactionHost::Run(
+    std::optional<uint32_t> flags, size_t keys,
+    absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)>
+        script) {
+  if (!Admit(flags)) return;
+  const lua::Words words(eval_.arguments.data() + 3, eval_.size() - 3);
+  const size_t begin = eval_.reply.size();
+  if (script(words.first(keys), words.subspan(keys)) ==
+      lua::Interpreter::Writes::kUndo) {
+    const std::string_view line = eval_.reply.Since(begin);  // "-...\r\n"
+    eval_.Abort(std::string(line.substr(1, line.size() - 3)));
+  }
+  CountLastError(eval_.reply.Since(begin));
+}
+
+bool TransactionHost::Admit(std::optional<uint32_t> flags) {
+  const auto has = [&](uint32_t flag) { return flags && (*flags & flag) != 0; };
+  if (eval_.stale() && !has(lua::kAllowStale))
+    return Reject(eval_, kMasterDownError);
+  read_only_ = eval_.command.has(kReadOnly) || has(lua::kNoWrites);
+  deny_oom_ = !has(lua::kAllowOom) && OverMemoryLimit(eval_.data());
+  // Flags declare what the script does, so it is refused as a whole.
+  if (!flags || has(lua::kNoWrites)) return true;
+  if (read_only_) {
+    return Reject(
+        eval_,
+        "ERR Can not execute a script with write flag using *_ro command.");
+  }
+  if (!eval_.Check(eval_.refusal())) return false;
+  return !deny_oom_ || Reject(eval_, kOutOfMemoryError);
+}
+
+void TransactionHost::Call(lua::Words words, Reply& reply) {
+  const size_t begin = reply.size();
+  Dispatch({words.data(), words.size()}, reply);
+  const std::string_view written = reply.Since(begin);
+  if (!written.starts_with('-')) return;
+  CountLastError();
+  last_error_ = written.substr(0, written.find('\r'));
+}
+
+void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
+  std::string error;
+  const RedisCommand* command =
+      eval_.service().commands().Resolve(arguments, error);
+  if (command == nullptr) return reply.Error(InScriptWords(error));
+  if (read_only_ && command->has(kWrite | kMayWrite) &&
+      !command->has(kNoScript)) {
+    return reply.Error(
+        "ERR Write commands are not allowed from read-only scripts.");
+  }
+  if (eval_.stale() && !command->has(kStale))
+    return reply.Error("ERR Can not execute the command on a stale replica");
+  if (deny_oom_ && command->has(kDenyOom))
+    return reply.Error(kOutOfMemoryError);
+  // As in Redis, a script that has begun to write is not stopped halfway.
+  if (command->has(kWrite)) deny_oom_ = false;
+  eval_.RunNested(*command, arguments, reply);
+}
+
+// Unless the script passes it on as its own reply, which the session counts.
+void TransactionHost::CountLastError(std::string_view script_reply) {
+  if (!last_error_.empty() && !script_reply.starts_with(last_error_))
+    eval_.service().statistics().AddError(last_error_);
+}
+
+std::optional<bool> TransactionHost::MayCall(lua::Words words) {
+  std::string ignored;
+  const RedisCommand* const command =
+      eval_.service().commands().Resolve(words, ignored);
+  if (command == nullptr) return std::nullopt;
+  return eval_.MayRun(*command, words);
+}
+
+void TransactionHost::Log(LogLevel level, std::string_view message) {
+  if (level < LogLevel::kNotice) return;  // Redis' default loglevel
+  eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning
+                                                  : LogSeverity::kNotice,
+                      message);
+}
+
+std::optional<size_t> KeyCountOf(Call& call, std::string_view error) {
+  const std::optional<int64_t> count = call.Integer(2, error);
+  if (!count) return std::nullopt;
+  if (*count > static_cast<int64_t>(call.size() - 3))
+    return Refuse(call,
+                  "ERR Number of keys can't be greater than number of args");
+  if (*count < 0) return Refuse(call, "ERR Number of keys can't be negative");
+  return *count;
+}
+
+}  // namespace vigil::redis
