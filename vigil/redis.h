@@ -1,5 +1,5 @@
 // RedisServer: a Redis port for a node. Redis' clients and tools, in any language,
-// then share the data of this process. docs/redis.md lists the commands.
+// then share the data of this process. docs/reference.md lists the commands.
 //
 //   auto redis = vigil::RedisServer::Start(*node, {.port = 6379});
 //   if (!redis.ok()) return redis.status();
@@ -194,6 +194,12 @@ class RedisServer {
   // The ports that it listens on; 0: none.
   virtual int port() const = 0;
   virtual int tls_port() const = 0;
+
+  // Returns a connection from within this process: one end of a socket pair, blocking and
+  // close-on-exec, which the caller closes. For these alone the server needs no port.
+  //   kResourceExhausted   the process lacks descriptors
+  //   kFailedPrecondition  the process is a forked child
+  virtual absl::StatusOr<int> Connect() = 0;
 
  protected:
   RedisServer() = default;

@@ -46,8 +46,12 @@ absl::StatusOr<Config> ReadConfig(const ConfigLines& lines, bool sentinel) {
   CommandTable table;
   AddAllCommands(table);
   auto config = Config::Read(lines, sentinel, DialectOf(table));
-  if (!config.ok() || config->Text("aclfile").empty()) return config;
+  if (!config.ok()) return config;
   RedisServerOptions port = config->PortOptions();
+  if (!port.port && !port.tls_port && port.unix_socket.empty())
+    return absl::InvalidArgumentError(
+        "port is 0, and there is neither a tls-port nor a unixsocket");
+  if (config->Text("aclfile").empty()) return config;
   port.acl_file = std::filesystem::path(config->Text("dir")) / port.acl_file;
   const auto users =
       LoadUsers(port, DialectOf(table, config->grants_all_channels()));

@@ -21,8 +21,6 @@ absl::Status RedisServerOptions::Validate() const {
     require(number >= 0 && number <= 65535, name, number, "0 to 65535");
   require(!bind.empty() || (!port && !tls_port), "bind", "empty",
           "given with a port");
-  require(port || tls_port || !unix_socket.empty(), "port", "not set",
-          "set unless tls_port or unix_socket is");
   require((unix_socket_permissions & ~0777) == 0, "unix_socket_permissions",
           unix_socket_permissions, "0 to 0777");
   require(acl_file.empty() || users.empty(), "acl_file", acl_file,

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <exception>
 #include <list>
@@ -15,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/descriptor.h"
+#include "engine/base/fork.h"
 #include "engine/base/thread.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
@@ -158,6 +160,13 @@ class AsioServer {
     return noted;
   }
 
+  absl::StatusOr<int> Connect() {
+    auto ends = ConnectLocally();
+    if (!ends.ok()) return ends.status();
+    NextLoop().Adopt(std::move(ends->first), nullptr);
+    return ends->second.Release();
+  }
+
   int port() const { return port_; }
   int tls_port() const { return tls_port_; }
   const Service& service() const { return *service_; }
@@ -175,6 +184,8 @@ class AsioServer {
     bool tls;
     bool relay;
   };
+
+  EventLoop& NextLoop() { return *loops_[accepted_++ % loops_.size()]; }
 
   void AcceptSome(Listener& listener) {
     if (!listener.socket.is_open() || service_->draining()) return;
@@ -201,8 +212,8 @@ class AsioServer {
       }
       if (!*accepted) break;
       if (MakeRoom(service_->clients())) {
-        loops_[accepted_++ % loops_.size()]->Adopt(
-            std::move(**accepted), listener.tls ? tls_.context() : nullptr);
+        NextLoop().Adopt(std::move(**accepted),
+                         listener.tls ? tls_.context() : nullptr);
       } else {
         Refuse((*accepted)->descriptor, listener.tls);
       }
@@ -234,7 +245,7 @@ class AsioServer {
   std::shared_ptr<const PortSockets> sockets_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
-  size_t accepted_ = 0;
+  std::atomic<size_t> accepted_ = 0;
   MonoTime next_warning_;
   int port_ = 0;
   int tls_port_ = 0;
@@ -258,11 +269,18 @@ class ForkSafeServer final : public RedisServer {
 
   int port() const override { return port_; }
   int tls_port() const override { return tls_port_; }
+  absl::StatusOr<int> Connect() override {
+    if (getpid() != process_) return OpenedBeforeFork();
+    const MutexLock lock(mutex_);
+    if (server_ == nullptr) return absl::CancelledError("the node is closed");
+    return server_->Connect();
+  }
 
  private:
   // Sessions refer to the node in many ways. So they all end, and a server without a node
   // takes the sockets over. If that fails, they are closed.
   void LeaveNode() {
+    const MutexLock lock(mutex_);
     RedisServerOptions options = *server_->service().options();
     options.threads = 1;
     options.ack = Ack::kMemory;
@@ -277,7 +295,8 @@ class ForkSafeServer final : public RedisServer {
   const int port_;
   const int tls_port_;
   const pid_t process_ = getpid();
-  std::unique_ptr<AsioServer> server_;
+  Mutex mutex_;
+  std::unique_ptr<AsioServer> server_ ABSL_GUARDED_BY(mutex_);
   Subscription on_close_;  // last: its end waits for LeaveNode()
 };
 

@@ -13,6 +13,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/fork.h"
 #include "engine/base/listen.h"
 
 namespace vigil::redis {
@@ -161,6 +162,21 @@ absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
                          .descriptor = socket,
                          .is_local = is_unix || IsLoopback(remote),
                          .is_unix = is_unix}};
+}
+
+absl::StatusOr<std::pair<AcceptedSocket, Descriptor>> ConnectLocally() {
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    return absl::ErrnoToStatus(errno, "socketpair");
+  Descriptor own(ends[0]), clients(ends[1]);
+  CloseOnFork(
+      own.get());  // or the client would not see the end of its connection
+  const Peer peer{.address = "in-process:0",
+                  .local_address = "in-process:0",
+                  .descriptor = own.get(),
+                  .is_unix = true};
+  return std::pair(AcceptedSocket{std::move(own), AF_UNIX, peer},
+                   std::move(clients));
 }
 
 }  // namespace vigil::redis

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -45,6 +46,9 @@ struct AcceptedSocket {
 absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
                                                      absl::Duration keepalive,
                                                      bool relay = false);
+
+// A socket pair: the port's end, and the client's.
+absl::StatusOr<std::pair<AcceptedSocket, Descriptor>> ConnectLocally();
 
 }  // namespace vigil::redis
 
