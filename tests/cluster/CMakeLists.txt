@@ -64,6 +64,8 @@ if(VIGIL_BUILD_REDIS)
   server_test(dashboard_test "server;smoke" dashboard_test.py Page Terminal)
   server_test(real_clients_test "server;smoke" real_clients_test.py DebianClients)
   if(NOT VIGIL_SANITIZE)
+    server_test(monitoring_test cluster monitoring_test.py Names)
+    server_test(monitoring_test.slow slow monitoring_test.py InPrometheus)
     # The allocators of the sanitizers are not safe across a fork.
     server_test(rdb_files_test cluster rdb_files_test.py)
     server_test(migration_test.slow slow migration_test.py NewRedis Valkey)

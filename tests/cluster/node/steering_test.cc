@@ -4,7 +4,6 @@
 
 #include <cstdlib>
 #include <fstream>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -129,7 +128,7 @@ TEST(NodeSteering, AMemberMovesWhileItIsDownAndCountsAgain) {
 }
 
 // Needs promtool in PATH; tests/run sees to that.
-TEST(NodePrometheus, PromtoolAcceptsTheMetricsAndTheRulesOfTheGuide) {
+TEST(NodePrometheus, PromtoolAcceptsTheMetrics) {
   const TempDir folder;
   const auto check = [&](const std::string& command, const std::string& text) {
     std::ofstream(folder.path() + "/input") << text;
@@ -144,20 +143,6 @@ TEST(NodePrometheus, PromtoolAcceptsTheMetricsAndTheRulesOfTheGuide) {
   EXPECT_EQ(check("metrics <", master), 0) << master;
   EXPECT_EQ(check("metrics <", replica), 0) << replica;
   EXPECT_EQ(check("metrics <", Metrics(Node::Open({}).value()->status())), 0);
-
-  std::stringstream guide;
-  guide << std::ifstream(VIGIL_SOURCE_DIR "/docs/operations.md").rdbuf();
-  const std::string rules =
-      guide.str().substr(guide.str().find("```yaml\ngroups:") + 8);
-  const std::string yaml = rules.substr(0, rules.find("```"));
-  EXPECT_EQ(check("rules", yaml), 0);
-  // A rule about a metric that does not exist would never fire.
-  for (size_t at = 0; (at = yaml.find("vigil_", at)) != std::string::npos;
-       ++at) {
-    const std::string name = yaml.substr(
-        at, yaml.find_first_not_of("abcdefghijklmnopqrstuvwxyz_", at) - at);
-    EXPECT_THAT(master + replica, testing::HasSubstr("# TYPE " + name + " "));
-  }
 }
 
 }  // namespace

@@ -1,0 +1,92 @@
+"""The alert rules and the Grafana dashboard of vigil/package/monitoring fit a running group."""
+
+import json
+import pathlib
+import re
+import subprocess
+import urllib.parse
+import urllib.request
+
+from server_fixture import Test, cli, main, votes
+from deployment import until
+
+FOLDER = pathlib.Path(__file__).parents[2] / "vigil/package/monitoring"
+RULES = FOLDER / "alerts.yml"
+DASHBOARD = FOLDER / "grafana.json"
+
+
+def get(port, path):
+    """The body, or nothing if the port does not serve yet."""
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=60) as answer:
+            return answer.read().decode()
+    except OSError as error:
+        if getattr(error, "code", 503) != 503:
+            raise
+        return ""
+
+
+class Monitored(Test):
+    """Three members after a failover and a write, which some metrics wait for."""
+
+    def setUp(self):
+        super().setUp()
+        self.ports = [self.deployment.free_port() for _ in range(3)]
+        options = [("--maxmemory", "100mb", "--metrics-port", port) for port in self.ports]
+        first = self.server(*options[0]).start().ready()
+        self.servers = [first, *(self.replica(first, *more).start().ready() for more in options[1:])]
+        self.sentinel(first, "sentinel down-after-milliseconds m 5000").start().ready()
+        until(lambda: all(map(votes, self.servers)) and cli(first, "failover").returncode == 0)
+        until(lambda: cli(first, "set", "k", "v").returncode == 0)
+
+
+class Names(Monitored):
+    def test_the_nodes_report_every_metric_that_the_files_name(self):
+        pages = "".join(get(port, "/metrics") for port in self.ports)
+        reported = set(re.findall(r"^vigil_\w+", pages, re.M))
+        for file in RULES, DASHBOARD:
+            named = set(re.findall(r"vigil_\w+", file.read_text()))
+            self.assertTrue(named)
+            self.assertEqual(named - reported, set(), file.name)
+
+
+class InPrometheus(Monitored):
+    def query(self, expression):
+        page = get(self.port, "/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
+        return json.loads(page)["data"]["result"] if page else []
+
+    def alerts(self):
+        """Those whose condition holds, even if not yet for long enough."""
+        return {series["metric"]["alertname"] for series in self.query("ALERTS")}
+
+    def test_every_panel_has_data_and_dead_nodes_raise_alerts(self):
+        subprocess.run(["promtool", "check", "rules", RULES], check=True)
+        self.port = self.deployment.free_port()
+        (self.deployment.root / "prometheus.yml").write_text(json.dumps({
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+            "rule_files": [str(RULES.resolve())],
+            "scrape_configs": [{"job_name": "vigil", "static_configs": [
+                {"targets": [f"127.0.0.1:{port}" for port in self.ports]}]}]}))
+        prometheus = self.enterContext(subprocess.Popen(
+            ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=series",
+             "--log.level=warn", f"--web.listen-address=127.0.0.1:{self.port}"],
+            cwd=self.deployment.root))
+        self.addCleanup(prometheus.kill)
+
+        group = until(lambda: self.query("vigil_master"))[0]["metric"]["group"]
+        for panel in json.loads(DASHBOARD.read_text())["panels"]:
+            for target in panel["targets"]:
+                print(panel["title"])
+                expression = target["expr"].replace("$group", group)
+                until(lambda: self.query(expression.replace("$__rate_interval", "1m")))
+        until(lambda: not self.alerts())
+
+        # The first has handed over, and cannot become the master alone.
+        for server in self.servers[1:]:
+            server.stop()
+        until(lambda: self.alerts() >= {"VigilNoMaster", "VigilNotWritable", "VigilPeerDown",
+                                        "VigilReplicaNotLinked"})
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,46 @@
+# Prometheus' alert rules for Vigil. Add a rule on `up` for your scrape job, because a dead
+# process reports nothing.
+groups:
+  - name: vigil
+    rules:
+      - alert: VigilNoMaster
+        expr: max by (group) (vigil_master) == 0
+        for: 30s
+        annotations: {summary: "{{ $labels.group }} has no master: see status().unavailable_reason"}
+      - alert: VigilNotWritable
+        expr: vigil_writable == 0
+        for: 1m
+        annotations: {summary: "{{ $labels.node }} cannot write: see status().unavailable_reason"}
+      - alert: VigilNoSuccessor
+        expr: vigil_master == 1 and vigil_members > 1 and vigil_promotable_members == 0
+        for: 5m
+        annotations: {summary: "Nobody could replace {{ $labels.node }}: see status().candidates"}
+      - alert: VigilPeerDown
+        expr: vigil_peer_up == 0 or vigil_peer_refused == 1
+        for: 5m
+        annotations: {summary: "{{ $labels.node }} misses {{ $labels.peer }}: see status().peers"}
+      - alert: VigilStorage
+        expr: vigil_storage_healthy == 0
+        for: 1m
+        annotations: {summary: "The disk of {{ $labels.node }} is full or has failed"}
+      - alert: VigilReplicaNotLinked
+        expr: vigil_replication_linked == 0
+        for: 5m
+        annotations: {summary: "Reads on {{ $labels.node }} are stale"}
+      - alert: VigilUnreplicatedWrites
+        expr: vigil_unreplicated_age_seconds > 5
+        for: 1m
+        annotations: {summary: "A failover of {{ $labels.group }} would lose writes"}
+      - alert: VigilRefusedWrites
+        expr: rate(vigil_refused_writes_total{reason!="not_master"}[5m]) > 0
+        for: 10m
+        annotations: {summary: "{{ $labels.node }} refuses writes: {{ $labels.reason }}"}
+      - alert: VigilLostWrites
+        expr: >-
+          increase(vigil_dropped_writes_total[15m]) > 0
+          or (vigil_missing_records + vigil_possible_loss > 0
+          and time() - vigil_last_failover_timestamp_seconds < 900)
+        annotations: {summary: "A failover of {{ $labels.group }} has lost writes"}
+      - alert: VigilFrequentFailovers
+        expr: max by (group) (changes(vigil_epoch[1h])) > 3
+        annotations: {summary: "{{ $labels.group }} keeps failing over: see status().last_failover"}
