@@ -36,9 +36,9 @@ LEAF_HEADERS = [
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They, the Redis port and the recipes reach data only through the API.
-ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/")
+ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/", "vigil/c/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|(types/|internal/)?\w+\.h)'
+BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
                   r'|engine/(base/|record/glob\.h)|sentinel/protocol/event_names\.h)')
 API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
@@ -55,7 +55,7 @@ FOLDERS = {
               "internal/rpc", "internal/client", "internal/node", "recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
-              "redis/types/stream", "redis/commands", "redis/net", "redis/client", "redis/replica",
+              "redis/types/stream", "redis/commands", "redis/net", "redis/client", "redis/replica", "c",
               "internal/dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
@@ -119,7 +119,7 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
         r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
-    r'<[a-z_0-9]+>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/|internal/)?[a-z_]+\.h"'
+    r'<[a-z_0-9]+>|<std(def|int)\.h>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/|internal/)?[a-z_]+\.h"'
     r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
 
 
@@ -195,7 +195,7 @@ class Tree:
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/internal/hooks.h")
-        self.public_headers |= self.closure("vigil/testing.h")
+        self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/c.h")
         self.public_headers |= self.closure("vigil/redis/aof.h") | self.closure("vigil/redis/follower.h")
         for name, source in self.sources.items():
             if name.startswith("vigil/recipes/") and EXPORT in source.code:

@@ -1,12 +1,12 @@
 set(with_sockets "/(differential|forwarding|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
-vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/threads_test.cc$"
+vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/(threads|c_api)_test.cc$"
   LINK vigil_redis_parts vigil_rdb_files vigil_test_group)
 
-# Many clients on many threads, over a Unix socket. Also for ThreadSanitizer.
-vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc
-  LINK vigil_redis_parts vigil_node vigil_process vigil_fakes ALL_SHARDS RedisThreads.*Script*)
+# Many clients on many threads, over a Unix socket; and the C API. Also for ThreadSanitizer.
+vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc c_api_test.cc
+  LINK vigil_c_parts vigil_redis_parts vigil_node vigil_process vigil_fakes ALL_SHARDS RedisThreads.*Script*)
 
 # Append-only files, and a group that follows a scripted Redis.
 vigil_test(redis_replica_test unit PRIVATE_STORE SOURCES replica/*.cc

@@ -127,6 +127,8 @@ class AsioServer {
 
   // Throws if the process lacks descriptors or memory.
   absl::Status Open(const RedisServerOptions& options) {
+    // Its first use registers its end, which at exit() must come after that of this server.
+    OPENSSL_init_ssl(0, nullptr);
     if (options.tls_port) {
       if (absl::Status s = tls_.Load(options.tls); !s.ok()) return s;
       service_->load_tls = std::bind_front(&RenewableTls::Load, &tls_);

@@ -1,0 +1,35 @@
+# vigil::c, the shared library behind vigil/c.h. It reaches data only through the C++ API.
+
+# For its tests, too. They link the node and the Redis port after it.
+add_library(vigil_c_parts OBJECT)
+vigil_target(vigil_c_parts SOURCES *.cc LINK absl::cleanup absl::statusor absl::strings absl::time)
+target_compile_definitions(vigil_c_parts PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
+if(VIGIL_SANITIZE)
+  return()
+endif()
+
+add_library(vigil_c SHARED)
+add_library(vigil::c ALIAS vigil_c)
+target_link_libraries(vigil_c PRIVATE $<BUILD_INTERFACE:vigil_c_parts> vigil_redis)
+target_include_directories(vigil_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+# nodelete: dlclose() must not take the code from under the threads of a node.
+target_link_options(vigil_c PRIVATE LINKER:--version-script=${exports},--no-undefined,-z,nodelete)
+set_target_properties(vigil_c PROPERTIES OUTPUT_NAME vigil-c EXPORT_NAME c LINKER_LANGUAGE CXX
+  VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
+  INSTALL_RPATH_USE_LINK_PATH ON LINK_DEPENDS ${exports})
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT VIGIL_INSTALL)
+  set_target_properties(vigil_c vigil_c_parts PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+if(BUILD_SHARED_LIBS)
+  set_target_properties(vigil_c PROPERTIES INSTALL_RPATH $ORIGIN)
+endif()
+
+if(VIGIL_INSTALL)
+  include(GNUInstallDirs)
+  install(TARGETS vigil_c EXPORT vigilTargets INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+  cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
+    BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR} OUTPUT_VARIABLE lib_to_include)
+  configure_file(vigil-c.pc.in vigil-c.pc @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/vigil-c.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endif()

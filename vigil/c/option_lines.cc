@@ -1,0 +1,96 @@
+#include "vigil/c/option_lines.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "vigil/internal/option_table.h"
+
+namespace vigil::c {
+namespace {
+
+using option_text::Allowed;
+
+std::vector<std::string> ItemsOf(const std::string& list) {
+  std::vector<std::string> items = absl::StrSplit(list, ',', absl::SkipEmpty());
+  for (std::string& item : items) absl::StripAsciiWhitespace(&item);
+  return items;
+}
+
+Allowed ParseMembers(const std::string& list, Options& options) {
+  options.members.clear();
+  for (const std::string& item : ItemsOf(list)) {
+    const size_t equals = item.find('=');
+    if (equals == std::string::npos) return "name=host:port,name=host:port,...";
+    options.members.push_back(
+        {item.substr(0, equals), item.substr(equals + 1)});
+  }
+  return std::nullopt;
+}
+
+Allowed ParseAutopilot(const std::string& text, Options& options) {
+  bool on = false;
+  const Allowed allowed = option_text::Parse(text, on);
+  options.autopilot = on ? std::optional(AutopilotOptions{}) : std::nullopt;
+  return allowed;
+}
+
+// The table has no rows for the security, and only shows the lists and the autopilot.
+Allowed ParseOption(const std::string& name, const std::string& text,
+                    Options& options) {
+  constexpr std::pair<const char*, std::string TlsOptions::*> kTlsFiles[] = {
+      {"tls_certificate_file", &TlsOptions::certificate_file},
+      {"tls_key_file", &TlsOptions::key_file},
+      {"tls_authority_file", &TlsOptions::authority_file}};
+  std::optional<TlsOptions>& tls = options.security.tls;
+  for (const auto& [its_name, file] : kTlsFiles) {
+    if (name == its_name)
+      return option_text::Parse(text, (tls ? *tls : tls.emplace()).*file);
+  }
+  if (name == "secret")
+    return option_text::Parse(text, options.security.secrets.emplace_back());
+  if (name == "members") return ParseMembers(text, options);
+  if (name == "autopilot") return ParseAutopilot(text, options);
+  if (name == "join") {
+    options.join = ItemsOf(text);
+    return std::nullopt;
+  }
+  Allowed allowed = "the name of an option, a space, and its value";
+  OptionChanges unused;
+  ForEachOption(options, unused,
+                [&]<typename Member>(const OptionRow<Member>& row) {
+                  if (row.name() != name) return;
+                  typename OptionRow<Member>::Value value{};
+                  allowed = option_text::Parse(text, value);
+                  row.member = std::move(value);
+                });
+  return allowed;
+}
+
+}  // namespace
+
+absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
+  Options options;
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (size_t i = 0; i < lines.size(); ++i) {
+    absl::StripAsciiWhitespace(&lines[i]);
+    if (lines[i].empty() || lines[i].starts_with('#')) continue;
+    std::pair<std::string, std::string> words =
+        absl::StrSplit(lines[i], absl::MaxSplits(absl::ByAnyChar(" \t"), 1));
+    absl::StripAsciiWhitespace(&words.second);
+    // An empty value is most likely a variable that was not set, and would turn a disk off.
+    const Allowed allowed =
+        words.second.empty() ? "a name, a space, and a value"
+                             : ParseOption(words.first, words.second, options);
+    if (allowed) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "line ", i + 1, " of the options is not valid; allowed: ", *allowed));
+    }
+  }
+  return options;
+}
+
+}  // namespace vigil::c
