@@ -192,8 +192,11 @@ function(vigil_tool name)
     set_target_properties(${name} PROPERTIES INSTALL_RPATH $ORIGIN/${bin_to_lib})
   endif()
   set_target_properties(${name} PROPERTIES INSTALL_RPATH_USE_LINK_PATH ON)
-  install(TARGETS ${name})
+  install(TARGETS ${name} COMPONENT vigil_programs)
 endfunction()
+
+# An install rule that names no component is for the development package.
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME vigil_development)
 
 add_subdirectory(proto)
 add_subdirectory(engine)

@@ -1,6 +1,6 @@
 # Programs to copy, one file each. tests/install runs them.
 foreach(name IN ITEMS hello cache counter change_stream leaderboard job_queue
-    lock leader rate_limiter sessions)
+    lock leader rate_limiter sessions pod)
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE vigil::vigil vigil_warnings)
 endforeach()

@@ -1,4 +1,5 @@
-# An image with vigil-server and vigil-cli. No test builds it. From the top of the repository:
+# An image with vigil-server and vigil-cli, which answers to the names in Redis' image. From the
+# top of the repository:
 #
 #   docker build -f examples/containers/Dockerfile -t vigil .
 FROM debian:12 AS build
@@ -7,19 +8,26 @@ WORKDIR /src
 COPY .ci .ci
 RUN .ci/setup build
 COPY . .
-# With shared libraries, the package depends on what the programs need to run.
-RUN cmake --preset release -DBUILD_SHARED_LIBS=ON -DVIGIL_BUILD_EXAMPLES=OFF \
+RUN cmake --preset release -DVIGIL_BUILD_EXAMPLES=OFF \
  && cmake --build build/release \
- && cd build/release && cpack
+ && cpack --config build/release/CPackConfig.cmake -B /packages
 
+# To skip the compilation: --build-context build=DIR, where DIR/packages has the Debian package.
 FROM debian:12-slim
-RUN --mount=from=build,source=/src/build/release,target=/built \
+# Charts expect the user 999, which Redis' image has.
+RUN groupadd --system --gid 999 vigil && useradd --system --uid 999 --gid 999 -d /data vigil \
+ && install -d -o vigil -g vigil /data
+RUN --mount=type=bind,from=build,source=/packages,target=/packages \
     apt-get update \
- && apt-get install -y --no-install-recommends /built/libvigil-dev_*.deb redis-tools \
+ && apt-get install -y --no-install-recommends /packages/vigil_*.deb redis-tools \
  && rm -rf /var/lib/apt/lists/* \
- && useradd --system vigil && install -d -o vigil -g vigil /data
-USER vigil
+ && ln -s /usr/bin/vigil-server /usr/local/bin/redis-server \
+ && ln -s /usr/bin/vigil-server /usr/local/bin/redis-sentinel
+COPY examples/containers/docker-entrypoint.sh /usr/local/bin/
+# A number, because Kubernetes' runAsNonRoot refuses a name.
+USER 999:999
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 26379
-CMD ["vigil-server"]
+ENTRYPOINT ["docker-entrypoint.sh"]
+CMD ["redis-server"]

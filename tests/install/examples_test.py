@@ -8,6 +8,7 @@ import re
 import sys
 import unittest
 
+import documents
 import programs
 
 EXAMPLES = pathlib.Path(sys.argv[1]).resolve()
@@ -78,6 +79,27 @@ class Examples(programs.ProgramTest):
         for counter in counters.values():
             await_master(counter, counters)
         self.assertCountEqual(tickets, set(tickets))
+
+    def test_pod_takes_the_arguments_of_the_stateful_set_and_closes_at_sigterm(self):
+        manifest = (documents.ROOT / "examples/containers/statefulset.yaml").read_text()
+        names = re.findall(r"- ([\w-]+)=\S+:7001", manifest)
+        addresses = dict(zip(names, programs.free_addresses(len(names))))
+        members = [f"{name}={address}" for name, address in addresses.items()]
+        pods = {name: self.start("env", "VIGIL_SECRET=" + "s" * 32, EXAMPLES / "pod", name,
+                                 address, *members) for name, address in addresses.items()}
+
+        def await_master(pod):
+            for line in pod.stdout:
+                if (master := re.fullmatch(r"visit \d+ \(master (.*)\)\n", line)[1]) in pods:
+                    return master
+            self.fail("the pod has ended")
+
+        masters = [await_master(pod) for pod in pods.values()]
+        master = pods.pop(masters[-1])
+        master.terminate()
+        self.finish(master)
+        for pod in pods.values():
+            await_master(pod)
 
 
 if __name__ == "__main__":

@@ -3,12 +3,15 @@
     package_test.py BUILD_DIRECTORY TEST_CLASS...
 """
 
+import json
 import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import sys
+import time
 import unittest
 
 import documents
@@ -110,20 +113,124 @@ class Installed(PackageTest):
         self.expect_hello_builds_with_pkg_config(self.prefix.rename(self.directory / "moved"))
 
 
-class Debian(PackageTest):
-    def test_the_package_names_real_dependencies_and_is_complete(self):
+class DebianTest(PackageTest):
+    COMPRESSION = "none"  # gzip takes long
+
+    def setUp(self):
+        super().setUp()
+        self.packages = self.directory / "packages"
         run(CACHE["CMAKE_CPACK_COMMAND"], "--config", BUILD / "CPackConfig.cmake",
-            "-B", self.directory, "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=none")  # gzip takes long
-        [package] = self.directory.glob("libvigil-dev_*.deb")
+            "-B", self.packages, "-D", f"CPACK_DEBIAN_COMPRESSION_TYPE={self.COMPRESSION}")
+
+
+class Debian(DebianTest):
+    def extract(self, name):
+        """Returns the package's /usr and its dependencies, which must exist."""
+        [package] = self.packages.glob(f"{name}_*.deb")
         depends = [entry.split()[0] for entry in
                    run("dpkg-deb", "--field", package, "Depends").split(",")]
-        self.assertTrue(any(name.startswith("librocksdb") for name in depends), depends)
+        self.assertTrue(any(each.startswith("librocksdb") for each in depends), depends)
         run("dpkg-query", "--show", *depends)
-        run("dpkg-deb", "--extract", package, self.directory / "root")
-        self.expect_hello_builds_with_pkg_config(self.directory / "root/usr")
-        if (self.directory / "root/usr/bin/vigil-server").exists():
-            self.assertCountEqual([unit.name for unit in self.directory.glob("root/usr/lib/systemd/*/*")],
+        run("dpkg-deb", "--extract", package, self.directory / name)
+        return self.directory / name / "usr", depends
+
+    def expect_the_man_page_has_all_of_the_help(self, usr, program):
+        page = run("zcat", usr / f"share/man/man1/{program}.1.gz").replace("\\-", "-")
+        usage = run(usr / "bin" / program, "--help")
+        for option in re.findall(r"--[a-z-]+", usage):
+            self.assertIn(option, page)
+        commands = usage.partition("Subcommands:")[2].partition("\n\n")[0]
+        for command in re.findall(r"^  (\w+)", commands, re.M):
+            self.assertIn(f".TP\n.B {command}\n", page)
+
+    def expect_the_samples_make_a_monitored_server(self, usr):
+        server, sentinel = (address.split(":")[1] for address in programs.free_addresses(2))
+        for name, more in [("redis.conf", []), ("sentinel.conf", ["--sentinel"])]:
+            text = (usr / "share/vigil/samples" / name).read_text()
+            (self.directory / name).write_text(
+                text.replace(" 26379", f" {sentinel}").replace(" 6379", f" {server}"))
+            self.start(usr / "bin/vigil-server", name, *more)
+        ask = ["redis-cli", "-p", sentinel, "info", "sentinel"]
+        while f"status=ok,address=127.0.0.1:{server}" not in subprocess.run(
+                ask, capture_output=True, text=True, check=False).stdout:
+            time.sleep(0.05)
+
+    def test_the_packages_name_real_dependencies_and_are_complete(self):
+        usr, _ = self.extract("libvigil-dev")
+        self.expect_hello_builds_with_pkg_config(usr)
+        if CACHE["VIGIL_BUILD_TOOLS"] != "ON":
+            return
+        if not SHARED:
+            self.assertCountEqual(os.listdir(usr), ["include", "lib", "share"])
+            usr, depends = self.extract("vigil")
+            self.assertEqual([name for name in depends if name.endswith("-dev")], [])
+            self.assertEqual([*usr.rglob("*.h"), *usr.rglob("lib?*.*")], [])
+        self.expect_the_man_page_has_all_of_the_help(usr, "vigil-cli")
+        self.assertCountEqual(os.listdir(usr / "share/vigil/monitoring"),
+                              ["alerts.yml", "grafana.json"])
+        if CACHE["VIGIL_BUILD_REDIS"] == "ON":
+            self.expect_the_man_page_has_all_of_the_help(usr, "vigil-server")
+            self.expect_the_samples_make_a_monitored_server(usr)
+            self.assertCountEqual(os.listdir(usr / "lib/systemd/system"),
                                   ["vigil-server.service", "vigil-sentinel.service"])
+
+
+class Lintian(DebianTest):
+    COMPRESSION = "gzip"
+    TIMEOUT_SECONDS = 850  # it reads every object of the static libraries
+
+    def test_it_reports_no_error(self):
+        print(run("lintian", "--fail-on", "error", *self.packages.glob("*.deb")))
+
+
+@unittest.skipUnless(os.geteuid() == 0, "debootstrap needs root")
+class Image(DebianTest):
+    """The Dockerfile's last stage, with this tree's package, on a base from debootstrap."""
+
+    TIMEOUT_SECONDS = 850
+
+    def buildah(self, *words):
+        return ["buildah", "--root", self.directory / "images", "--runroot", self.directory / "run",
+                "--storage-driver", "vfs", *words]
+
+    def build(self):
+        """Returns a container of the image."""
+        base = run(*self.buildah("from", "scratch")).strip()
+        run("debootstrap", "--variant=minbase", "bookworm", run(*self.buildah("mount", base)).strip())
+        run(*self.buildah("commit", "--quiet", "--rm", base, "docker.io/library/debian:12-slim"))
+        context = self.directory / "context"
+        (context / "packages").mkdir(parents=True)
+        shutil.copy(*self.packages.glob("vigil_*.deb"), context / "packages")
+        run(*self.buildah("build", "--isolation", "chroot", "--pull-never", "--tag", "vigil",
+                          "--build-context", f"build={context}",
+                          "--file", ROOT / "examples/containers/Dockerfile", ROOT))
+        return run(*self.buildah("from", "--pull-never", "vigil")).strip()
+
+    def test_it_serves_under_the_names_of_redis_without_root_or_development_files(self):
+        container = self.build()
+        config = json.loads(run(*self.buildah("inspect", container)))["OCIv1"]["config"]
+        # As `docker run IMAGE` does; buildah leaves out the entry point.
+        enter = self.buildah("run", "--isolation", "chroot", container, "--", *config["Entrypoint"])
+
+        def await_answer(port, command, expected):
+            while expected not in subprocess.run([*enter, "redis-cli", "-p", port, *command.split()],
+                                                 capture_output=True, text=True, check=False).stdout:
+                time.sleep(0.2)
+
+        self.assertEqual(run(*enter, "id", "-u"), "999\n")
+        self.assertEqual(run(*enter, "find", "/usr", "-name", "*.h", "-o", "-name", "*.a"), "")
+        self.assertIn("Redis server v=", run(*enter, *config["Cmd"], "--version"))
+        server, sentinel = (address.split(":")[1] for address in programs.free_addresses(2))
+        processes = {
+            server: self.start(*enter, "--port", server, "--appendonly", "yes"),
+            sentinel: self.start(*enter, "sh", "-c", f"echo sentinel monitor m 127.0.0.1 {server} 1 "
+                                 f">s.conf && exec redis-sentinel s.conf --port {sentinel}")}
+        await_answer(server, "set k v", "OK")
+        await_answer(sentinel, "info sentinel", f"status=ok,address=127.0.0.1:{server}")
+        self.assertEqual(run(*enter, "vigil-cli", "-a", f"127.0.0.1:{server}", "get", "k").strip(), "v")
+        for port, process in processes.items():
+            run(*enter, "redis-cli", "-p", port, "shutdown")
+            self.finish(process)
 
 
 class Sources(PackageTest):

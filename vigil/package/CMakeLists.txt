@@ -84,29 +84,32 @@ foreach(pc IN ITEMS vigil.pc vigil-testing.pc)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${pc} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endforeach()
 
-# systemd looks in lib/, whatever the folder for libraries is.
+# install_gzipped(FILE DESTINATION folder ...), as Debian wants man pages and change logs.
+find_program(VIGIL_GZIP gzip REQUIRED)
+function(install_gzipped source)
+  cmake_path(GET source FILENAME name)
+  set(copy ${CMAKE_CURRENT_BINARY_DIR}/${name})
+  configure_file(${source} ${copy} @ONLY)
+  execute_process(COMMAND ${VIGIL_GZIP} -9nc ${copy} OUTPUT_FILE ${copy}.gz
+    COMMAND_ERROR_IS_FATAL ANY)
+  install(FILES ${copy}.gz ${ARGN})
+endfunction()
+
+# What comes with the programs.
+set(programs COMPONENT vigil_programs)
+if(VIGIL_BUILD_TOOLS)
+  install_gzipped(man/vigil-cli.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 ${programs})
+  install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/vigil ${programs})
+endif()
 if(VIGIL_BUILD_TOOLS AND VIGIL_BUILD_REDIS)
+  install_gzipped(man/vigil-server.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 ${programs})
+  install(DIRECTORY samples DESTINATION ${CMAKE_INSTALL_DATADIR}/vigil ${programs})
+  # systemd looks in lib/, whatever the folder for libraries is.
   install(FILES systemd/vigil-server.service systemd/vigil-sentinel.service
-    DESTINATION lib/systemd/system)
-  install(FILES systemd/vigil.conf DESTINATION lib/sysusers.d)
+    DESTINATION lib/systemd/system ${programs})
+  install(FILES systemd/vigil.conf DESTINATION lib/sysusers.d ${programs})
 endif()
 
-# cpack: libvigil-dev_*.deb
 if(PROJECT_IS_TOP_LEVEL)
-  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE
-    DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libvigil-dev RENAME copyright)
-  set(CPACK_GENERATOR DEB)
-  set(CPACK_PACKAGE_NAME libvigil-dev)
-  set(CPACK_PACKAGE_CONTACT "The Vigil authors")
-  set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-  set(CPACK_DEBIAN_PACKAGE_SECTION libdevel)
-  set(CPACK_DEBIAN_PACKAGE_DEPENDS libabsl-dev)
-  if(BUILD_SHARED_LIBS)
-    set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-  else()
-    # gRPC's CMake package fails without its plug-in for protoc.
-    string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS
-      ", libgrpc++-dev, protobuf-compiler-grpc, libprotobuf-dev, librocksdb-dev, libssl-dev")
-  endif()
-  include(CPack)
+  include(debian/packages.cmake)
 endif()
