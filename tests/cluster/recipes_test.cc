@@ -1,4 +1,4 @@
-// The recipes of docs/operations.md, as an operator follows them. Each has a test that
+// The recipes of docs/recovery.md, as an operator follows them. Each has a test that
 // is named after it, and that runs exactly the commands which the recipe has.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -58,9 +58,9 @@ Commands CommandsIn(const std::string& recipe) {
 // By the name of the test. A recipe begins with its title in bold.
 std::map<std::string, Commands> RecipesOfTheGuide() {
   std::stringstream file;
-  file << std::ifstream(VIGIL_SOURCE_DIR "/docs/operations.md").rdbuf();
+  file << std::ifstream(VIGIL_SOURCE_DIR "/docs/recovery.md").rdbuf();
   const std::string guide = file.str();
-  const size_t begin = guide.find("\n## Recipes\n");
+  const size_t begin = guide.find("\n## Troubleshooting\n");
   const std::vector<std::string> texts = absl::StrSplit(
       guide.substr(begin, guide.find("\n## ", begin + 1) - begin), "\n\n**");
   std::map<std::string, Commands> recipes;

@@ -159,7 +159,7 @@ TEST(RedisConf, TheCommandLineIsThatOfRedisServer) {
 }
 
 TEST(RedisConf, TheManualHasEachDirectiveUnderItsEffect) {
-  std::ifstream file(VIGIL_SOURCE_DIR "/docs/server.md");
+  std::ifstream file(VIGIL_SOURCE_DIR "/docs/reference.md");
   const std::string manual(std::istreambuf_iterator<char>(file), {});
   const auto part = [&](const std::string& heading) {
     const size_t begin = manual.find("\n### " + heading + "\n");

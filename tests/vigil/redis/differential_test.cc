@@ -431,10 +431,10 @@ TEST_F(Differential, RedisCliBuildsItsHelpFromCommandDocs) {
   EXPECT_THAT(help, testing::HasSubstr("key arg [arg"));
 }
 
-// The heading of docs/redis.md under which each command is in a table's first column.
+// The heading of docs/reference.md under which each command is in a table's first column.
 std::map<std::string, std::string> DocumentedCommands() {
   std::map<std::string, std::string> headings;
-  std::ifstream document(VIGIL_SOURCE_DIR "/docs/redis.md");
+  std::ifstream document(VIGIL_SOURCE_DIR "/docs/reference.md");
   std::string section, heading;
   for (std::string line; std::getline(document, line);) {
     if (line.starts_with("## ")) section = line;
