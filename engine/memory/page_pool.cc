@@ -1,6 +1,7 @@
 #include "engine/memory/page_pool.h"
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -201,7 +202,10 @@ void PagePool::ReturnIdle() {
       pages.assign(idle_.begin(), end);
       idle_.erase(idle_.begin(), end);
     }
-    for (void* page : pages) madvise(page, kPageBytes, MADV_DONTNEED);
+    // Where the system's pages are larger than ours, it would zero the neighbours, too.
+    if (static_cast<size_t>(sysconf(_SC_PAGESIZE)) <= kPageBytes) {
+      for (void* page : pages) madvise(page, kPageBytes, MADV_DONTNEED);
+    }
     MutexLock lock(mu_);
     cold_.insert(cold_.end(), pages.begin(), pages.end());
   }
