@@ -47,7 +47,7 @@ function(tidy_alone target)
   target_link_libraries(${target} PRIVATE ${layers} vigil_warnings GTest::gmock)
   # Nothing runs it: quick to compile is all that counts.
   target_compile_options(${target} PRIVATE -O0 -g0)
-  target_compile_definitions(${target} PRIVATE VIGIL_VERSION="")
+  target_compile_definitions(${target} PRIVATE VIGIL_VERSION="" VIGIL_SOURCE_DIR="")
   target_include_directories(${target} PRIVATE ${VIGIL_XXHASH_INCLUDE})
   target_include_directories(${target} SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
   tidy_test(${target} ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target ${target})
