@@ -89,8 +89,10 @@ TEST_F(Tables, WorkInATransaction) {
 TEST(TablesInAGroup, LoadOnceUnlessAWriteComesFirst) {
   using Row = google::protobuf::StringValue;
   testing::Group group(3, {.configure = NoFailover});
+  std::string
+      prefix;  // each has its own: a replica may still see the rows of the one before
   for (Store* const store : EachWay(group)) {
-    const Table<Row> table(*store, "t:");
+    const Table<Row> table(*store, prefix += "t:");
     int loads = 0;
     const auto load = [&] {
       if (++loads == 1) table.Delete("a").IgnoreError();
@@ -98,7 +100,6 @@ TEST(TablesInAGroup, LoadOnceUnlessAWriteComesFirst) {
     };
     for (int i = 0; i < 3; ++i) EXPECT_TRUE(table.GetOrLoad("a", load).ok());
     EXPECT_EQ(loads, 2);
-    ASSERT_TRUE(table.Delete("a").ok());
   }
 }
 
