@@ -316,7 +316,8 @@ StorageRoom RocksDbStorage::MeasureRoom() {
   return {.free_bytes = volume_.MeasureFree(),
           .log_bytes = static_cast<int64_t>(log_bytes_ - log_begin),
           .unit_bytes = volume_.unit_bytes(),
-          .log_file_bytes = static_cast<int64_t>(table_bytes)};
+          .log_file_bytes = static_cast<int64_t>(table_bytes),
+          .at_floor = volume_.IsAtFloor()};
 }
 
 void RocksDbStorage::DeleteFiles(rocksdb::ColumnFamilyHandle* family,

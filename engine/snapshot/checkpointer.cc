@@ -56,7 +56,9 @@ MonoTime Checkpointer::Run() {
   absl::Status passed;
   if (clock.Mono() >= next_.load() || budget_.checkpoint_due()) {
     passed = RunOnce();
-    next_ = clock.Mono() + period_;
+    const bool lacks_space = absl::IsResourceExhausted(passed);
+    if (lacks_space) passed = absl::OkStatus();
+    next_ = clock.Mono() + (lacks_space ? kPeriodWhileLow : period_);
   }
   const absl::StatusOr<bool> more = passed.ok() ? Tidy() : passed;
   if (more.ok()) {
@@ -105,6 +107,13 @@ absl::Status Checkpointer::RunOnce() {
   if (data_.unloaded()) return absl::OkStatus();
   budget_.BeginPass();
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    // A pass writes before it frees. On a volume that others have filled, each start of the
+    // node would use up more of the space that the next start needs.
+    if (storage_.MeasureRoom().at_floor) {
+      return absl::ResourceExhaustedError(
+          "the volume of data_dir is too full for a checkpoint; free some "
+          "space");
+    }
     if (absl::Status s = WriteShard(shard_id); !s.ok()) return s;
     if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   }

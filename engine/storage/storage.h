@@ -90,6 +90,8 @@ struct StorageRoom {
   // What the log's files take, with their keys and indexes, and with records
   // that are dropped but not yet deleted.
   int64_t log_file_bytes = 0;
+  // All that is still free is needed to open the storage again.
+  bool at_floor = false;
 };
 
 using MetaMap = std::map<std::string, std::string>;

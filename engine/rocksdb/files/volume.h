@@ -7,7 +7,7 @@
 //
 //   | used ................ | free ....... | reserve: 16 units   |
 //                                          │            | floor: 2 |
-//                     only deletions are admitted      the log waits; a full sync ends
+//                     only deletions are admitted      log and checkpoints wait; a full sync ends
 //
 // Between the two there is room for what was admitted before (up to 4 units), and
 // for one compaction, which has its input and its output on disk at once (up to
@@ -43,6 +43,7 @@ class Volume {
   // Likewise, and tells the shortage whether the volume is low. If it is, the
   // caller must repeat this until it is not.
   int64_t MeasureFree();
+  bool IsAtFloor() const { return !LackAtFloor(0).empty(); }
   // Call it before `bytes` are added. Waits while the volume is down to its floor.
   void AwaitRoom(size_t bytes);
   // Returns kResourceExhausted instead. For a full sync, which may itself have
