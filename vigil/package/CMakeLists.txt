@@ -90,8 +90,9 @@ function(install_gzipped source)
   cmake_path(GET source FILENAME name)
   set(copy ${CMAKE_CURRENT_BINARY_DIR}/${name})
   configure_file(${source} ${copy} @ONLY)
-  execute_process(COMMAND ${VIGIL_GZIP} -9nc ${copy} OUTPUT_FILE ${copy}.gz
+  execute_process(COMMAND ${VIGIL_GZIP} -9nc ${copy} OUTPUT_FILE ${copy}.new
     COMMAND_ERROR_IS_FATAL ANY)
+  file(RENAME ${copy}.new ${copy}.gz)  # cpack may be reading it
   install(FILES ${copy}.gz ${ARGN})
 endfunction()
 
