@@ -174,6 +174,13 @@ void Call::Deny(const acl::Denial& denial, Reply& out) {
   out.Error("ERR ACL failure in script: " + DenialText(denial, *context_.user));
 }
 
+bool Call::AbortToShowNode() {
+  if (context_.shown || context_.forwarded || !context_.effects.repeatable)
+    return false;
+  Abort(std::string(kNodeNotShownError));
+  return true;
+}
+
 void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   if (nested.has(kNoScript) ||
       !(nested.is_data() || nested.has(kPure | kShowsNode)))
@@ -187,7 +194,7 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   if (nested.has(kWrite) && !context_.refusal.ok())
     return out.Error(ErrorOf(context_.refusal));
   if (nested.has(kShowsNode) && context_.shown == nullptr) {
-    Abort(std::string(kNodeNotShownError));
+    AbortToShowNode();
     return out.Error(kNodeNotShownError);
   }
   const size_t begin = out.size();

@@ -52,10 +52,12 @@ inline constexpr std::string_view kOutOfMemoryError =
 inline constexpr std::string_view kMasterDownError =
     "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set "
     "to 'no'.";
-// Undoes a transaction that needs Context::shown. The runner then runs it again with
-// that; only a forwarded one cannot be helped.
+// Undoes a transaction that needs Context::shown, which the runner then runs again with that.
+// If Effects::repeatable forbids it, this is the reply to INFO.
 inline constexpr std::string_view kNodeNotShownError =
-    "ERR INFO cannot be called from a script that a replica has forwarded";
+    "ERR INFO cannot be called in a script that a replica has forwarded, after "
+    "another function in MULTI, or by a function that does not spell out its "
+    "name";
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
@@ -76,6 +78,7 @@ struct Context {
   // Not OK: why this transaction is read-only although its commands may write.
   absl::Status refusal = {};
   const ShownNode* shown = nullptr;  // from just before the transaction
+  bool forwarded = false;
   bool stale = false;  // it must not serve its data; set only with kAllKeys
 
   // What a run of the transaction leaves to be done once it has counted.
@@ -83,6 +86,8 @@ struct Context {
     std::string abort_error;  // not empty: it is undone
     bool published = false;
     bool popped = false;
+    bool repeatable =
+        true;  // no function has run, whose variables cannot be undone
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
@@ -132,6 +137,10 @@ class Call {
   const ShownNode* shown() const {
     return from_script_ ? context_.shown : nullptr;
   }
+
+  // Aborts the transaction if it lacks shown(), and can run again with that. Says whether it did.
+  bool AbortToShowNode();
+  void ForbidRepeat() { context_.effects.repeatable = false; }
 
   int database() const { return context_.database; }
   // A script that selects a database selects the former one when it ends.

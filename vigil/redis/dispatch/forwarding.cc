@@ -87,8 +87,8 @@ std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
 // Returns false if the command needs the state of this port.
 bool AddCommand(Context& context, const RedisCommand& command,
                 Arguments arguments, ForwardedJob& request) {
-  if (command.has(kPure) && command.has(kPubSub | kNoScript))
-    return false;  // PUBSUB, SCRIPT
+  if (command.has(kPubSub) || (command.has(kPure) && command.has(kNoScript)))
+    return false;  // PUBLISH counts its subscribers; PUBSUB, SCRIPT
   // Its reads must be remembered here.
   if (context.tracker != 0 && command.has(kReadOnly | kMayWrite)) return false;
   std::vector<std::string>& words =
@@ -190,11 +190,13 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
     if (VersionIn(data, {key, database}) != version)
       return absl::AbortedError("a watched key has changed");
   }
-  OwnedRun job{
-      .context = {.service = service, .database = sent.database, .data = &data},
-      .protocol = sent.resp3 ? 3 : 2,
-      .reply_bytes_max =
-          std::min(sent.reply_bytes_max, ResultBytesMax(service))};
+  OwnedRun job{.context = {.service = service,
+                           .database = sent.database,
+                           .data = &data,
+                           .forwarded = true},
+               .protocol = sent.resp3 ? 3 : 2,
+               .reply_bytes_max =
+                   std::min(sent.reply_bytes_max, ResultBytesMax(service))};
   if (!sent.rights.empty()) {
     const auto user = std::make_shared<acl::User>(sent.user);
     if (user->Apply(SplitAtSpaces(sent.rights)))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace vigil::redis {
@@ -36,7 +37,10 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
         !added.contains(name)) {
       library = known->second;
     } else {
-      lua::Library loaded{absl::StrCat("library ", ++loads_), source};
+      const std::string text = absl::AsciiStrToLower(source);
+      lua::Library loaded{absl::StrCat("library ", ++loads_), source,
+                          absl::StrContains(text, "'info'") ||
+                              absl::StrContains(text, "\"info\"")};
       status = interpreter_.Load(name, loaded, host.limits(), host);
       library = std::make_shared<const lua::Library>(std::move(loaded));
     }

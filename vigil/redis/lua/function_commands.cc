@@ -94,6 +94,13 @@ class Functions {
     if (found == nullptr) return call.reply.Error("ERR Function not found");
     const auto keys = KeyCountOf(call, "ERR Bad number of keys provided");
     if (!keys) return;
+    // Before it runs: a second run would find the library's variables changed.
+    const auto is_info = [](std::string_view word) { return Is(word, "info"); };
+    if ((found->library->names_info ||
+         std::ranges::any_of(call.arguments, is_info)) &&
+        call.AbortToShowNode())
+      return;
+    call.ForbidRepeat();
     const lua::Function& function = *found->function;
     Show({catalog_.libraries().size(), catalog_.function_count(), &call,
           function.name, SteadyNow()});

@@ -19,6 +19,7 @@ struct Function {
 struct Library {
   std::string id;  // its local variables last as long as this stays the same
   std::string source;
+  bool names_info = false;  // it may call that command
   std::vector<Function> functions = {};
 };
 

@@ -118,6 +118,21 @@ TEST_F(ScriptCommands, AScriptThatCallsInfoWritesOnce) {
   EXPECT_EQ(node_->Get("n")->data, "2");
 }
 
+TEST_F(ScriptCommands, AFunctionThatCallsInfoRunsOnceOrIsRefused) {
+  const auto counter = [](const std::string& name, const std::string& command) {
+    return "#!lua name=" + name + "\nlocal n = 0 redis.register_function('" +
+           name + "', function(_, words) n = n + 1 redis.call(" + command +
+           ") return n end)";
+  };
+  Load(counter("named", "'INFO'"));
+  Load(counter("passed", "words[1] .. (words[2] or '')"));
+  EXPECT_EQ(client_("fcall named 0"), ":1\r\n");
+  EXPECT_EQ(client_("fcall named 0"), ":2\r\n");
+  EXPECT_EQ(client_("fcall passed 0 info"), ":1\r\n");
+  EXPECT_THAT(client_("fcall passed 0 in fo"), HasSubstr("-ERR INFO cannot"));
+  EXPECT_EQ(client_("fcall passed 0 ping"), ":3\r\n");
+}
+
 TEST_F(ScriptCommands, FunctionsAreThoseOfTheStoreWhoeverChangesIt) {
   Load(LibraryOf("f", "return 1"));
   client_("multi");
