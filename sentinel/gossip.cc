@@ -157,6 +157,7 @@ std::string Gossip::RefusalOf(const Instance& peer) const {
     return absl::StrCat("this node does not count ", peer.address,
                         ": its data_dir is an old copy");
   }
+  if (topology_.configuration().IsReader(peer.view->id)) return {};
   return absl::StrCat("this node does not count ", peer.address,
                       ": the group knows '", peer.name,
                       "' under another identity", OtherLineage(peer));

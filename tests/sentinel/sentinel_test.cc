@@ -359,6 +359,23 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
   EXPECT_EQ(sentinel_.status(At(377)).peers[0].refusal, "");
 }
 
+// Regression test: each read replica was reported as a node under another identity.
+TEST_F(SentinelTest, AReadReplicaIsNotReportedAsRefused) {
+  replication::Configuration& group = own_.configuration;
+  group.readers.push_back(group.members.back());
+  group.members.pop_back();
+  MemberView c = Formed("c", {kOne, 5});
+  c.configuration = group;
+  Pass(0);
+  ReceivePong(c, 1);
+  EXPECT_EQ(sentinel_.status(At(2)).peers.at(1).refusal, "");
+  c.id = NodeId{77};
+  Pass(125);
+  ReceivePong(c, 126);
+  EXPECT_THAT(sentinel_.status(At(127)).peers.at(1).refusal,
+              HasSubstr("another identity"));
+}
+
 // While this node was down, c was replaced by d, and then b died. So it knows
 // no running member, and would refuse d for ever.
 TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
