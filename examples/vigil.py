@@ -10,11 +10,14 @@ The variable VIGIL_LIBRARY names the library if it is not installed.
 
 import ctypes
 import ctypes.util
+import multiprocessing.util
 import os
+import re
 import socket
+import time
 from ctypes import POINTER, byref, c_char_p, c_int, c_size_t, c_uint32, c_uint64, c_void_p
 
-_NOT_FOUND = 5
+_TIMED_OUT, _NOT_FOUND = 4, 5
 _ACKS = {None: 0, "memory": 1, "disk": 2, "quorum": 3, "quorum-durable": 4}
 
 
@@ -81,21 +84,39 @@ def _line(name, value):
         value = ",".join(f"{key}={each}" for key, each in value.items())
     elif isinstance(value, (list, tuple)):
         value = ",".join(value)
+    elif isinstance(value, bytes):
+        value = value.decode()
     if value is None or "\n" in str(value) or "\0" in str(value):
         raise ValueError(f"{name} must be one line of text")
     return f"{name} {value}\n"
 
 
 class Node:
-    """Thread-safe. Keys and values are bytes, or text that is encoded as UTF-8."""
+    """Open until close() or the exit. Thread-safe. Keys and values are bytes, or text that is encoded as UTF-8."""
 
     def __init__(self, **options):
         """The options are those of vigil_open in vigil/c.h."""
         self._node = c_void_p()
-        _open("".join(map(_line, options, options.values())).encode(), byref(self._node))
+        lines = "".join(map(_line, options, options.values()))
+        try:
+            _open(lines.encode(), byref(self._node))
+        except Error as error:
+            def name(number):
+                return "the option " + lines.split("\n")[int(number[1]) - 1].split(" ")[0]
+            raise Error(error.code, re.sub(r"line (\d+) of the options", name, str(error))) from None
+        if multiprocessing.parent_process():  # such a child ends without C's exit()
+            multiprocessing.util.Finalize(None, self.close, exitpriority=0)
 
     def wait_until_ready(self, seconds=30):
-        _wait_until_ready(self._node, _milliseconds(seconds, 2**32 - 1))
+        end = time.monotonic() + _milliseconds(seconds, 2**32 - 1) / 1000
+        while True:  # in steps, between which Python handles Ctrl-C
+            left = max(end - time.monotonic(), 0)
+            try:
+                _wait_until_ready(self._node, round(min(left, 0.1) * 1000))
+                return
+            except Error as error:
+                if left <= 0.1 or error.code != _TIMED_OUT:
+                    raise
 
     def get(self, key):
         """None: there is no such key."""

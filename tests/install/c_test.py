@@ -97,6 +97,8 @@ class Python(programs.ProgramTest):
                 master.kill()
         self.assertEqual(ask(two, "redis.set('last', 'write')"), "True")  # so it has the others
         for member in one, two:
+            ask(member, "(news := redis.pubsub()).subscribe(sys.argv[1]), news.get_message(timeout=60)")
+            self.assertEqual(ask(member, "redis.publish(sys.argv[1], 'hello')"), "1")
             for value, key in written:
                 self.assertEqual(ask(member, f"node.get('{key}')"), f"b'{value}'")
 
@@ -113,6 +115,29 @@ if os.fork() == 0:
     sys.exit()
 print(os.wait()[1], node.redis().set("k", "parent"), node.get("k"))
 """), "9\n9\n9\n0 True b'parent'\n")
+
+    def test_a_child_of_multiprocessing_closes_its_node(self):
+        self.assertEqual(self.run_python("""
+import multiprocessing
+def write():
+    node = vigil.Node(data_dir=b"data")
+    for i in range(100):
+        node.set("k", str(i))
+child = multiprocessing.get_context("fork").Process(target=write)
+child.start(), child.join()
+print(vigil.Node(data_dir="data").get("k"))
+"""), "b'99'\n")
+
+    def test_a_wrong_option_is_named_and_a_signal_ends_a_wait(self):
+        self.assertRaisesRegex(vigil.Error, "option max_memroy", vigil.Node, secret=["a", "b"], max_memroy=1)
+        members = dict(zip("abc", programs.free_addresses(3)))
+        self.run_python(f"""
+import signal
+node = vigil.Node(group="shop", node_id="a", members={members})
+signal.signal(signal.SIGALRM, lambda *_: sys.exit())
+signal.setitimer(signal.ITIMER_REAL, 0.3)
+node.wait_until_ready(3600)
+""")
 
     def test_the_interpreters_exit_closes_a_node_that_threads_still_use(self):
         self.run_python("""
