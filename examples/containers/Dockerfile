@@ -1,5 +1,5 @@
-# An image with vigil-server and vigil-cli, which answers to the names in Redis' image. From the
-# top of the repository:
+# An image with vigil-server and vigil-cli, which answers to the names in Redis' and
+# Valkey's images. From the top of the repository:
 #
 #   docker build -f examples/containers/Dockerfile -t vigil .
 FROM debian:12 AS build
@@ -21,8 +21,9 @@ RUN --mount=type=bind,from=build,source=/packages,target=/packages \
     apt-get update \
  && apt-get install -y --no-install-recommends /packages/vigil_*.deb redis-tools \
  && rm -rf /var/lib/apt/lists/* \
- && ln -s /usr/bin/vigil-server /usr/local/bin/redis-server \
- && ln -s /usr/bin/vigil-server /usr/local/bin/redis-sentinel
+ && for name in redis-server redis-sentinel valkey-server valkey-sentinel; do \
+      ln -s /usr/bin/vigil-server /usr/local/bin/$name; done \
+ && ln -s /usr/bin/redis-cli /usr/local/bin/valkey-cli
 COPY examples/containers/docker-entrypoint.sh /usr/local/bin/
 # A number, because Kubernetes' runAsNonRoot refuses a name.
 USER 999:999

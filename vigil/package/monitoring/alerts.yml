@@ -1,24 +1,25 @@
 # Prometheus' alert rules for Vigil. Add a rule on `up` for your scrape job, because a dead
-# process reports nothing.
+# process reports nothing. Groups that share a job and a namespace need different names
+# (group-name in vigil-server).
 groups:
   - name: vigil
     rules:
       - alert: VigilNoMaster
-        expr: max by (group) (vigil_master) == 0
+        expr: max by (job, namespace, group) (vigil_master) == 0
         for: 30s
-        annotations: {summary: "{{ $labels.group }} has no master: see status().unavailable_reason"}
+        annotations: {summary: "{{ $labels.group }} has no master: see vigil-cli status"}
       - alert: VigilNotWritable
         expr: vigil_writable == 0
         for: 1m
-        annotations: {summary: "{{ $labels.node }} cannot write: see status().unavailable_reason"}
+        annotations: {summary: "{{ $labels.node }} cannot write: see vigil-cli status"}
       - alert: VigilNoSuccessor
         expr: vigil_master == 1 and vigil_members > 1 and vigil_promotable_members == 0
         for: 5m
-        annotations: {summary: "Nobody could replace {{ $labels.node }}: see status().candidates"}
+        annotations: {summary: "Nobody could replace {{ $labels.node }}: see vigil-cli explain"}
       - alert: VigilPeerDown
         expr: vigil_peer_up == 0 or vigil_peer_refused == 1
         for: 5m
-        annotations: {summary: "{{ $labels.node }} misses {{ $labels.peer }}: see status().peers"}
+        annotations: {summary: "{{ $labels.node }} misses {{ $labels.peer }}: see vigil-cli status"}
       - alert: VigilStorage
         expr: vigil_storage_healthy == 0
         for: 1m
@@ -42,5 +43,5 @@ groups:
           and time() - vigil_last_failover_timestamp_seconds < 900)
         annotations: {summary: "A failover of {{ $labels.group }} has lost writes"}
       - alert: VigilFrequentFailovers
-        expr: max by (group) (changes(vigil_epoch[1h])) > 3
-        annotations: {summary: "{{ $labels.group }} keeps failing over: see status().last_failover"}
+        expr: max by (job, namespace, group) (changes(vigil_epoch[1h])) > 3
+        annotations: {summary: "{{ $labels.group }} keeps failing over: see vigil-cli explain"}
