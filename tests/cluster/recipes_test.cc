@@ -251,7 +251,7 @@ TEST_F(Recipe, ThereWasAFailoverAndNobodyKnowsWhy) {
   const auto stopped = static_cast<size_t>(group_.AwaitNextMaster());
   const std::string name = group_.options(stopped).node_id;
   group_.Close(stopped);
-  Await("explain", Says("remembers how . became master|in place of " + name));
+  Await("explain", Says("record of how . became master|in place of " + name));
 }
 
 TEST_F(Recipe, ThereIsNoMaster) {

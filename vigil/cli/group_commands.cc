@@ -298,20 +298,20 @@ Answer Explain(Client& client, const Arguments&) {
               << "\n\n";
   const Topology& group = survey.topology;
   if (newest == nullptr) {
-    std::cout << "No node in reach remembers a failover.\n";
+    std::cout << "No reachable node has a record of a failover.\n";
   } else if (newest->epoch < group.epoch && !group.master.empty()) {
-    std::cout << "No node in reach remembers how " << group.master
-              << " became master in epoch " << group.epoch
-              << ". A master that is stopped hands over, and only its own log "
-                 "tells of that.\n\nAn earlier failover, "
-              << ToString(*newest);
+    std::cout
+        << "No reachable node has a record of how " << group.master
+        << " became master. The old master may have handed its role over at a "
+           "shutdown: see its log messages.\n\nAn earlier failover, "
+        << ToString(*newest);
   } else {
     std::cout << "The last failover, " << ToString(*newest);
   }
   if (!judge->possible_loss.empty())
     std::cout << "\nPossible loss: " << judge->possible_loss << "\n";
-  std::cout << "\nThe next master, as " << judge->server.node_id
-            << " sees it:\n";
+  std::cout << "\nWho could be master next, according to "
+            << judge->server.node_id << ":\n";
   for (const Candidate& each : judge->candidates)
     std::cout << "  " << ToString(each) << "\n";
   return true;

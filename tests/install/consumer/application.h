@@ -20,7 +20,7 @@ std::string ReadSecret();
 void RunNextTask(uint64_t fencing_token);
 absl::Status Resize(std::string_view image);
 absl::Status SendMail(std::string_view order);
-std::stop_token Shutdown();
+extern std::stop_token stop_token;
 
 // As protoc would generate it.
 struct Session {
