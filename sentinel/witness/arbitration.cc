@@ -32,6 +32,12 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
   Update(now);
   if (const MemberView* named = witness_votes_.Master())
     NoticeClaim(*named, now);
+  // Its former group will take over, and discard whatever this node acknowledges until then.
+  if (const NodeId next = ping.witness_vote->supported;
+      next && !ping.claimed_by.empty() &&
+      witness_votes_.Agree(
+          [&](const WitnessVote& each) { return each.supported == next; }))
+    Announce(ping.claimed_by, /*passes_on=*/false, now);
   if (ping.witness_vote->master) LearnMaster(*ping.witness_vote->master);
 }
 
@@ -52,8 +58,12 @@ void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
 
 void Arbitration::Announce(const std::string& by, bool passes_on,
                            MonoTime now) {
-  if (now < claim_again_at_) return;
-  claim_again_at_ = now + absl::Seconds(5);
+  // Another claimer gets its turn sooner: the last one may have died.
+  if (now <
+      claimed_at_ + (by == last_claimer_ ? kClaimPeriod : kClaimPeriod / 10))
+    return;
+  claimed_at_ = now;
+  last_claimer_ = by;
   claimed_by_ = passes_on ? by : "";
   outbox_.Announce(event_names::kClaimed, by);
 }

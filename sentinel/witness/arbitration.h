@@ -41,10 +41,12 @@ class Arbitration {
   std::optional<HandoverRequest> Handover(MonoTime now) const;
   // For Ping::claimed_by: the other members must not go on without this one.
   std::string ClaimedBy(MonoTime now) const {
-    return now < claim_again_at_ ? claimed_by_ : "";
+    return now < claimed_at_ + kClaimPeriod ? claimed_by_ : "";
   }
 
  private:
+  static constexpr absl::Duration kClaimPeriod = absl::Seconds(5);
+
   const replication::MemberView& own() const { return *topology_.own().view; }
   void LearnMaster(const replication::MemberView& master);
   void NoticeDeath(MonoTime now);
@@ -65,7 +67,8 @@ class Arbitration {
   std::optional<MonoTime> linked_at_;  // the last time, since the start
   Epoch told_watched_;                 // in which the own member was
   std::string claimed_by_;
-  MonoTime claim_again_at_{INT64_MIN};
+  std::string last_claimer_;
+  MonoTime claimed_at_{INT64_MIN};
 };
 
 }  // namespace vigil::sentinel

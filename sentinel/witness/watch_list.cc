@@ -73,12 +73,17 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   return (&node == &first || node.IsKnown()) && (all_have_left || is_gone);
 }
 
-std::string WatchList::ClaimOn(const Watched& node) const {
+std::string WatchList::ClaimOn(const Watched& node, NodeId successor) const {
   if (node.ours || !node.IsKnown() ||
-      !configuration().Is(replication::Mode::kStrict) ||
       !(IsFounder(node.view->configuration) ||
         IsOlder(configuration(), node.view->configuration)))
     return {};
+  if (!configuration().Is(replication::Mode::kStrict)) {
+    const auto next = std::ranges::find_if(nodes_, [&](const auto& each) {
+      return each.second.ours && each.second.view->id == successor;
+    });
+    return next == nodes_.end() ? "" : next->first;
+  }
   const auto newest =
       std::ranges::max_element(nodes_, {}, [](const auto& each) {
         return std::pair(each.second.ours, each.second.answered);

@@ -43,8 +43,9 @@ class WatchList {
   // The view of the node at `address` is new. Returns whether the group is another from now on.
   bool OnAnswer(const std::string& address, MonoTime now);
 
-  // For Ping::claimed_by, if `node` has left a strict group for a younger one. Else empty.
-  std::string ClaimOn(const Watched& node) const;
+  // For Ping::claimed_by, if `node` has left for a younger group, and this one is strict or is
+  // about to promote `successor`. Else empty.
+  std::string ClaimOn(const Watched& node, NodeId successor) const;
 
   std::map<std::string, Watched>& nodes() { return nodes_; }
   const std::map<std::string, Watched>& nodes() const { return nodes_; }

@@ -226,8 +226,11 @@ std::vector<Ask> WitnessCore::SendPings() {
     if (now_ >= node.due) {
       node.sent_at = now_;
       node.due = now_ + options_.ping_period();
-      Ping ping{
-          .opinion = {}, .reported = epoch_, .claimed_by = list_.ClaimOn(node)};
+      const NodeId successor =
+          witness_vote_.master ? NodeId{} : witness_vote_.supported;
+      Ping ping{.opinion = {},
+                .reported = epoch_,
+                .claimed_by = list_.ClaimOn(node, successor)};
       if (node.IsKnown()) ping.witness_vote = witness_vote_;
       if (node.ours) {
         ping.epoch = epoch_;

@@ -171,6 +171,11 @@ class DataThatAreThere(Test):
 
 
 class OneSentinel(Test):
+    def test_a_metrics_port_is_refused(self):
+        ran = subprocess.run([PROGRAM, "-", "--sentinel"], input="metrics-port 9121\n", text=True,
+                             capture_output=True, check=False, timeout=60)
+        self.assertRegex(ran.stderr, "a sentinel has no metrics-port")
+
     def test_monitor_without_a_thread_is_an_error(self):
         port, stack = self.deployment.free_port(), 64 << 20
         sentinel = self.deployment.add(["--sentinel", "--port", port], port)
@@ -845,8 +850,18 @@ class Users(Test):
                           for each in replicas))
         master.start()
         until(lambda: master.redis.get("later"))
-        # It has kept the password: a group that had taken over would not offer it again.
-        self.assertEqual(self.deployment.logs().count("This server has no masterauth"), 1)
+
+    def test_such_a_master_is_let_in_again_after_its_group_has_dropped_it(self):
+        users = self.deployment.root / "users.acl"
+        users.write_text(f"user default on #{hashlib.sha256(b'p').hexdigest()} ~* &* +@all\n")
+        dropped, master = self.server("--aclfile", users), self.server("--aclfile", users, "--masterauth", "p")
+        for each in dropped, master:
+            each.redis.connection_pool.connection_kwargs["password"] = "p"
+            each.start().ready()
+        self.assertRegex(cli(dropped, "status", password="p").stderr, "secret")
+        self.sentinel(master, "sentinel auth-pass m p",
+                      f"sentinel known-replica m 127.0.0.1 {dropped.port}").start()
+        until(lambda: cli(dropped, "status", password="p").returncode == 0)
 
     def test_the_groups_port_closes_when_the_default_user_is_restricted(self):
         server = self.server().start().ready()

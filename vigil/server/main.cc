@@ -112,6 +112,9 @@ int Main(const std::string& program,
   auto files = ReadAllFiles(*command);
   if (!files.ok()) return Refuse(files.status());
   ServerHost& host = files->host;
+  if (command->sentinel && host.config.Number("metrics-port") != 0)
+    return Refuse(absl::InvalidArgumentError(
+        "a sentinel has no metrics-port; only servers have"));
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());

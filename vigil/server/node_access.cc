@@ -1,13 +1,9 @@
 #include "vigil/server/node_access.h"
 
 #include <algorithm>
-#include <filesystem>
+#include <utility>
 
-#include "engine/base/durable_file.h"
-#include "engine/base/input_file.h"
 #include "vigil/redis/config/deployment.h"
-#include "vigil/redis/config/lines.h"
-#include "vigil/redis/resp/text.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/group_access.h"
 #include "vigil/witness.h"
@@ -104,12 +100,6 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   master_ = Endpoint::Parse(placement_state.master);
   voted_ = placement_state.voted;
   shut_out_ = false;
-  if (!secret_file.empty()) {
-    offer_file_ =
-        std::filesystem::path(secret_file).replace_filename("masterauth");
-    const auto words = SplitWords(ReadWholeFile(offer_file_).value_or(""));
-    if (words && words->size() == 2) Offer((*words)[0], (*words)[1]);
-  }
   if (AwaitsPassword(Completed(present))) {
     process_.Notice(
         "This server has no masterauth. It takes that of the first server "
@@ -122,8 +112,6 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   open_master_ = AskIfMasterIsOpen().value_or(false);
   const SecurityOptions security =
       secret_.Load(secret_file, SecurityOf(present));
-  has_offer_ = !Completed(present).Text("masterauth").empty() &&
-               AwaitsPassword(present);  // to be saved in this folder, too
   Refresh({});
   // With a first password. Start finds out whether any voter still lacks it.
   if (IsOpen(security) && !IsOpen(SecurityOf(present)))
@@ -168,31 +156,36 @@ void NodeAccess::Offer(std::string_view user, std::string_view password) {
   has_offer_ = true;
 }
 
+void NodeAccess::OfferTo(const Endpoint& server) {
+  const MutexLock lock(mutex_);
+  offer_to_ = server;
+}
+
 void NodeAccess::TakeOffer(Node& node) {
   if (!has_offer_.exchange(false)) return;
   const MutexLock turn(turn_);
-  const Config present = Completed(config());
-  absl::Status taken = secret_.Set(node, SecurityOf(config()));
-  // After a restart nobody may offer it again, and a former master must hear of its successor.
-  if (taken.ok() && !offer_file_.empty()) {
-    taken = ReplaceFile(offer_file_, Quoted(present.Text("masteruser")) + " " +
-                                         Quoted(present.Text("masterauth")));
-  }
-  if (!taken.ok()) has_offer_ = true;
+  if (!secret_.Set(node, SecurityOf(config())).ok()) has_offer_ = true;
 }
 
 void NodeAccess::MakeOffers(const NodeStatus& status) {
+  const auto offer = [&](const std::optional<Endpoint>& server) {
+    if (!server) return;
+    // Where servers have a requirepass, the other one has a different password.
+    const Config present = Completed(config());
+    if (present.Text("requirepass").empty() &&
+        !present.Text("masterauth").empty())
+      Ask(*server).IgnoreError();
+  };
+  offer([&] {
+    const MutexLock lock(mutex_);
+    return std::exchange(offer_to_, std::nullopt);
+  }());
   const MonoTime now = SystemClock().Mono();
   if (now < next_offers_) return;
   next_offers_ = now + absl::Seconds(1);
   for (const PeerStatus& peer : status.peers) {
-    if (peer.refusal_reason != Reason::kWrongSecret) continue;
-    // Where servers have a requirepass, the other one has a different password.
-    const Config present = Completed(config());
-    const auto address = Endpoint::Parse(peer.address);
-    if (address && present.Text("requirepass").empty() &&
-        !present.Text("masterauth").empty())
-      Ask(*address).IgnoreError();
+    if (peer.refusal_reason == Reason::kWrongSecret)
+      offer(Endpoint::Parse(peer.address));
   }
 }
 

@@ -3,7 +3,8 @@
 //
 // A server may have only the hashes of its users' passwords, from which no secret of the group
 // follows. So a server with a masterauth offers that to those at which it has logged in, and
-// they keep it in memory, in place of the masterauth that they lack.
+// they keep it in memory, in place of the masterauth that they lack. After a restart they need a
+// new offer. If the group has dropped them meanwhile, a sentinel asks the master to make it.
 //
 // Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
 // Lifetime: `port` and `process` outlive it.
@@ -43,6 +44,8 @@ class NodeAccess {
   absl::Status Set(Node& node, const Config& changed);
   // As Host::offer_password. The next Tick acts on it.
   void Offer(std::string_view user, std::string_view password);
+  // As Host::offer_to. The next Tick acts on it.
+  void OfferTo(const Endpoint& server);
   // May wait for other servers. True: the node must be opened again.
   bool Tick(Node& node, const NodeStatus& status);
   // The next start may have another password.
@@ -69,7 +72,7 @@ class NodeAccess {
   SecurityOptions SecurityOf(const Config& from) const;
   // Gives the node the secret of the login that was offered.
   void TakeOffer(Node& node);
-  // To the servers that refuse this node's secret.
+  // To the servers that refuse this node's secret, and to the one that a sentinel has named.
   void MakeOffers(const NodeStatus& status);
   // After a change of the settings, the secrets or the members.
   void Refresh(const std::vector<MemberStatus>& members);
@@ -79,8 +82,6 @@ class NodeAccess {
   PortSwitch& port_;
   const Process& process_;
   SecretChange secret_;
-  std::string
-      offer_file_;  // keeps the login that was offered; empty: no folder
   std::optional<Endpoint> master_;
   bool voted_ = false;
   bool open_master_ = false;
@@ -92,6 +93,7 @@ class NodeAccess {
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
   ServerCredentials offered_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Endpoint> offer_to_ ABSL_GUARDED_BY(mutex_);
   // A copy, because `secret_` is locked while it asks other servers.
   std::string common_secret_ ABSL_GUARDED_BY(mutex_);
 };

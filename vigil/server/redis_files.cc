@@ -17,6 +17,7 @@
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/server/node_folder.h"
+#include "vigil/server/placement/found_files.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
 
@@ -218,33 +219,6 @@ absl::Status MakeDataDir(const Options& node, bool replaces,
   return status.ok() ? RenameDurably(staged.data_dir, node.data_dir) : status;
 }
 
-// One server of a group cannot go back alone: it would take the others' data, or they its.
-absl::Status RestoreDump(const Options& node,
-                         const PlacementState& placement_state,
-                         const LoadContext& context) {
-  const std::string& dump = context.config.Text("dbfilename");
-  // Only its node knows of replicas: it cannot be opened alone then. If it is damaged, it
-  // does not tell.
-  const auto has_group = [&] {
-    const absl::Status s =
-        OpenAlone(node.data_dir, node, context.process).status();
-    return absl::IsFailedPrecondition(s) || (!s.ok() && placement_state.voted);
-  };
-  if (!placement_state.master.empty() || placement_state.undecided ||
-      has_group()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        dump,
-        " has been replaced, but this server has a master or replicas. To "
-        "restore the file, stop all servers of the group, move their folders "
-        "away (here ",
-        fs::path(node.data_dir).parent_path().string(),
-        "), put the file into the master's dir, and start them. To keep the "
-        "server's data, move the file away"));
-  }
-  context.process.Warn(dump + " has been replaced, so the server restores it");
-  return MakeDataDir(node, /*replaces=*/true, context);
-}
-
 }  // namespace
 
 absl::Status AdoptRedisFiles(const Options& node,
@@ -252,42 +226,67 @@ absl::Status AdoptRedisFiles(const Options& node,
                              const LoadContext& context) {
   const Config& config = context.config;
   const std::vector<std::string> files = FindRedisFiles(config);
+  const std::string& dump = config.Text("dbfilename");
   SeenFiles seen(config);
   std::error_code none;
-  if (!fs::exists(node.data_dir, none) || fs::is_empty(node.data_dir, none)) {
-    if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
-    if (placement_state.founds())
-      return MakeDataDir(node, /*replaces=*/false, context);
-    context.process.Notice(
-        files[0] + " is not loaded: this server gets its data from its master");
-    return absl::OkStatus();
-  }
-  const std::string folder = fs::path(node.data_dir).parent_path();
-  bool restores = false;
+  FoundFiles found{.has_data = fs::exists(node.data_dir, none) &&
+                               !fs::is_empty(node.data_dir, none)};
+  std::string other;
   for (const std::string& file : files) {
     if (seen.Has(file)) continue;
     // With appendonly, Redis does not take the RDB file either.
-    restores = seen.exists() && file == config.Text("dbfilename") &&
-               !config.Flag("appendonly");
-    if (restores) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat(file,
-                     " has been replaced since this server got its data. To "
-                     "keep the server's data, move the file away. To load the "
-                     "file, move ",
-                     folder, " away"));
+    const bool restorable =
+        seen.exists() && file == dump && !config.Flag("appendonly");
+    (restorable ? found.new_dump : found.new_other) = true;
+    if (!restorable && other.empty()) other = file;
   }
-  if (restores) {
-    const absl::Status restored = RestoreDump(node, placement_state, context);
-    // Or the next start would restore it again.
-    return restored.ok() ? seen.Save(files) : restored;
+  // Only its node knows of replicas: it cannot be opened alone then. If it is damaged, it
+  // does not tell.
+  const auto has_group = [&] {
+    const absl::Status s =
+        OpenAlone(node.data_dir, node, context.process).status();
+    return absl::IsFailedPrecondition(s) || (!s.ok() && placement_state.voted);
+  };
+  const std::string folder = fs::path(node.data_dir).parent_path();
+  switch (found.Decide(placement_state, has_group)) {
+    case FoundFiles::kRefuseFile:
+      return absl::FailedPreconditionError(absl::StrCat(
+          other,
+          " has been replaced since this server got its data. To "
+          "keep the server's data, move the file away. To load the "
+          "file, move ",
+          folder, " away"));
+    case FoundFiles::kRefuseInGroup:
+      return absl::FailedPreconditionError(absl::StrCat(
+          dump,
+          " has been replaced, but this server has a master or replicas. To "
+          "restore the file, stop all servers of the group, move their folders "
+          "away (here ",
+          folder,
+          "), put the file into the master's dir, and start them. To keep the "
+          "server's data, move the file away"));
+    case FoundFiles::kLoad:
+      if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
+      return MakeDataDir(node, /*replaces=*/false, context);
+    case FoundFiles::kRestore:
+      context.process.Warn(dump +
+                           " has been replaced, so the server restores it");
+      if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok())
+        return s;
+      return seen.Save(files);  // or the next start would restore it again
+    case FoundFiles::kPassOver:
+      break;
   }
-  seen.Save(files).IgnoreError();  // a full disk must not stop the start
-  if (!files.empty())
+  if (!files.empty()) {
     context.process.Notice(
-        absl::StrCat(files[0], " is not loaded: the data are in ", folder,
-                     ". To load the file, move that folder away"));
-  return absl::OkStatus();
+        files[0] + " is not loaded: " +
+        (found.has_data ? "the data are in " + folder +
+                              ". To load the file, move that folder away"
+                        : "this server gets its data from its master"));
+  }
+  // A full disk must not stop a server that has data.
+  const absl::Status saved = seen.Save(files);
+  return found.has_data ? absl::OkStatus() : saved;
 }
 
 absl::Status LoadIntoMemory(Node& node, const std::string& file,

@@ -131,6 +131,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
                                     std::ref(membership), std::cref(process));
   host.offer_password =
       std::bind_front(&NodeAccess::Offer, &membership.access());
+  host.offer_to = std::bind_front(&NodeAccess::OfferTo, &membership.access());
   host.witness_secret = [&] { return membership.access().witness_secret(); };
   host.replace_dump = [config = host.config](const std::string& path) {
     return SeenFiles(config).ReplaceDump(path);

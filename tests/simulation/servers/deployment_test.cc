@@ -22,7 +22,8 @@ class Deployment : public testing::TestWithParam<int> {
  protected:
   static constexpr absl::Duration kDownAfter = absl::Seconds(12);
 
-  explicit Deployment(bool strict = false) : strict_(strict) {
+  explicit Deployment(bool strict = false, bool stores = true)
+      : strict_(strict), stores_(stores) {
     for (int i = 0; i < 4; ++i) {
       nodes_.emplace_back(world_, calls_, forward_calls_,
                           replication::Configuration{}, i, dir_.path());
@@ -51,6 +52,7 @@ class Deployment : public testing::TestWithParam<int> {
     StartAll();
     for (int i = 0; watched && i < 3; ++i)
       sentinels_.emplace_back(world_, calls_, i).Restart();
+    for (Server* server : all()) server->has_sentinels = watched;
     Run(8);
     ASSERT_TRUE(a().Set("old"));
     ASSERT_TRUE(stranger().Set("strange"));
@@ -125,6 +127,31 @@ class Deployment : public testing::TestWithParam<int> {
     return !one || AllHave(key) ? one : AssertionFailure() << key << " is lost";
   }
 
+  void DetachForGood() {
+    Deploy(/*watched=*/false);
+    c().Order("", /*watched=*/false);
+    Run(2);
+    for (int i = 0; i < 300; ++i, Run(0.1)) ASSERT_TRUE(c().Set("forked"));
+    EXPECT_TRUE(c().Has("old") && a().Set("new") && !a().Has("forked"));
+  }
+  void DetachUnderSentinels() {
+    Deploy();
+    c().Order("", /*watched=*/false);
+    Run(8);
+    ASSERT_TRUE(a().Set("new") && c().Set("forked"));
+    EXPECT_TRUE(BecomesOneGroupWith("new"));
+  }
+  void WipeTwoAtOnce() {
+    Deploy();
+    for (Server* server : {&a(), &b()}) server->Wipe();
+    for (Server* server : {&a(), &b()}) server->Start(), RunUpTo(1);
+    // By now the sentinels have seen it, so whatever it takes must stay.
+    Run(2);
+    const bool taken = a().Set("new");
+    EXPECT_TRUE(BecomesOneGroupWith("old"));
+    EXPECT_TRUE(!taken || AllHave("new"));
+  }
+
   // All stop, and a returns empty and takes writes.
   void BeginAnew() {
     for (Server* server : all()) server->Kill();
@@ -149,6 +176,7 @@ class Deployment : public testing::TestWithParam<int> {
 
   static inline uint64_t seeds_ = 0;
   const bool strict_;
+  const bool stores_;
   const char* const traced_ = std::getenv("VIGIL_SEED");
   const uint64_t seed_ = traced_ != nullptr ? std::stoull(traced_) : ++seeds_;
   const testing::ScopedTrace trace_{__FILE__, __LINE__,
@@ -157,6 +185,7 @@ class Deployment : public testing::TestWithParam<int> {
   World world_{seed_,
                FaultProfile{.members = 4,
                             .down_after = kDownAfter,
+                            .memory_only = !stores_,
                             .unclean_elections = !strict_,
                             .witnesses = 3,
                             .autopilot = true,
@@ -227,11 +256,31 @@ TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
 }
 
 TEST_P(Deployment, SentinelsTakeBackAReplicaThatWasDetachedInTheirAbsence) {
-  Deploy();
-  c().Order("", /*watched=*/false);
+  DetachUnderSentinels();
+}
+
+TEST_P(Deployment, WithoutSentinelsADetachedReplicaStaysMaster) {
+  DetachForGood();
+}
+
+TEST_P(Deployment, AWipedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
+  WipeTwoAtOnce();
+}
+
+TEST_P(Deployment, OnlyAServerThatIsAloneGoesBackToADump) {
+  Deploy(/*watched=*/Toss());
+  Server& member = Any();
+  for (Server* server : {&member, &stranger()}) {
+    server->Kill();
+    server->backup = "restored";
+    server->Start();
+  }
   Run(2);
-  ASSERT_TRUE(a().Set("new") && c().Set("forked"));
-  EXPECT_TRUE(BecomesOneGroupWith("new"));
+  EXPECT_FALSE(member.serves());
+  EXPECT_TRUE(stranger().Has("restored") && !stranger().Has("strange"));
+  member.backup.reset();
+  member.Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old") && stranger().Set("strange"));
 }
 
 TEST_P(Deployment, AWipedMasterYieldsToReplicasThatReturnSoon) {
@@ -305,6 +354,50 @@ TEST_P(Deployment, AnOutdatedReplicaIsPromotedOnlyAfterARestartAsInRedis) {
   b().Kill();
   b().Start();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+// Servers that store nothing.
+class Caches : public Deployment {
+ protected:
+  Caches() : Deployment(/*strict=*/false, /*stores=*/false) {}
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Caches, testing::Range(0, 4));
+
+TEST_P(Caches, KeepTheirDataWhileOneServerRuns) {
+  DrawFiles();
+  Deploy();
+  for (int i = 0; i < 6; ++i) {
+    Server& spared = Any();
+    for (Server* server : all()) {
+      if (server != &spared && Toss())
+        Toss() ? server->Kill() : server->Terminate();
+    }
+    RunUpTo(8);
+    StartAll();
+    ASSERT_TRUE(BecomesOneGroupWith("old"));
+    Run(4);  // until all vote
+  }
+}
+
+TEST_P(Caches, FailOverByHand) {
+  Deploy(/*watched=*/false);
+  if (Toss()) a().Kill();
+  RunUpTo(3);
+  b().Order("", /*watched=*/false);
+  Run(1);
+  for (Server* other : {&a(), &c()})
+    RunUpTo(15), other->Order("b", /*watched=*/false);
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+  EXPECT_EQ(Master(), &b());
+}
+
+TEST_P(Caches, SentinelsTakeBackADetachedReplica) { DetachUnderSentinels(); }
+
+TEST_P(Caches, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(); }
+
+TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
+  WipeTwoAtOnce();
 }
 
 // The stranger is a new server that names a, while a is back without its disk. Both are cut off

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/server/placement/found_files.h"
 
 namespace vigil::simulation {
 
@@ -10,17 +11,29 @@ using redis::ServerFacts;
 
 void Server::Start() {
   if (serves()) return;
+  const bool stores = !world_.profile.memory_only;
+  if (!stores) placement_state_.reset();
   redis::PlacementState placement_state =
       placement_state_.value_or(redis::PlacementState{node_.name()});
   placement_state.address = address();
   placement_.emplace(
       placement_state,
       redis::Placement::Settings{.strict = !world_.profile.unclean_elections,
+                                 .stores = stores,
                                  .replicaof = replicaof,
                                  .hints = hints});
   placement_->SetDownAfter(world_.profile.down_after);
   if (!placement_state_)
     placement_->Begin(std::bind_front(&Server::Look, this));
+  loading_.clear();
+  const redis::FoundFiles found{.has_data = placement_state_.has_value(),
+                                .new_dump = backup.has_value()};
+  const auto step =
+      found.Decide(placement_->state(), [&] { return has_group_; });
+  if (step == redis::FoundFiles::kRefuseInGroup) return;
+  if (step == redis::FoundFiles::kRestore) node_.Wipe();
+  if (backup && step != redis::FoundFiles::kPassOver) loading_ = {*backup};
+  backup.reset();
   Open();
 }
 
@@ -63,12 +76,16 @@ bool Server::Order(const std::string& master, bool watched) {
 
 bool Server::Set(const std::string& key) {
   return serves() && facts().is_master() && !placement_->pending() &&
-         !placement_->awaits_replicas() &&
-         node_.writes()
-             .Write(
-                 {{.key = key, .value = "v"}}, Ack::kDisk, absl::Seconds(1),
-                 [](const auto&) {}, [](const auto&) {})
-             .ok();
+         !placement_->awaits_replicas() && Write(key);
+}
+
+bool Server::Write(const std::string& key) {
+  return node_.writes()
+      .Write(
+          {{.key = key, .value = "v"}},
+          world_.profile.memory_only ? Ack::kMemory : Ack::kDisk,
+          absl::Seconds(1), [](const auto&) {}, [](const auto&) {})
+      .ok();
 }
 
 bool Server::Has(const std::string& key) const {
@@ -86,6 +103,7 @@ ServerFacts Server::facts() const {
       .has_keys = node_.engine().status().keys > 0,
       .strict = view.configuration.Is(replication::Mode::kStrict),
       .established = placement_->state().established,
+      .watched = has_sentinels,
       .uptime = world_.scheduler.now() - opened_at_};
   if (view.linked || node_.member().core().is_settled_master())
     facts.master = view.master;
@@ -122,6 +140,8 @@ const Server* Server::YieldsTo() const {
 void Server::Tick() {
   node_.Post(absl::Milliseconds(200), [this] { Tick(); });
   if (step_.kind != Step::kStay) return;
+  std::erase_if(loading_, std::bind_front(&Server::Write, this));
+  has_group_ = facts().members.size() > 1;
   placement_->OnClaim(std::exchange(node_.placed->claimed_by, ""));
   step_ = placement_->Decide(facts(), std::bind_front(&Server::Look, this),
                              world_.scheduler.now());
@@ -146,9 +166,15 @@ void Server::Execute(const Step& step) {
                                 [](const absl::Status&) {});
   if (step.kind == Step::kTakeOver) node_.monitor().TakeOver(deadline);
   if (step.kind < Step::kReopen) return;
+  // Without a disk the keys go through a dump, into a new lineage.
+  const bool stores = placement_->settings().stores;
+  loading_.clear();
+  if (step.kind == Step::kFork && !stores)
+    node_.engine().ForEach(
+        [&](std::string_view key, const auto&) { loading_.emplace_back(key); });
   node_.Kill("reopen");
   if (step.kind == Step::kReplace) node_.Wipe();
-  Open(step.kind == Step::kFork);
+  Open(step.kind == Step::kFork && stores);
 }
 
 }  // namespace vigil::simulation

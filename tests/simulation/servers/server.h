@@ -23,7 +23,7 @@ class Server {
   Server(World& world, Process& node, Find find)
       : world_(world), node_(node), find_(std::move(find)) {}
 
-  void Start();
+  void Start();  // unless it refuses
   void Kill();
   void Terminate();  // SIGTERM. It lets time pass.
   void Wipe();
@@ -46,12 +46,17 @@ class Server {
   std::string replicaof;
   std::vector<std::string> hints;
   bool rewrites = false;
+  std::optional<std::string>
+      backup;  // the key in a dump that somebody has put there
+
+  bool has_sentinels = false;
 
  private:
   using Step = redis::Placement::Step;
 
   std::optional<redis::ServerFacts> Look(const std::string& address) const;
   void Open(bool forks = false);
+  bool Write(const std::string& key);
   void Tick();
   void Execute(const Step& step);
 
@@ -60,7 +65,10 @@ class Server {
   const Find find_;
   std::optional<redis::PlacementState> placement_state_;  // on its disk
   std::optional<redis::Placement> placement_;
-  Step step_;  // decided, and not carried out yet
+  std::vector<std::string>
+      loading_;             // the keys of a dump, until the node takes them
+  bool has_group_ = false;  // as its data say
+  Step step_;               // decided, and not carried out yet
   MonoTime opened_at_;
 };
 

@@ -40,6 +40,8 @@ struct ServerHost {
   // Another server says with what it has logged in. Does not wait.
   std::function<void(std::string_view user, std::string_view password)>
       offer_password = {};
+  // A sentinel has found a server that may need such an offer. Does not wait.
+  std::function<void(const Endpoint&)> offer_to = {};
   // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
   std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.

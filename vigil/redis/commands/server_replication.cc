@@ -202,14 +202,6 @@ void Role(State& state, Call& call) {
   }
 }
 
-// Sentinels call once a second.
-bool HasSentinel(State& state) {
-  const MutexLock lock(state.mutex);
-  return std::ranges::any_of(state.sentinels, [](const auto& each) {
-    return SteadyNow() - each.second.second < absl::Seconds(4);
-  });
-}
-
 void ReplicaOf(State& state, Call& call) {
   const std::optional<Endpoint> master = Endpoint::Of(call[1], call[2]);
   if (Is(call[1], "no") && Is(call[2], "one")) {
@@ -355,15 +347,21 @@ void WaitAof(Call& call) {
 // channel __sentinel__:hello would put every greeting into the log.
 void ReplConf(State& state, Call& call) {
   if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);
-  if (call.size() == 2 && Is(call[1], "witness")) {
-    // That secret moves the master, which whoever renames REPLICAOF means to prevent.
-    const CommandTable& table = call.service().commands();
-    const bool tells = table.Find("slaveof") && table.Find("replicaof");
-    return call.reply.Bulk(tells ? state.host.witness_secret() : "");
-  }
+  // WITNESS and OFFER have powers of REPLICAOF, which whoever renames that means to withhold.
+  const CommandTable& table = call.service().commands();
+  const bool obeys = table.Find("slaveof") && table.Find("replicaof");
+  if (call.size() == 2 && Is(call[1], "witness"))
+    return call.reply.Bulk(obeys ? state.host.witness_secret() : "");
   if (call.size() == 4 && Is(call[1], "masterauth") &&
       state.host.offer_password) {
     state.host.offer_password(call[2], call[3]);
+    return call.reply.Ok();
+  }
+  if (const auto server = call.size() == 4 && Is(call[1], "offer")
+                              ? Endpoint::Of(call[2], call[3])
+                              : std::nullopt;
+      server && obeys && state.host.offer_to) {
+    state.host.offer_to(*server);
     return call.reply.Ok();
   }
   // What redis-cli --rdb sends before SYNC.
@@ -394,6 +392,14 @@ void ReplConf(State& state, Call& call) {
   if (state.sentinels.size() < kSentinelsMax)
     state.sentinels[std::string(call[2])] = {*address, now};
   call.reply.Bulk(lines);
+}
+
+// Sentinels call once a second.
+bool HasSentinel(State& state) {
+  const MutexLock lock(state.mutex);
+  return std::ranges::any_of(state.sentinels, [](const auto& each) {
+    return SteadyNow() - each.second.second < absl::Seconds(4);
+  });
 }
 
 }  // namespace vigil::redis::server

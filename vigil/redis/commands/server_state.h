@@ -89,6 +89,7 @@ void Failover(State& state, Call& call);
 void Wait(Call& call);
 void WaitAof(Call& call);
 void ReplConf(State& state, Call& call);
+bool HasSentinel(State& state);
 
 void Save(State& state, Call& call);
 void BackgroundSave(State& state, Call& call);

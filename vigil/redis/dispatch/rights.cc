@@ -42,12 +42,13 @@ acl::AccessRequest RequestOf(const RedisCommand& command, Arguments arguments) {
 }
 
 // Vigil's servers and sentinels ask by REPLCONF, but their users were made for Redis. A
-// sentinel's user may send REPLICAOF, which serves in its place. For the witness' secret
-// nothing else serves, because it moves the master as REPLICAOF does.
+// sentinel's user may send REPLICAOF, which serves in its place. For WITNESS and OFFER nothing
+// else serves: like REPLICAOF, one moves the master, and the other sends masterauth to a host.
 std::optional<acl::Denial> CheckReplConf(const acl::User& user,
                                          acl::AccessRequest request) {
   const std::optional<acl::Denial> own = user.Check(request);
-  const bool secret = Is(request.first_argument, "witness");
+  const bool secret = Is(request.first_argument, "witness") ||
+                      Is(request.first_argument, "offer");
   if (!secret && (!own || !(Is(request.first_argument, "info") ||
                             Is(request.first_argument, "sentinel"))))
     return own;

@@ -84,7 +84,7 @@ void Placement::OnClaim(const std::string& by) {
 }
 
 bool Placement::pending() const {
-  return (!claimed_by_.empty() && !keeps_keys_) ||
+  return (!claimed_by_.empty() && !keeps_keys_ && !state_.detached) ||
          !state_.superseded_by.empty() ||
          (state_.ordered && !state_.master.empty() && !follows_target_);
 }
@@ -152,6 +152,14 @@ std::optional<Placement::Step> Placement::DecideAboutCopy(
 bool Placement::ObeysClaim(const ServerFacts& own, const std::string& by,
                            Look look, MonoTime now) {
   const std::optional<ServerFacts> other = look(by);
+  if (state_.detached) {
+    // As in Redis, only sentinels undo the order, and the operator gets time to tell the others.
+    state_.detached =
+        !(other && other->watched && other->is_master() &&
+          !own.Lists(other->name) && now - opened_at_ > 2 * kGracePeriod);
+    if (!state_.detached) claimed_by_ = by;  // once it shows as pending
+    return false;
+  }
   // What it has promised that no failover loses, only an operator may give up.
   if (strict_ && (own.has_keys || keeps_keys_)) {
     if (own.has_keys && other && other->has_master() && !other->pending &&
@@ -160,19 +168,18 @@ bool Placement::ObeysClaim(const ServerFacts& own, const std::string& by,
     return false;
   }
   if (strict_ && !other) suspected_until_ = now + 2 * kGracePeriod;
-  return other && YieldsTo(own, *other, now);
+  return other && YieldsTo(own, *other);
 }
 
-bool Placement::YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
-                         MonoTime now) const {
+bool Placement::YieldsTo(const ServerFacts& own,
+                         const ServerFacts& claimer) const {
   if (claimer.pending || claimer.lineage.empty()) return false;
   // It may be about to find that it is superseded.
   if (state_.established && own.has_keys && claimer.uptime < 2 * kGracePeriod)
     return false;
   if (claimer.lineage != own.lineage) return true;
-  // As in Redis, whoever has ordered the fork gets time to tell the others.
-  return own.is_master() && claimer.is_master() && !own.Lists(claimer.name) &&
-         now - opened_at_ > 2 * kGracePeriod;
+  // It is a fork.
+  return own.is_master() && claimer.is_master() && !own.Lists(claimer.name);
 }
 
 // While this server was down, its master has lost its disk and has begun anew.
@@ -234,7 +241,7 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
 Placement::Step Placement::Join(const std::string& master) {
   state_.master = master;
   state_.voted = state_.undecided = state_.follows_redis = false;
-  state_.established = keeps_keys_ = false;
+  state_.established = state_.detached = keeps_keys_ = false;
   state_.superseded_by.clear();
   suspected_until_.reset();
   last_master_.clear();
@@ -277,6 +284,7 @@ Placement::Step Placement::Promote(const ServerFacts& own) {
   if (!settings_.stores && !own.has_master() && !strict_)
     return {Step::kTakeOver};
   state_.voted = false;
+  state_.detached = true;
   return {Step::kFork};
 }
 

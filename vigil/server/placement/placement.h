@@ -13,7 +13,7 @@
 // A server with data leaves its group for four reasons only:
 //   a copy      its directory is a copy of that of a server which runs, or its node has retired
 //   an order    REPLICAOF, or an edit of that line in its file
-//   a claim     it has lost its disk or has forked, and its former group has found it
+//   a claim     its former group has found it: it has lost its disk, or has forked under sentinels
 //   its line    it has long been without a master, and the server of its replicaof has one;
 //               or it starts, and that server is a wiped member which is established by now
 //
@@ -118,8 +118,7 @@ class Placement {
                                       MonoTime now);
   bool ObeysClaim(const ServerFacts& own, const std::string& by, Look look,
                   MonoTime now);
-  bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer,
-                MonoTime now) const;
+  bool YieldsTo(const ServerFacts& own, const ServerFacts& claimer) const;
   bool IsSuperseded(const ServerFacts& own, Look look) const;
   Step Promote(const ServerFacts& own);
   Step FoundOrJoin(Look look, absl::Duration waited);

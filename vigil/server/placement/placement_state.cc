@@ -2,22 +2,39 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
 namespace vigil::redis {
 
+namespace {
+
+constexpr std::pair<const char*, std::string PlacementState::*> kTexts[] = {
+    {"name", &PlacementState::name},
+    {"address", &PlacementState::address},
+    {"master", &PlacementState::master},
+    {"file-master", &PlacementState::file_master},
+    {"superseded-by", &PlacementState::superseded_by}};
+constexpr std::pair<const char*, bool PlacementState::*> kFlags[] = {
+    {"ordered", &PlacementState::ordered},
+    {"voted", &PlacementState::voted},
+    {"undecided", &PlacementState::undecided},
+    {"detached", &PlacementState::detached},
+    {"follows-redis", &PlacementState::follows_redis},
+    {"established", &PlacementState::established}};
+
+}  // namespace
+
 std::string PlacementState::Encode() const {
-  return absl::StrCat(
-      "# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
-      Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
-      Quoted(file_master), "\nordered ", ordered ? "yes" : "no", "\nvoted ",
-      voted ? "yes" : "no", "\nundecided ", undecided ? "yes" : "no",
-      follows_redis ? "\nfollows-redis yes\n" : "\n",
-      established ? "established yes\n" : "", "superseded-by ",
-      Quoted(superseded_by), "\ndown-after ", absl::FormatDuration(down_after),
-      "\n");
+  std::string text = "# Written by vigil-server.\n";
+  for (const auto& [key, member] : kTexts)
+    absl::StrAppend(&text, key, " ", Quoted(this->*member), "\n");
+  for (const auto& [key, member] : kFlags) {
+    if (this->*member) absl::StrAppend(&text, key, " yes\n");
+  }
+  return text + "down-after " + absl::FormatDuration(down_after) + "\n";
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
@@ -27,29 +44,18 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
   for (const ConfigLine& line : *lines) {
     if (line.values.size() != 1) return line.Error("wrong number of arguments");
     const std::string& value = line.values[0];
-    if (line.name == "name") {
-      state.name = value;
-    } else if (line.name == "address") {
-      state.address = value;
-    } else if (line.name == "master") {
-      state.master = value;
-    } else if (line.name == "file-master") {
-      state.file_master = value;
-    } else if (line.name == "ordered") {
-      state.ordered = value == "yes";
-    } else if (line.name == "undecided") {
-      state.undecided = value == "yes";
-    } else if (line.name == "follows-redis") {
-      state.follows_redis = value == "yes";
-    } else if (line.name == "established") {
-      state.established = value == "yes";
-    } else if (line.name == "superseded-by") {
-      state.superseded_by = value;
+    const auto is_it = [&](const auto& field) {
+      return line.name == field.first;
+    };
+    if (auto* text = std::ranges::find_if(kTexts, is_it);
+        text != std::end(kTexts)) {
+      state.*text->second = value;
+    } else if (auto* flag = std::ranges::find_if(kFlags, is_it);
+               flag != std::end(kFlags)) {
+      state.*flag->second = value == "yes";
     } else if (line.name == "down-after") {
       if (!absl::ParseDuration(value, &state.down_after))
         return line.Error("no time");
-    } else if (line.name == "voted") {
-      state.voted = value == "yes";
     } else if (!line.name.starts_with("successor")) {  // of version 0.2
       return line.Error("unknown; was it written by a newer version?");
     }

@@ -26,6 +26,9 @@ struct PlacementState {
   // It is empty and has no `master`, but other servers may know a group for it.
   bool undecided = false;
 
+  // An operator has made it leave its former group, whose claims count only if that has sentinels.
+  bool detached = false;
+
   // `master` is a real Redis. This server then has a group of its own, which follows that.
   bool follows_redis = false;
   // It has served keys for long, as master of this group. If it is a wiped member, the

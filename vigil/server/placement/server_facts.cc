@@ -81,6 +81,7 @@ ServerFacts ServerInfo::Facts() const {
       .members_version = static_cast<uint64_t>(Number("members_version")),
       .pending = Number("replicaof_pending") != 0,
       .established = Number("master_established") != 0,
+      .watched = Number("watched_by_sentinel") != 0,
       .uptime = absl::Seconds(Number("uptime_in_seconds"))};
   if (is_master() || !Text("redis_source").empty()) {
     facts.master = facts.name;

@@ -32,6 +32,7 @@ struct ServerFacts {
   bool strict = false;       // the mode of its group
   // Known only of the others.
   bool established = false;  // see PlacementState
+  bool watched = false;      // by a sentinel
   absl::Duration uptime = {};
 
   static ServerFacts Of(const NodeStatus& status,

@@ -213,6 +213,12 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
     view.OnFound(info->Text("address"), server,
                  node && node->port == info->Number("tcp_port"));
   });
+  // It may have only the hash of the password, and so keep the witness and its group out.
+  if (const auto master = own_.connections.find(seen.last_master().ToString());
+      master != own_.connections.end() && !connection->has_no_password())
+    master->second
+        .Call({"REPLCONF", "OFFER", server.host, absl::StrCat(server.port)})
+        .IgnoreError();
   // It may be a stranger.
   const bool is_lost = std::ranges::all_of(
       seen.servers(), [](const auto& each) { return each.second.down; });
