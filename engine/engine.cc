@@ -8,12 +8,10 @@
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/key_waiters.h"
-#include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
 #include "engine/replica/applier.h"
 #include "engine/replica/resyncer.h"
-#include "engine/snapshot/data_set_iterator.h"
 #include "engine/snapshot/persistence.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/snapshot_cache.h"
@@ -169,10 +167,11 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
-    : parts_(std::move(parts)),
-      reads_(parts_->data, parts_->stats, parts_->clock),
-      scanner_(parts_->data, parts_->stats, parts_->clock),
-      writes_(parts_->writes) {
+    : ReadPath(parts->data, parts->stats, parts->clock),
+      Scanner(parts->data, parts->stats, parts->clock),
+      WritePath(parts->writes),
+      parts_(std::move(parts)),
+      log_(parts_->log) {
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
@@ -200,8 +199,8 @@ bool Engine::evicts() const { return parts_->memory.evicts(); }
 
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
-  parts_->log.CloseGate();
-  parts_->log.EndWaits();
+  log_.CloseGate();
+  log_.EndWaits();
   if (parts_->storage != nullptr && parts_->storage->shortage() != nullptr)
     parts_->storage->shortage()->EndWaits();
   parts_->housekeeper.Stop();
@@ -228,19 +227,15 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
     records.push_back({.type = marker.type, .value = marker.value});
   }
   parts_->memory.AcceptSurplus();
-  return parts_->log.OpenGate(records);
+  return log_.OpenGate(records);
 }
 
 uint64_t Engine::AppendMarker(const Marker& marker) {
   const uint64_t index =
-      parts_->log.Append({.type = marker.type, .value = marker.value});
-  parts_->log.Announce();
+      log_.Append({.type = marker.type, .value = marker.value});
+  log_.Announce();
   return index;
 }
-
-void Engine::EndWrites() { parts_->log.EndWaits(); }
-uint64_t Engine::CloseGate() { return parts_->log.CloseGate(); }
-uint64_t Engine::gate() const { return parts_->log.gate(); }
 
 // --- The replica's side
 
@@ -281,42 +276,13 @@ const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase()
 
 std::unique_ptr<SnapshotIterator> Engine::NewSnapshotIterator(
     const std::optional<SnapshotResume>& resume) const {
-  return std::make_unique<DataSetIterator>(parts_->data, parts_->log,
-                                           parts_->snapshots, resume);
+  return std::make_unique<SnapshotIterator>(parts_->data, parts_->log,
+                                            parts_->snapshots, resume);
 }
 
 uint64_t Engine::shared_snapshot_chunks() const {
   return parts_->snapshots.taken();
 }
-
-// --- The log
-
-uint64_t Engine::visible_index() const { return parts_->log.visible_index(); }
-uint64_t Engine::last_index() const { return parts_->log.last_index(); }
-uint64_t Engine::persisted_index() const {
-  return parts_->log.persisted_index();
-}
-uint64_t Engine::durable_index() const { return parts_->log.durable_index(); }
-uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
-
-void Engine::PersistNow() { parts_->log.PersistNow(); }
-
-void Engine::ArmFollower() { parts_->log.ArmFollower(); }
-void Engine::WakeFollower() { parts_->log.WakeFollower(); }
-void Engine::WakeOnPersisted(uint64_t index) {
-  parts_->log.WakeOnPersisted(index);
-}
-
-std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
-                                              size_t bytes_max) const {
-  return parts_->log.ReadRecent(from, bytes_max);
-}
-
-Signal& Engine::appended() const { return parts_->log.appended(); }
-Signal& Engine::persisted() const { return parts_->log.persisted(); }
-Signal& Engine::progress() const { return parts_->log.progress(); }
-Signal& Engine::durable() const { return parts_->log.durable(); }
-SyncWaiters& Engine::sync_waiters() const { return parts_->log.sync_waiters(); }
 
 // --- The storage
 
@@ -357,10 +323,10 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
 }
 
 absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {
-  const Log::Mark mark = parts_->log.persisted_mark();
+  const Log::Mark mark = log_.persisted_mark();
   if (absl::Status s = parts_->meta.Write(name, value); !s.ok())
-    return parts_->log.FailWith(s);
-  parts_->log.MarkDurable(mark);
+    return log_.FailWith(s);
+  log_.MarkDurable(mark);
   return absl::OkStatus();
 }
 
@@ -398,7 +364,7 @@ EngineStatus Engine::status() const {
   status.durable_index = durable_index();
   status.persisted_index = persisted_index();
   status.last_index = last_index();
-  status.log_first_index = parts_->log.first_index();
+  status.log_first_index = log_.first_index();
   status.expired_keys = parts_->housekeeper.expired();
   status.evicted_keys = parts_->memory.evicted_keys();
 
@@ -407,11 +373,11 @@ EngineStatus Engine::status() const {
   status.persistent = !memory_only();
   status.state_disk_bytes = disk.state_bytes;
   status.log_disk_bytes = disk.log_bytes;
-  status.health = parts_->log.health();
+  status.health = log_.health();
   status.health.Update(shortage());
 
   const Reclaimer::Counts freeing = parts_->reclaimer->counts();
-  status.back_pressure = parts_->log.back_pressure();
+  status.back_pressure = log_.back_pressure();
   freeing.delays.AddTo(status.back_pressure);
   status.back_pressure.refused.memory =
       parts_->memory.refused_writes() + freeing.refused;
@@ -424,7 +390,7 @@ EngineStatus Engine::status() const {
       // With a limit: the very number that writers compare with it.
       .used_bytes =
           limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
-      .log_bytes = parts_->log.bytes(),
+      .log_bytes = log_.bytes(),
       .storage_bytes = disk.memory_bytes,
       .staging_bytes = parts_->resyncer.bytes(),
       .unfreed_values = freeing.waiting,
@@ -450,13 +416,6 @@ uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
 
 std::string Engine::database_map() const { return parts_->data.MapBytes(); }
 
-absl::Status Engine::health() const {
-  return parts_->log.accepts() ? absl::OkStatus() : parts_->log.health();
-}
-absl::Status Engine::storage_health() const {
-  return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
-}
-absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 bool Engine::memory_only() const { return parts_->storage == nullptr; }
 
 size_t Engine::DeleteExpired() { return parts_->housekeeper.RunOnce(); }

@@ -38,14 +38,10 @@ MessageReceived ToEvent(LinkId link, Message message,
 
 CoreDriver::CoreDriver(const Options& options, MemberState state,
                        uint64_t nonce, uint64_t seed, DroppedOptions dropped,
-                       const ActionExecutor::Ports& ports)
-    : engine_(ports.engine),
-      clock_(ports.clock),
-      logger_(ports.logger),
-      publisher_(ports.publisher),
+                       const ActionPorts& ports)
+    : ports_(ports),
       core_(options, std::move(state), engine_.last_index(), nonce, seed),
-      dropped_(engine_, std::move(dropped), logger_),
-      executor_(ports, core_, dropped_, options.message_bytes) {
+      dropped_(engine_, std::move(dropped), ports_.logger) {
   publisher_.Initialize(core_);
 }
 
@@ -58,7 +54,7 @@ void CoreDriver::ReportProgress() {
   log.durable = engine_.memory_only() ? 0 : engine_.durable_index();
   log.loading = engine_.loading();
   if (!engine_.storage_health().ok() && !std::exchange(storage_failed_, true)) {
-    LogMessage(logger_, LogSeverity::kWarning,
+    LogMessage(ports_.logger, LogSeverity::kWarning,
                std::string(engine_.storage_health().message()));
   }
   if (!engine_.health().ok()) Step(StorageFailed{});
@@ -74,17 +70,17 @@ void CoreDriver::Process(Event event) {
   // A tick judges the replicas by the new options, and publishes the priority.
   const bool then_tick = std::holds_alternative<OptionsChanged>(event);
   Step(std::move(event));
-  if (then_tick && !executor_.crashed()) Tick();
+  if (then_tick && !ports_.crashed()) Tick();
 }
 
 void CoreDriver::Tick() {
-  const MonoTime now = clock_.Mono();
+  const MonoTime now = ports_.clock.Mono();
   const bool stalled = now - ticked_at_ > core_.options().link_timeout / 2;
   ticked_at_ = now;
   WatchDisk(now, stalled);
   Step(Ticked{.stalled = stalled});
   ProbeFreshness(now);
-  if (executor_.crashed()) return;
+  if (ports_.crashed()) return;
   dropped_.Tidy();
   publisher_.PublishStatus(core_, dropped_.counters());
 }
@@ -116,10 +112,12 @@ void CoreDriver::ProbeFreshness(MonoTime now) {
 
 void CoreDriver::Step(Event event) {
   const uint64_t commit = core_.commit();
-  Actions actions = core_.Step(std::move(event), clock_.Mono());
+  Actions actions = core_.Step(std::move(event), ports_.clock.Mono());
   // Before anything is published: what did not reach the disk must not be seen.
-  for (Event& outcome : executor_.Run(actions)) Step(std::move(outcome));
-  if (executor_.crashed()) return;
+  for (Event& outcome :
+       ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
+    Step(std::move(outcome));
+  if (ports_.crashed()) return;
   publisher_.PublishCommit(core_);
   if (core_.commit() != commit) engine_.WakeFollower();  // to tell the replicas
   if (core_.is_master()) AwaitDisk(core_.master()->commit_point());

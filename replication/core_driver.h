@@ -1,7 +1,7 @@
 // CoreDriver: owns the replication core, and takes it through one step after
 // the other:
 //
-//   event ─▶ core.Step ─▶ ActionExecutor ─▶ StatusPublisher
+//   event ─▶ core.Step ─▶ ExecuteActions ─▶ StatusPublisher
 //               ▲              │
 //               └── outcomes ──┘
 //
@@ -18,10 +18,10 @@
 #include "engine/engine.h"
 #include "replication/action_executor.h"
 #include "replication/core/replication_core.h"
-#include "replication/disk_watchdog.h"
 #include "replication/dropped/dropped_files.h"
 #include "replication/protocol/options.h"
 #include "replication/status_publisher.h"
+#include "replication/watchdog.h"
 
 namespace vigil::replication {
 
@@ -35,8 +35,7 @@ class CoreDriver {
  public:
   // `state`, `nonce`, `seed`: as for ReplicationCore.
   CoreDriver(const Options& options, MemberState state, uint64_t nonce,
-             uint64_t seed, DroppedOptions dropped,
-             const ActionExecutor::Ports& ports);
+             uint64_t seed, DroppedOptions dropped, const ActionPorts& ports);
 
   // Tells the core how far the log has come, if that has changed.
   void ReportProgress();
@@ -56,13 +55,12 @@ class CoreDriver {
   void Step(Event event);
   void AwaitDisk(const CommitPoint& commit);
 
-  engine::Engine& engine_;
-  const Clock& clock_;
-  const Logger logger_;
-  StatusPublisher& publisher_;
+  const ActionPorts ports_;
+  engine::Engine& engine_ = ports_.engine;
+  StatusPublisher& publisher_ = ports_.publisher;
   ReplicationCore core_;
   DroppedFiles dropped_;
-  ActionExecutor executor_;
+  LogRateLimiter log_limiter_;
   LogProgressed log_;  // as last reported to the core
   DiskWatchdog disk_watchdog_;
   bool had_room_as_master_ = false;

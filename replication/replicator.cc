@@ -17,19 +17,14 @@ namespace {
 constexpr size_t kInboxBytes = 1 << 20;
 
 size_t DataBytes(const Message& message) {
-  if (const auto* records = std::get_if<Records>(&message)) {
-    return records->records.size();
-  }
-  if (const auto* entries = std::get_if<Entries>(&message)) {
-    return entries->records.size();
-  }
-  if (const auto* keys = std::get_if<RewindKeys>(&message)) {
-    return keys->records.size();
-  }
-  if (const auto* hello = std::get_if<Hello>(&message)) {
+  if (const auto* hello = std::get_if<Hello>(&message))
     return hello->history.entries().size() * sizeof(History::Entry);
-  }
-  return 0;
+  return std::visit(
+      [](const auto& held) -> size_t {
+        if constexpr (requires { held.records; }) return held.records.size();
+        return 0;
+      },
+      message);
 }
 
 // How long the replicator's own thread may hang, at least, before this member

@@ -4,7 +4,7 @@
 //   callers ─▶ PendingRequests ─▶ Inbox ─▶ CoreLoop ─▶ CoreDriver
 //   links ───────────────────────▶                         │
 //      ▲                                                   ▼
-//      └──── LinkTable ◀──── ActionExecutor, StatusPublisher ─▶ role, commit
+//      └──── LinkTable ◀──── ExecuteActions, StatusPublisher ─▶ role, commit
 //
 // A "turn" is the time in which one thread runs the core (core_loop.h).
 //
@@ -15,7 +15,7 @@
 // which then do nothing.
 // Errors: when the engine's storage fails, the member steps down, makes no more
 // promises, and says so in its view (healthy). While a transaction hangs
-// (lock_watchdog.h) its view says the same, and it obeys a Fence but does not
+// (LockWatchdog) its view says the same, and it obeys a Fence but does not
 // answer with a promise.
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
@@ -36,7 +36,6 @@
 #include "replication/core_loop.h"
 #include "replication/dropped/dropped_files.h"
 #include "replication/inbox.h"
-#include "replication/lock_watchdog.h"
 #include "replication/pending_requests.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/log_facts.h"
@@ -46,6 +45,7 @@
 #include "replication/status_publisher.h"
 #include "replication/status_snapshot.h"
 #include "replication/stream/link_table.h"
+#include "replication/watchdog.h"
 
 namespace vigil::replication {
 

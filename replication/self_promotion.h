@@ -8,6 +8,8 @@
 #ifndef VIGIL_REPLICATION_SELF_PROMOTION_H_
 #define VIGIL_REPLICATION_SELF_PROMOTION_H_
 
+#include <algorithm>
+
 #include "replication/protocol/member.h"
 #include "replication/protocol/position.h"
 
@@ -20,9 +22,32 @@ class SelfPromotion {
 
   // Begins a promotion, unless the member is master, cannot be, or is about to
   // be. Does not block; call it with each new view of the member.
-  void Advance(const MemberView& view);
+  void Advance(const MemberView& view) {
+    // A member whose disk fails may never answer.
+    if (view.role == Role::kMaster || !view.healthy || !view.exact) {
+      under_way_ = {};
+      return;
+    }
+    if (under_way_) return;
+    // Always a new epoch: the promised one may have had records that are lost.
+    under_way_ = {view.promise.number + 1, view.id};
+    member_.Fence({under_way_}, [&member = member_](const FenceReply& reply) {
+      if (reply.promised)
+        member.Promote(PromotionOf(reply.view), [](const PromoteReply&) {});
+    });
+  }
 
  private:
+  static PromoteRequest PromotionOf(const MemberView& fenced) {
+    return {.epoch = fenced.promise,
+            .position = fenced.position,
+            .nonce = fenced.nonce,
+            .all_members = true,
+            .configuration = {
+                .version = std::max<uint64_t>(fenced.configuration.version, 1),
+                .members = {{fenced.name, fenced.address, fenced.id}}}};
+  }
+
   MemberPort& member_;
   Epoch under_way_;
 };

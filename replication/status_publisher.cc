@@ -97,7 +97,8 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
   const ReplicaCore& replica = core.replica();
   ReplicatorStatus status{
       .view = core.ViewAt(engine_.last_index()),
-      .master_address = core.is_master() ? address_ : replica.master().address,
+      .master_address =
+          core.is_master() ? address_ : replica.master().master_address,
       .settled_master = core.is_settled_master(),
       .isolated = core.is_isolated(),
       .good_replicas = core.good_replicas(),

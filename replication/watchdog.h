@@ -1,19 +1,25 @@
-// Watchdog: tells whether a thread that should beat regularly hangs, for example in
-// a disk that does not answer.
-//
-// Thread-safety: thread-safe.
+// The watchdogs of a member: for its thread, for its disk, and for its transactions.
 #ifndef VIGIL_REPLICATION_WATCHDOG_H_
 #define VIGIL_REPLICATION_WATCHDOG_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
+#include "engine/base/lock_holder.h"
 #include "engine/base/mutex.h"
 
 namespace vigil::replication {
 
+// Watchdog: tells whether a thread that should beat regularly hangs, for example in
+// a disk that does not answer.
+//
+// Thread-safety: thread-safe.
 class Watchdog {
  public:
   // Called by the thread.
@@ -43,6 +49,87 @@ class Watchdog {
   int64_t seen_ns_ ABSL_GUARDED_BY(mu_) = 0;
   MonoTime looked_at_ ABSL_GUARDED_BY(mu_);
   MonoTime since_ ABSL_GUARDED_BY(mu_);  // the first look without a new beat
+};
+
+// DiskWatchdog: notices a disk that hangs. Such a disk reports no error, but what is
+// written to it never arrives.
+//
+// Thread-safety: thread-compatible.
+class DiskWatchdog {
+ public:
+  // A healthy disk has shorter stalls.
+  static constexpr absl::Duration kPatienceMin = absl::Seconds(2);
+
+  // Call this regularly. `held`: the last record that the disk has. `awaited`:
+  // it should have more by now.
+  void Look(MonoTime now, uint64_t held, bool awaited) {
+    if (held != held_ || !awaited) moved_at_ = now;
+    held_ = held;
+    looked_at_ = now;
+  }
+
+  // Whether it had taken nothing for `patience`, or kPatienceMin if that is
+  // longer, at the last look.
+  bool Hangs(absl::Duration patience) const {
+    return looked_at_ - moved_at_ > std::max(patience, kPatienceMin);
+  }
+
+ private:
+  uint64_t held_ = 0;
+  MonoTime moved_at_;
+  MonoTime looked_at_;
+};
+
+// LockWatchdog: notices a transaction that does not end. Its node goes on answering
+// pings and sending heartbeats, but no longer serves the keys that are locked.
+//
+//   first seen ── its busy_after ──▶ busy ── patience ──▶ hangs
+//
+// That is Redis' rule: a server answers BUSY after busy-reply-threshold, and is down
+// when it has done so for down-after-milliseconds. Each run of a body has its own
+// time, so a node that is locked all the time by transactions that end is not down.
+//
+// Pure. Thread-safety: thread-compatible.
+class LockWatchdog {
+ public:
+  // Call this at intervals of at most half of `patience`. A longer one counts as
+  // no more than that: the whole process has stood still, and the holders with it.
+  // Returns the ids of those that hang, each once.
+  std::vector<uint64_t> Look(MonoTime now,
+                             const std::vector<LockHolder>& holders,
+                             absl::Duration patience) {
+    const absl::Duration passed = std::min(now - looked_at_, patience / 2);
+    looked_at_ = now;
+    const std::map<uint64_t, Seen> before = std::exchange(seen_, {});
+    std::vector<uint64_t> found;
+    for (const LockHolder& holder : holders) {
+      Seen& seen = seen_[holder.id];
+      const auto earlier = before.find(holder.id);
+      if (earlier == before.end()) continue;
+      seen = {earlier->second.time + passed, earlier->second.hangs};
+      if (seen.time > holder.busy_after + patience &&
+          !std::exchange(seen.hangs, true)) {
+        found.push_back(holder.id);
+      }
+    }
+    return found;
+  }
+
+  // Whether one that hangs was still there at the last look.
+  bool hangs() const {
+    return std::ranges::any_of(
+        seen_, [](const auto& each) { return each.second.hangs; });
+  }
+  MonoTime looked_at() const { return looked_at_; }
+
+ private:
+  struct Seen {
+    absl::Duration time;
+    bool hangs = false;
+  };
+
+  std::map<uint64_t, Seen> seen_;  // by id
+  MonoTime looked_at_;
 };
 
 }  // namespace vigil::replication

@@ -44,14 +44,8 @@ Epoch NewestLeapOf(const Topology& topology) {
 Sentinel::Sentinel(const Options& options, const PersistentState& state,
                    MonoTime now)
     : options_(options),
-      outbox_(options),
       topology_(options, now),
-      tilt_(options.tilt_threshold(), options.down_after),
-      health_(options),
-      election_(options, state, topology_, outbox_),
-      failover_(options, topology_, outbox_),
-      filter_(options_, topology_, outbox_),
-      gossip_(options_, topology_, election_, outbox_),
+      election_(options_, state, topology_, outbox_),
       repoint_due_(now),
       wake_(now) {}
 
@@ -100,10 +94,8 @@ void Sentinel::NoticeStall(MonoTime now) {
 void Sentinel::Handle(const OptionsChanged& changed, MonoTime now) {
   options_ = changed.options;
   topology_.SetOptions(options_, now);
-  tilt_.SetTimes(options_.tilt_threshold(), options_.down_after);
   health_.SetOptions(options_);
-  election_.SetOptions(options_);
-  failover_.SetOptions(options_);
+  election_.OnOptionsChanged();
 }
 
 void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
@@ -176,7 +168,7 @@ void Sentinel::Handle(const AskFailed& failed, MonoTime now) {
   if (failed.topic == Topic::kPing) return gossip_.OnPingFailed(failed, now);
   if (topology_.Find(failed.to) == nullptr) return;
   if (failed.topic == Topic::kVote) return election_.OnFailure(failed);
-  failover_.OnFailure(failed, now);
+  failover_.OnFailure(failed);
 }
 
 void Sentinel::Handle(const SaveFailed& failed, MonoTime) {

@@ -101,20 +101,20 @@ class Sentinel {
   std::string UnavailableReason() const;
 
   Options options_;
-  Outbox outbox_;
+  Outbox outbox_{options_};
   Topology topology_;
-  Tilt tilt_;
-  MasterHealth health_;
+  Tilt tilt_{options_};
+  MasterHealth health_{options_};
   Arbitration arbitration_{options_, topology_, outbox_};
   QuorumLoss quorum_loss_{options_, topology_, arbitration_.witness_votes()};
   Takeover takeover_{options_, topology_, arbitration_.witness_votes(),
                      outbox_};
   Election election_;
-  Failover failover_;
+  Failover failover_{options_, topology_, outbox_};
   Handover handover_{options_, topology_, election_, failover_, outbox_};
   FailoverCalls calls_{options_, topology_, handover_, outbox_};
-  RequestFilter filter_;
-  Gossip gossip_;
+  RequestFilter filter_{options_, topology_, outbox_};
+  Gossip gossip_{options_, topology_, election_, outbox_};
 
   std::string announced_master_;  // of the last +switch-master
   Epoch announced_epoch_;

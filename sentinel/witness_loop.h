@@ -7,8 +7,10 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
@@ -31,17 +33,44 @@ class WitnessLoop {
         core_(options, clock.Mono()) {}
   ~WitnessLoop() { Stop(); }
 
-  absl::Status Start();
+  absl::Status Start() {
+    auto thread = Thread::Start("vigil-witness", [this] { Run(); });
+    if (!thread.ok()) return thread.status();
+    thread_ = *std::move(thread);
+    return absl::OkStatus();
+  }
+
   // From then on it does not use the transport. Idempotent.
-  void Stop();
+  void Stop() {
+    queue_->Close();
+    thread_.Join();
+  }
 
   void Put(Event event) { queue_->Put(std::move(event)); }
 
   // As Witness::Trouble.
-  std::string Trouble() const;
+  std::string Trouble() const {
+    MutexLock lock(mu_);
+    return core_.Trouble(clock_.Mono());
+  }
 
  private:
-  void Run();
+  void Run() {
+    MonoTime wake = clock_.Mono();
+    WitnessReport reported;
+    while (const std::optional<Event> event = queue_->Take(wake)) {
+      std::vector<Ask> asks;
+      WitnessReport report;
+      {
+        MutexLock lock(mu_);
+        asks = core_.Step(*event, clock_.Mono());
+        wake = core_.wake();
+        report = core_.report();
+      }
+      for (const Ask& ask : asks) Send(ask, transport_, queue_);
+      if (report != reported) on_report_(reported = std::move(report));
+    }
+  }
 
   Transport& transport_;
   const Clock& clock_;

@@ -1,5 +1,5 @@
 set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
-string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_parts|client_security|witness)\\.cc$")
+string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_parts|witness)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front

@@ -10,7 +10,6 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 
 namespace vigil {
 namespace {
@@ -20,11 +19,9 @@ std::string FolderOf(std::filesystem::path path) {
   return path.has_parent_path() ? path.parent_path().string() : ".";
 }
 
-absl::Status FileError(const std::string& path, std::string_view what,
-                       int error) {
-  return absl::InternalError(
-      absl::StrCat(path, ": ", absl::string_view(what.data(), what.size()),
-                   ": ", std::generic_category().message(error)));
+absl::Status FileError(const std::string& path, const char* what, int error) {
+  return absl::InternalError(absl::StrCat(
+      path, ": ", what, ": ", std::generic_category().message(error)));
 }
 
 }  // namespace
@@ -42,7 +39,7 @@ DurableFile::DurableFile(const std::string& path) : path_(path) {
   if (fd_.get() < 0) Keep("cannot be created", errno);
 }
 
-void DurableFile::Keep(std::string_view what, int error) {
+void DurableFile::Keep(const char* what, int error) {
   status_.Update(FileError(path_, what, error));
 }
 

@@ -24,7 +24,7 @@ class DurableFile {
   absl::Status Finish();
 
  private:
-  void Keep(std::string_view what, int error);
+  void Keep(const char* what, int error);
 
   const std::string path_;
   Descriptor fd_{-1};

@@ -10,6 +10,7 @@
 #define VIGIL_ENGINE_BASE_LIMIT_H_
 
 #include <stop_token>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -21,10 +22,19 @@ struct Limit {
   MonoTime deadline = MonoTime::InfiniteFuture();
   std::stop_token stop;
 
-  static Limit In(absl::Duration timeout, std::stop_token stop = {});
+  static Limit In(absl::Duration timeout, std::stop_token stop = {}) {
+    return {.deadline = SystemClock().Mono() + timeout,
+            .stop = std::move(stop)};
+  }
 
   // kCancelled: a stop was requested. kDeadlineExceeded: the deadline passed.
-  absl::Status Check() const;
+  absl::Status Check() const {
+    if (stop.stop_requested())
+      return absl::CancelledError("the operation was cancelled");
+    if (SystemClock().Mono() >= deadline)
+      return absl::DeadlineExceededError("the operation timed out");
+    return absl::OkStatus();
+  }
 };
 
 }  // namespace vigil

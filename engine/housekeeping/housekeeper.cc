@@ -1,7 +1,6 @@
 #include "engine/housekeeping/housekeeper.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace vigil::engine {
 namespace {
@@ -17,21 +16,6 @@ constexpr int kRest = 3;
 constexpr int64_t kTickNs = 100'000'000;
 
 }  // namespace
-
-Housekeeper::Housekeeper(DataSet& data, Log& log, PagePool& pool,
-                         Reclaimer& reclaimer, TaskRegistry& tasks,
-                         const Clock& clock, absl::Duration period, Evict evict,
-                         Expirer::ExpireFields expire_fields)
-    : data_(data),
-      log_(log),
-      pool_(pool),
-      reclaimer_(reclaimer),
-      period_(period),
-      evict_(std::move(evict)),
-      expirer_(data, log, clock, std::move(expire_fields)),
-      sweeper_(data),
-      big_key_scanner_(data),
-      flush_task_(data, tasks) {}
 
 void Housekeeper::Start(std::function<void()> on_tick) {
   thread_ = Thread("vigil-keep", [this, on_tick] { Run(on_tick); });

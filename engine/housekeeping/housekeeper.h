@@ -19,6 +19,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
@@ -45,7 +46,18 @@ class Housekeeper {
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
               TaskRegistry& tasks, const Clock& clock, absl::Duration period,
-              Evict evict, Expirer::ExpireFields expire_fields);
+              Evict evict, Expirer::ExpireFields expire_fields)
+      : data_(data),
+        log_(log),
+        pool_(pool),
+        reclaimer_(reclaimer),
+        period_(period),
+        evict_(std::move(evict)),
+        expirer_(data, log, clock, std::move(expire_fields)),
+        sweeper_(data),
+        big_key_scanner_(data),
+        flush_task_(data, tasks) {}
+
   ~Housekeeper() { Stop(); }
 
   // Starts the thread. It calls `on_tick` ten times a second, whatever the period.

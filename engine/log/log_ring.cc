@@ -7,9 +7,7 @@ namespace vigil::engine {
 
 LogSlice LogRing::View::Copy() const {
   LogSlice slice{.first = first_, .last = last_, .records = {}};
-  size_t bytes = 0;
-  for (std::string_view part : parts_) bytes += part.size();
-  slice.records.reserve(bytes);
+  slice.records.reserve(bytes());
   for (std::string_view part : parts_) slice.records.append(part);
   return slice;
 }

@@ -10,12 +10,6 @@ constexpr absl::Duration kEverySecond = absl::Seconds(1);
 
 }  // namespace
 
-Syncer::Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy)
-    : log_(log),
-      blobs_(blobs),
-      storage_(storage),
-      every_second_(policy == Fsync::kEverySecond) {}
-
 void Syncer::Request(uint64_t index) {
   uint64_t before = requested_;
   while (before < index && !requested_.compare_exchange_weak(before, index)) {

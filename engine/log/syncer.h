@@ -29,7 +29,12 @@ namespace vigil::engine {
 
 class Syncer {
  public:
-  Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy);
+  Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy)
+      : log_(log),
+        blobs_(blobs),
+        storage_(storage),
+        every_second_(policy == Fsync::kEverySecond) {}
+
   ~Syncer() { Stop(); }
 
   void SetPolicy(Fsync policy) { every_second_ = policy != Fsync::kNever; }

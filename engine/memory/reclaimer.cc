@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {

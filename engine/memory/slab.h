@@ -32,6 +32,14 @@ class SlabPages {
   static size_t SlotBytesAt(const void* slot);
   void Free(void* slot);
 
+  // Sorts the partial pages, the fullest first, so that Allocate() fills
+  // those while the others can become empty. Gives empty pages back.
+  void OrderPages();
+  // Whether the object in `slot` is worth moving: less than `percent` of its
+  // page is in use, and another page, which will be filled first, has a free
+  // slot.
+  bool SparseAt(const void* slot, unsigned percent) const;
+
  protected:
   // The head of a page. The slots follow it, on a cache line of their own.
   static constexpr size_t kHeadBytes = 64;
@@ -45,8 +53,6 @@ class SlabPages {
   SlabPages(SlabPages& other, Page** partial);
 
   void* Allocate(size_t size_class, size_t slot_bytes);
-  void OrderPages();
-  bool SparseAt(const void* slot, unsigned percent) const;
 
  private:
   static Page* PageOf(const void* slot);
@@ -108,18 +114,6 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
         return SlabPages::Allocate(i, slot_bytes);
     }
     return nullptr;
-  }
-  using SlabPages::Free;
-  using SlabPages::SlotBytesAt;
-
-  // Sorts the partial pages, the fullest first, so that Allocate() fills
-  // those while the others can become empty. Gives empty pages back.
-  void OrderPages() { SlabPages::OrderPages(); }
-  // Whether the object in `slot` is worth moving: less than `percent` of its
-  // page is in use, and another page, which will be filled first, has a free
-  // slot.
-  bool SparseAt(const void* slot, unsigned percent) const {
-    return SlabPages::SparseAt(slot, percent);
   }
 };
 

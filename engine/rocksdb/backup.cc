@@ -28,15 +28,14 @@ namespace {
 
 using schema::kBackupFile;
 
-absl::Status Refused(const std::string& dir, std::string_view why) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("'", dir, "' ", absl::string_view(why.data(), why.size())));
+absl::Status Refused(const std::string& dir, const std::string& why) {
+  return absl::FailedPreconditionError(absl::StrCat("'", dir, "' ", why));
 }
 
-absl::Status DamagedBackup(const std::string& dir, std::string_view why) {
-  return absl::DataLossError(absl::StrCat(
-      "the backup in '", dir, "' is damaged: ",
-      absl::string_view(why.data(), why.size()), "; restore another backup"));
+absl::Status DamagedBackup(const std::string& dir, const std::string& why) {
+  return absl::DataLossError(absl::StrCat("the backup in '", dir,
+                                          "' is damaged: ", why,
+                                          "; restore another backup"));
 }
 
 // Removes slashes at the end, so that a suffix can be added to the name.

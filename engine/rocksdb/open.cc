@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdarg>
 #include <memory>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -144,7 +143,7 @@ Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
   std::shared_ptr<rocksdb::FileSystem> below =
       std::make_shared<PrivateFiles>(target.file_system());
   if (const auto& shortage = target.options.shortage)
-    below = std::make_shared<RetryingFiles>(below, target.dir, shortage);
+    below = NewRetryingFiles(below, target.dir, shortage);
   const auto tables = std::make_shared<DirectTables>(below);
   auto files = std::make_shared<WalFiles>(tables, target.dir);
   auto env = std::make_unique<RocksDbJobs>(files);
@@ -187,10 +186,9 @@ absl::Status Lacking(const std::string& dir, const rocksdb::Status& s) {
                    "; its data are intact: free some, and try again"));
 }
 
-absl::Status Foreign(const std::string& dir, std::string_view why) {
+absl::Status Foreign(const std::string& dir, const std::string& why) {
   return absl::FailedPreconditionError(
-      absl::StrCat("data_dir '", dir, "' does not belong to a node: ",
-                   absl::string_view(why.data(), why.size())));
+      absl::StrCat("data_dir '", dir, "' does not belong to a node: ", why));
 }
 
 // By one of RocksDB's tools, or from another machine. RocksDB reports its held

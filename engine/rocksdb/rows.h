@@ -7,8 +7,11 @@
 #include <string>
 #include <string_view>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "engine/record/record.h"
+#include "engine/rocksdb/files/schema.h"
 #include "rocksdb/slice.h"
 
 namespace vigil::engine {
@@ -24,14 +27,41 @@ struct Blob {
 
 // The part of a blob's value that precedes the records. The key of its
 // row is LogKey().
-std::string EncodeBlobHead(const Blob& blob);
+inline std::string EncodeBlobHead(const Blob& blob) {
+  return schema::EncodeU64(blob.last) + schema::EncodeU64(blob.offset);
+}
+
 // Does not check the records. kDataLoss: not a blob.
-absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key, rocksdb::Slice value);
+inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key,
+                                       rocksdb::Slice value) {
+  const auto generation = schema::TakeU64(key);
+  const auto first = schema::TakeU64(key);
+  const auto last = schema::TakeU64(value);
+  const auto offset = schema::TakeU64(value);
+  if (!generation || !first || !last || !offset || !key.empty() ||
+      *last < *first) {
+    return absl::DataLossError("the log holds a row that is not a blob");
+  }
+  return Blob{*generation, *first, *last, *offset, schema::View(value)};
+}
 
 // Returns the entry in a row of the state. kDataLoss: it is damaged, or
 // another key's.
-absl::StatusOr<RecordView> DecodeStateRow(const rocksdb::Slice& key,
-                                          const rocksdb::Slice& value);
+inline absl::StatusOr<RecordView> DecodeStateRow(const rocksdb::Slice& key,
+                                                 const rocksdb::Slice& value) {
+  std::string_view bytes = schema::View(value);
+  const auto record = DecodeRecord(bytes);
+  if (!record.ok() || !bytes.empty() || record->type != RecordType::kSet ||
+      key.size() != schema::kStateKeyHeadBytes + record->key.size() ||
+      static_cast<uint8_t>(key[schema::kStateKeyHeadBytes - 1]) !=
+          record->database ||
+      schema::View(key).substr(schema::kStateKeyHeadBytes) != record->key) {
+    return absl::DataLossError(absl::StrCat("the state's row ",
+                                            key.ToString(/*hex=*/true),
+                                            " is not what was written"));
+  }
+  return *record;
+}
 
 }  // namespace vigil::engine
 

@@ -29,16 +29,6 @@ size_t BytesOf(absl::Span<const StateRow> rows) {
 
 }  // namespace
 
-StagedState::StagedState(const std::string& dir, RocksDb& db,
-                         RocksDbWriter& writer, uint64_t generation,
-                         uint64_t hash_seed)
-    : dir_(dir),
-      db_(db),
-      writer_(writer),
-      generation_(generation),
-      hash_seed_(hash_seed),
-      options_(db->GetOptions(db.state())) {}
-
 absl::Status StagedState::Add(std::string entries) {
   bytes_ += entries.size();
   // The rows of small entries take more memory than the entries.

@@ -41,7 +41,13 @@ class StagedState {
  public:
   // REQUIRES: the state has never had a row of `generation`.
   StagedState(const std::string& dir, RocksDb& db, RocksDbWriter& writer,
-              uint64_t generation, uint64_t hash_seed);
+              uint64_t generation, uint64_t hash_seed)
+      : dir_(dir),
+        db_(db),
+        writer_(writer),
+        generation_(generation),
+        hash_seed_(hash_seed),
+        options_(db->GetOptions(db.state())) {}
 
   // Takes encoded entries, which are in the database after the next Flush().
   // Waits if they come faster than they can be written.

@@ -155,7 +155,7 @@ class RocksDbStorage final : public Storage {
   std::atomic<uint64_t> log_bytes_{0};  // offset of the next blob
 
   // The generation being staged, if any; used by one caller.
-  uint64_t next_generation_ = 0;
+  std::atomic<uint64_t> next_generation_{0};
   uint64_t staged_generation_ = 0;  // 0: none
   uint64_t staged_hash_seed_ = 0;
   uint64_t staged_checkpoint_ = 0;  // for a rewind: the common index
@@ -174,29 +174,25 @@ class RocksDbStorage final : public Storage {
 // --- Opening
 
 absl::Status RocksDbStorage::Init() {
-  const auto generation = ReadNumber(*db_, schema::kGeneration);
-  if (!generation.ok()) return generation.status();
-  const auto log_generation = ReadNumber(*db_, schema::kLogGeneration);
-  if (!log_generation.ok()) return log_generation.status();
-  const auto next_generation = ReadNumber(*db_, schema::kNextGeneration);
-  if (!next_generation.ok()) return next_generation.status();
-  const auto checkpoint = ReadNumber(*db_, schema::kCheckpoint);
-  if (!checkpoint.ok()) return checkpoint.status();
-  const auto hash_seed = ReadNumber(*db_, schema::kHashSeed);
-  if (!hash_seed.ok()) return hash_seed.status();
-  generation_ = *generation;
-  log_generation_ = *log_generation;
-  next_generation_ = *next_generation;
-  checkpoint_ = *checkpoint;
-  hash_seed_ = *hash_seed;
+  for (const auto& [name, number] :
+       {std::pair(schema::kGeneration, &generation_),
+        std::pair(schema::kLogGeneration, &log_generation_),
+        std::pair(schema::kNextGeneration, &next_generation_),
+        std::pair(schema::kCheckpoint, &checkpoint_),
+        std::pair(schema::kHashSeed, &hash_seed_)}) {
+    const absl::StatusOr<uint64_t> read = ReadNumber(*db_, name);
+    if (!read.ok()) return read.status();
+    *number = *read;
+  }
 
   WriteBatch batch;
-  for (const auto& [family, newest] : {std::pair(db_->log(), *log_generation),
-                                       std::pair(db_->state(), *generation)}) {
+  for (const auto& [family, newest] :
+       {std::pair(db_->log(), log_generation_.load()),
+        std::pair(db_->state(), generation_.load())}) {
     const Iterator it = Iterate(family);
     it->SeekToFirst();
-    if (it->Valid() && it->key().compare(EncodeU64(*generation)) < 0) {
-      batch.DeleteRange(family, Slice(), EncodeU64(*generation));
+    if (it->Valid() && it->key().compare(EncodeU64(generation_)) < 0) {
+      batch.DeleteRange(family, Slice(), EncodeU64(generation_));
     }
     it->SeekToLast();
     if (it->Valid() && it->key().compare(EncodeU64(newest + 1)) >= 0)
@@ -207,8 +203,8 @@ absl::Status RocksDbStorage::Init() {
   if (absl::Status s = StagedState::RemoveLeftovers(dir_); !s.ok()) return s;
   if (batch.Count() > 0) {
     if (absl::Status s = Write(batch, /*sync=*/false); !s.ok()) return s;
-    DeleteFiles(db_->state(), std::string(), EncodeU64(*generation));
-    DeleteFiles(db_->state(), EncodeU64(*generation + 1),
+    DeleteFiles(db_->state(), std::string(), EncodeU64(generation_));
+    DeleteFiles(db_->state(), EncodeU64(generation_ + 1),
                 EncodeU64(next_generation_));
   }
   if (volume_.FreeBytes() >= 0) compactor_.MergeSmallTables();

@@ -22,9 +22,6 @@ rocksdb::CompactRangeOptions BesideOtherCompactions() {
 
 }  // namespace
 
-TableCompactor::TableCompactor(RocksDb& db)
-    : db_(db), table_bytes_(db->GetOptions(db.state()).write_buffer_size) {}
-
 uint64_t TableCompactor::StateBytes(uint64_t generation) const {
   const std::string end = schema::EncodeU64(generation + 1);
   const rocksdb::Range range(rocksdb::Slice(), end);

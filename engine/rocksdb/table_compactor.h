@@ -19,7 +19,8 @@ namespace vigil::engine {
 
 class TableCompactor {
  public:
-  explicit TableCompactor(RocksDb& db);
+  explicit TableCompactor(RocksDb& db)
+      : db_(db), table_bytes_(db->GetOptions(db.state()).write_buffer_size) {}
 
   // Whether the tables of the state, up to `generation`, take too much for live
   // rows of about `data_bytes`.

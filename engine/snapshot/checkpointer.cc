@@ -21,16 +21,6 @@ constexpr absl::Duration kBetweenCompactions = absl::Milliseconds(5);
 
 }  // namespace
 
-Checkpointer::Checkpointer(DataSet& data, Log& log, Storage& storage,
-                           absl::Duration period, uint64_t log_disk_bytes,
-                           size_t tombstone_bytes_max)
-    : data_(data),
-      log_(log),
-      storage_(storage),
-      period_(period),
-      tombstone_bytes_max_(tombstone_bytes_max),
-      budget_(data, log, storage, log_disk_bytes) {}
-
 void Checkpointer::Start() {
   log_.quota().OnWanted([this] { worker_.Wake(); });
   budget_.Enforce();
@@ -75,7 +65,7 @@ MonoTime Checkpointer::Run() {
 }
 
 absl::StatusOr<bool> Checkpointer::Tidy() {
-  const Turn turn(*this);
+  const MutexLock turn(turn_);
   if (absl::Status s = log_.health(); !s.ok()) return s;
   if (absl::Status s = BoundTombstones(); !s.ok()) return s;
   return budget_.Reclaim();
@@ -85,22 +75,8 @@ absl::Duration Checkpointer::Period() const {
   return budget_.low() ? std::min(period_, kPeriodWhileLow) : period_;
 }
 
-void Checkpointer::Enter() {
-  MutexLock lock(mu_);
-  while (busy_) moved_.Wait(mu_);
-  busy_ = true;
-}
-
-void Checkpointer::Leave() {
-  {
-    MutexLock lock(mu_);
-    busy_ = false;
-  }
-  moved_.NotifyAll();
-}
-
 absl::Status Checkpointer::RunOnce() {
-  const Turn turn(*this);
+  const MutexLock turn(turn_);
   if (absl::Status health = log_.health(); !health.ok()) return health;
   // The keys that have changed since the last pass are not here to be written:
   // the log on disk must keep them.

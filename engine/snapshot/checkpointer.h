@@ -34,6 +34,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -54,28 +55,25 @@ class Checkpointer {
   // `tombstone_bytes_max`: if the names of deleted keys take more memory than
   // this, their rows are deleted without waiting for the next pass.
   Checkpointer(DataSet& data, Log& log, Storage& storage, absl::Duration period,
-               uint64_t log_disk_bytes, size_t tombstone_bytes_max = SIZE_MAX);
+               uint64_t log_disk_bytes, size_t tombstone_bytes_max = SIZE_MAX)
+      : data_(data),
+        log_(log),
+        storage_(storage),
+        period_(period),
+        tombstone_bytes_max_(tombstone_bytes_max),
+        budget_(data, log, storage, log_disk_bytes) {}
+
   ~Checkpointer() { Stop(); }
 
   // One pass, on the caller's thread. kCancelled when stopped in the middle.
   absl::Status RunOnce();
 
-  // Only one exists at a time. The constructor waits for the other to end.
-  class Turn {
-   public:
-    explicit Turn(Checkpointer& of) : of_(of) { of_.Enter(); }
-    ~Turn() { of_.Leave(); }
-    Turn(const Turn&) = delete;
-    Turn& operator=(const Turn&) = delete;
-
-   private:
-    Checkpointer& of_;
-  };
-  // No pass runs while a Pause exists, so its owner may replace data and log.
-  class Pause : Turn {
-   public:
-    explicit Pause(Checkpointer& of) : Turn(of) { of.budget_.ForgetVisits(); }
-  };
+  // No pass runs while the result exists, so its owner may replace data and log.
+  std::unique_ptr<MutexLock> Pause() {
+    auto turn = std::make_unique<MutexLock>(turn_);
+    budget_.ForgetVisits();
+    return turn;
+  }
 
   // Between Start() and Stop(), Tick() is to be called regularly. It starts the
   // thread when there is something to do, and does not wait for the disk.
@@ -90,8 +88,6 @@ class Checkpointer {
   // The work between two passes. True: there is more of it.
   absl::StatusOr<bool> Tidy();
   absl::Duration Period() const;
-  void Enter();
-  void Leave();
   absl::Status BoundTombstones();
   absl::Status WriteShard(size_t shard_id);
   absl::Status ApplyTombstones(size_t shard_id);
@@ -114,9 +110,8 @@ class Checkpointer {
   size_t pending_bytes_ = 0;
   uint64_t pending_newest_ = 0;
 
-  Mutex mu_;
-  CondVar moved_;
-  bool busy_ ABSL_GUARDED_BY(mu_) = false;
+  Mutex
+      turn_;  // held during a pass, Tidy() or a pause, although they use the disk
   std::atomic<bool> stopping_{false};
   std::atomic<MonoTime> next_{};    // of the next pass
   std::atomic<bool> ended_{false};  // by an error

@@ -1,7 +1,5 @@
 #include "engine/snapshot/persistence.h"
 
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 
 namespace vigil::engine {
@@ -113,11 +111,6 @@ absl::Status Persistence::Checkpoint() {
   // for ever.
   if (absl::Status s = Persist(); !s.ok()) return s;
   return checkpointer_->RunOnce();
-}
-
-std::optional<Checkpointer::Pause> Persistence::PauseCheckpoints() {
-  if (storage_ == nullptr) return std::nullopt;
-  return std::optional<Checkpointer::Pause>(std::in_place, *checkpointer_);
 }
 
 absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from,

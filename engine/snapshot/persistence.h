@@ -14,6 +14,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "absl/status/status.h"
@@ -63,7 +64,9 @@ class Persistence {
   // set is unloaded.
   absl::Status Checkpoint();
   // No checkpoint runs while the result exists.
-  [[nodiscard]] std::optional<Checkpointer::Pause> PauseCheckpoints();
+  [[nodiscard]] std::unique_ptr<MutexLock> PauseCheckpoints() {
+    return checkpointer_ ? checkpointer_->Pause() : nullptr;
+  }
 
   // Returns about `bytes_max` of records from `from` on, from memory or else
   // from disk. An empty slice: `from` is not written yet. kOutOfRange: the log

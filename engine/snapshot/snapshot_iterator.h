@@ -2,39 +2,88 @@
 // continue. It may begin anywhere and wraps around. It returns every key that
 // exists during the whole iteration. Entries carry versions, so the entries
 // together with the log after begin_index() are exact.
+//
+// A shard is locked while the entries of one segment, a few hundred, are
+// encoded. Of large values only the keys are copied under the lock. Their
+// present values are encoded afterwards, one at a time. So however fast they
+// are overwritten, only one of them is in memory twice.
+//
 // Thread-safety: one caller. Lifetime: must not outlive the engine.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_ITERATOR_H_
 #define VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_ITERATOR_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "engine/snapshot/snapshot_cursor.h"
+#include "engine/snapshot/snapshot_cache.h"
 
 namespace vigil::engine {
 
+class DataSet;
+class Log;
+
 class SnapshotIterator {
  public:
-  virtual ~SnapshotIterator() = default;
-  virtual uint64_t begin_index() const = 0;
+  // How far the result of Next() can exceed `bytes_max` if it is not a large
+  // value: by a whole segment.
+  static constexpr size_t kBeyondMax = size_t{1} << 20;
+
+  // `log` is the log of `data`. All arguments but `resume` outlive the
+  // iterator.
+  SnapshotIterator(const DataSet& data, const Log& log, SnapshotCache& cache,
+                   const std::optional<SnapshotResume>& resume);
+  ~SnapshotIterator() { cache_.Unregister(); }
+
+  uint64_t begin_index() const { return begin_index_; }
   // Entries come in the order of SortKeyOf() the keys' hashes with this seed,
   // apart from large values.
-  virtual uint64_t hash_seed() const = 0;
-  virtual SnapshotCursor begin() const = 0;
+  uint64_t hash_seed() const;
+  SnapshotCursor begin() const { return begin_; }
   // The iterator has returned everything between begin() and this point.
   // Another iterator over the same data set can go on from here, if the
   // receiver also gets the log after begin_index().
-  virtual SnapshotCursor at() const = 0;
+  SnapshotCursor at() const { return at_; }
   // What Next() returned last, and everything that it will return, was read
   // when the log had reached this index.
-  virtual uint64_t floor() const = 0;
+  uint64_t floor() const { return floor_; }
   // Returns encoded kSet records, about `bytes_max` bytes, or one larger
   // record. Returns nothing at the end, but sometimes also before it, because
   // each call searches for a limited time: the caller can then tell a waiting
   // replica that the snapshot continues.
-  virtual std::string Next(size_t bytes_max) = 0;
-  virtual bool done() const = 0;
+  std::string Next(size_t bytes_max);
+  bool done() const { return IsComplete(wraps_) && large_.empty(); }
+
+ private:
+  struct LargeKey {
+    uint64_t hash;
+    uint8_t database;
+    std::string key;
+  };
+  // Whether the iteration is complete when it has passed the last shard's end
+  // `wraps` times. (The first case is for a begin_ in the middle of the
+  // last segment, which only a resumed iterator can have, and which next_
+  // never reaches.)
+  bool IsComplete(int wraps) const {
+    return wraps > 1 || (wraps == 1 && next_ >= begin_);
+  }
+  int EncodeSome(size_t bytes_max, std::string& out);
+  void EncodeSegment(std::string& out);
+  std::string NextLarge();
+
+  const DataSet& data_;
+  const Log& log_;
+  SnapshotCache& cache_;
+  const SnapshotCache::Registration registration_;
+  const uint64_t begin_index_;  // read after registration_
+  SnapshotCursor begin_;
+  SnapshotCursor next_;  // the segment to be visited next
+  int wraps_ = 0;        // how often it has passed the last shard's end
+  SnapshotCursor at_;
+  uint64_t floor_;
+  std::vector<LargeKey> large_;  // of the last segment, still to be encoded
 };
 
 }  // namespace vigil::engine

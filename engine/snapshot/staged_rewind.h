@@ -10,7 +10,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "engine/record/hash.h"
+#include "engine/record/record.h"
 #include "engine/snapshot/resync.h"
 #include "engine/snapshot/rewind.h"
 
@@ -25,11 +28,48 @@ class StagedRewind final : public Resync {
   absl::StatusOr<size_t> AddEntries(std::string records, uint64_t) override {
     return rewind_.AddEntries(records);
   }
-  absl::Status AddLog(std::string_view records) override;
+
+  // The log goes to the disk as it arrives, so that the switch has little to
+  // write.
+  absl::Status AddLog(std::string_view records) override {
+    const uint64_t first = rewind_.last_index() + 1;
+    if (absl::Status s = rewind_.AddLog(records); !s.ok()) return s;
+    const uint64_t last = rewind_.last_index();
+    return storage_ == nullptr || last < first
+               ? absl::OkStatus()
+               : storage_->StageLog(first, last, records);
+  }
+
   uint64_t last_index() const override { return rewind_.last_index(); }
   size_t bytes() const override { return rewind_.bytes(); }
-  absl::Status CommitToStorage(const MetaMap& meta) override;
-  LogRing CommitToMemory(DataSet& data) override;
+
+  absl::Status CommitToStorage(const MetaMap& meta) override {
+    if (storage_ == nullptr) return absl::OkStatus();
+    // The present entries of the keys that the tail touched.
+    std::vector<StateChange> changes;
+    rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
+      if (!of_tail) return;
+      StateChange& change = changes.emplace_back();
+      change.hash = HashKey(effect.database, effect.key, storage_->hash_seed());
+      change.database = effect.database;
+      change.key = effect.key;
+      if (effect.type == RecordType::kSet) EncodeRecord(effect, change.record);
+    });
+    return storage_->ReplaceTail(changes, meta);
+  }
+
+  LogRing CommitToMemory(DataSet& data) override {
+    // With all shards locked, so that no reader sees half a batch.
+    data.ReadMany(data.AllShards(), [&](DataSet::At at) {
+      DataSet::Commit commit(data, at);
+      rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
+        if (of_tail) return commit.Restore(effect);
+        // A flush may have taken a patch's base.
+        commit.Apply(data.EffectsOf(effect), effect.index);
+      });
+    });
+    return rewind_.TakeRing();
+  }
 
  private:
   Storage* const storage_;

@@ -8,15 +8,6 @@
 
 namespace vigil::engine {
 
-Staging::Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
-                 size_t log_memory_bytes)
-    : storage_(storage),
-      log_memory_bytes_(log_memory_bytes),
-      shard_set_(std::move(shard_set)),
-      ring_(begin_index) {
-  ring_.AllocateFrom(shard_set_[0].options().large_memory);
-}
-
 absl::StatusOr<size_t> Staging::AddEntries(std::string records,
                                            uint64_t floor) {
   const auto decoded = DecodeRecords(records);

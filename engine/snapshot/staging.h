@@ -33,7 +33,13 @@ class Staging final : public Resync {
  public:
   // `storage` may be null. REQUIRES: its BeginStaging() was called.
   Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
-          size_t log_memory_bytes);
+          size_t log_memory_bytes)
+      : storage_(storage),
+        log_memory_bytes_(log_memory_bytes),
+        shard_set_(std::move(shard_set)),
+        ring_(begin_index) {
+    ring_.AllocateFrom(shard_set_[0].options().large_memory);
+  }
 
   // About so many entries are going to come. Only a hint.
   void Expect(size_t keys) { shard_set_.Expect(keys); }

@@ -6,6 +6,7 @@
 #ifndef VIGIL_ENGINE_STATS_BIG_KEYS_H_
 #define VIGIL_ENGINE_STATS_BIG_KEYS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -24,12 +25,32 @@ class BigKeys {
   // REQUIRES: capacity > 0.
   explicit BigKeys(size_t capacity) : capacity_(capacity) {}
 
-  void Add(uint8_t database, std::string_view key, size_t value_bytes);
+  void Add(uint8_t database, std::string_view key, size_t value_bytes) {
+    const size_t bytes = key.size() + value_bytes;
+    if (heap_.size() == capacity_) {
+      if (bytes <= heap_.front().bytes) return;
+      std::pop_heap(heap_.begin(), heap_.end(), Larger);
+      heap_.pop_back();
+    }
+    heap_.push_back({.database = database,
+                     .key = std::string(key.substr(0, kKeyBytes)),
+                     .bytes = bytes});
+    std::push_heap(heap_.begin(), heap_.end(), Larger);
+  }
 
   // The largest entries, the largest first.
-  std::vector<BigKey> Top() const;
+  std::vector<BigKey> Top() const {
+    std::vector<BigKey> top = heap_;
+    std::sort(top.begin(), top.end(), Larger);
+    return top;
+  }
 
  private:
+  // The order of the heap and of Top().
+  static bool Larger(const BigKey& a, const BigKey& b) {
+    return a.bytes > b.bytes;
+  }
+
   size_t capacity_;
   std::vector<BigKey> heap_;  // the smallest at the front
 };

@@ -87,10 +87,9 @@ bool AddLine(const Words& words, BackupManifest& manifest) {
   return true;
 }
 
-absl::Status Damaged(std::string_view why) {
+absl::Status Damaged(const std::string& why) {
   return absl::DataLossError(
-      absl::StrCat("the backup manifest is damaged: ",
-                   absl::string_view(why.data(), why.size())));
+      absl::StrCat("the backup manifest is damaged: ", why));
 }
 
 }  // namespace

@@ -20,7 +20,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
 
@@ -37,25 +39,80 @@ class Shortage {
   // Operations wait only between these two calls: whoever opens or closes a
   // node wants an answer. EndWaits() is final, and also ends those that wait.
   void BeginWaits() { begun_ = true; }
-  void EndWaits();
+
+  void EndWaits() {
+    {
+      MutexLock lock(mu_);
+      ended_ = true;
+    }
+    ended_changed_.NotifyAll();
+  }
 
   // Calls `attempt` until it lacks nothing or may not wait. It returns what it
   // lacks, or an empty string.
-  void Retry(absl::FunctionRef<std::string()> attempt);
+  void Retry(absl::FunctionRef<std::string()> attempt) {
+    std::string lacking = attempt();
+    if (lacking.empty() || !begun_ || ended_) return;
+    Count(+1, std::move(lacking));
+    while (Sleep() && !attempt().empty()) continue;
+    Count(-1, {});
+  }
+
   // Says why the volume is low; empty: it is not.
-  void SetLow(std::string why);
+  void SetLow(std::string why) {
+    bool changed = false;
+    {
+      MutexLock lock(mu_);
+      const bool before = any();
+      low_ = !why.empty();
+      low_because_ = std::move(why);
+      changed = any() != before;
+    }
+    if (changed) Report();
+  }
 
   bool blocked() const { return waiting_ > 0; }
   bool low() const { return low_; }
   bool any() const { return blocked() || low(); }
+
   // kResourceExhausted with the cause; OK if nothing is lacking.
-  absl::Status status() const;
+  absl::Status status() const {
+    if (!any()) return absl::OkStatus();
+    MutexLock lock(mu_);
+    if (!any()) return absl::OkStatus();
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the disk takes no writes until this is over: ",
+                     blocked() ? blocked_by_ : low_because_));
+  }
 
  private:
   // False: waits have ended.
-  bool Sleep();
-  void Count(int waiters, std::string lacking);
-  void Report() const;
+  bool Sleep() {
+    const MonoTime until = SystemClock().Mono() + kPollInterval;
+    MutexLock lock(mu_);
+    while (!ended_ && ended_changed_.WaitUntil(mu_, until)) continue;
+    return !ended_;
+  }
+
+  void Count(int waiters, std::string lacking) {
+    bool changed = false;
+    {
+      MutexLock lock(mu_);
+      const bool before = any();
+      if (!lacking.empty()) blocked_by_ = std::move(lacking);
+      waiting_ += waiters;
+      changed = any() != before;
+    }
+    if (changed) Report();
+  }
+
+  void Report() const {
+    if (const absl::Status now = status(); !now.ok()) {
+      LogMessage(logger_, LogSeverity::kWarning, std::string(now.message()));
+    } else if (!ended_) {
+      LogMessage(logger_, LogSeverity::kNotice, "the disk takes writes again");
+    }
+  }
 
   const Logger logger_;
   std::atomic<bool> begun_{false};

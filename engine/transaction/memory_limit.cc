@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
 
 namespace vigil::engine {

@@ -146,9 +146,9 @@ bool ReadPath::Touch(std::string_view key, int database) const {
       [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
-void ReadPath::MarkUsed(std::string_view key, int database) const {
-  data_.ReadKey(database, key, [&](Shard& shard, auto at) {
-    Cell* const cell = shard.FindStored(at.hash, at.database, key);
+void ReadPath::MarkUsed(const KeyName& key) const {
+  data_.ReadKey(key.database, key.name, [&](Shard& shard, auto at) {
+    Cell* const cell = shard.FindStored(at.hash, at.database, key.name);
     if (cell != nullptr) shard.Touch(*cell);
     return cell != nullptr;
   });
@@ -229,18 +229,6 @@ void ReadPath::VisitMany(
   for (const auto& [i, pin] : large) report(i, *pin.get());
   stats_.operations.CountHits(hits);
   stats_.operations.CountMisses(keys.size() - hits);
-}
-
-std::vector<std::optional<Entry>> ReadPath::GetMany(
-    absl::Span<const std::string_view> keys, int database) const {
-  std::vector<std::optional<Entry>> entries(keys.size());
-  VisitMany(keys, database, [&](size_t i, const EntryView& entry) {
-    Entry& found = entries[i].emplace();
-    found.value.assign(entry.value);
-    found.version = entry.version;
-    found.expires_at = entry.expires_at;
-  });
-  return entries;
 }
 
 std::optional<Entry> ReadPath::ReadDedupEntry(std::string_view key) const {

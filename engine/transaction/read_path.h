@@ -1,7 +1,7 @@
 // ReadPath: lookups by key. Most lock one shard, for a lookup and a copy.
 //
 // Reads never wait for the disk or the network, and do not find expired keys.
-// The value of a collection is its head; GetMany and VisitMany pass collections over.
+// The value of a collection is its head; VisitMany passes collections over.
 // `database` is the application's number, below EngineOptions::databases.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
@@ -69,24 +69,22 @@ class ReadPath {
   ReadPath(const DataSet& data, Stats& stats, const Clock& clock)
       : data_(data), stats_(stats), clock_(clock) {}
 
-  std::optional<Entry> Get(std::string_view key, int database) const;
+  std::optional<Entry> Get(std::string_view key, int database = 0) const;
   std::optional<PinnedEntry> GetPinned(std::string_view key,
-                                       int database) const;
-  // Returns one answer per key, all from the same moment: a batch is seen whole
-  // or not at all. The cache misses of the keys overlap.
-  std::vector<std::optional<Entry>> GetMany(
-      absl::Span<const std::string_view> keys, int database) const;
-  // Like GetMany, without copying: calls found(i, entry) for each keys[i] that
-  // exists, in any order. `found` usually runs under the locks of all these
-  // keys, so it must only copy what it needs and return.
+                                       int database = 0) const;
+  // Calls found(i, entry) for each keys[i] that exists, in any order, all from
+  // the same moment: a batch is seen whole or not at all. The cache misses of the
+  // keys overlap. `found` usually runs under the locks of all these keys, so it
+  // must only copy what it needs and return.
   void VisitMany(absl::Span<const std::string_view> keys, int database,
                  absl::FunctionRef<void(size_t, const EntryView&)> found) const;
   // Inspect and Exists do not count as accesses for the eviction policy.
-  std::optional<KeyInfo> Inspect(std::string_view key, int database) const;
-  bool Exists(std::string_view key, int database) const;
+  std::optional<KeyInfo> Inspect(std::string_view key, int database = 0) const;
+  bool Exists(std::string_view key, int database = 0) const;
   // Like Exists, but counts as an access.
-  bool Touch(std::string_view key, int database) const;
-  void MarkUsed(std::string_view key, int database) const;
+  bool Touch(std::string_view key, int database = 0) const;
+  // As Touch, for a read that another node has served, and counted.
+  void MarkUsed(const KeyName& key) const;
   // Returns the value of a dedup entry (dedup_entry.h) that has not expired.
   std::optional<Entry> ReadDedupEntry(std::string_view key) const;
   // The master's side of a rewind. Looks up `keys` (encoded kDeletes, as

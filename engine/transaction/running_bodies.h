@@ -1,7 +1,7 @@
 // RunningBodies: the transactions that hold locks at this moment.
 //
 // A body is foreign code, and may never end. Nothing can interrupt it, but another
-// thread can see that it is still the same one (replication/lock_watchdog.h), and
+// thread can see that it is still the same one (replication/watchdog.h), and
 // revoke its right to commit. A transaction pays a few stores for that, in the slot
 // of its first shard; it takes no further lock, and reads no clock.
 //

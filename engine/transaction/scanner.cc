@@ -4,7 +4,6 @@
 
 #include "engine/base/random.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/record/glob.h"
 
 namespace vigil::engine {
 namespace {

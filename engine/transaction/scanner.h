@@ -63,14 +63,14 @@ class Scanner {
   // and are not deleted yet. It is no use of a key. Returns the next cursor.
   using Visitor = absl::FunctionRef<void(std::string key, const EntryView&)>;
   uint64_t ScanStored(const ScanOptions& options, Visitor visit) const;
-  std::optional<std::string> RandomKey(int database) const;
+  std::optional<std::string> RandomKey(int database = 0) const;
   // Counts expired keys until they are deleted.
-  uint64_t KeyCount(int database) const;
+  uint64_t KeyCount(int database = 0) const;
   // Visits every live entry, a few hundred at a time. While there are writes,
   // the entries are not all from the same moment.
   void ForEach(
       absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
-      int database) const;
+      int database = 0) const;
 
  private:
   const DataSet& data_;

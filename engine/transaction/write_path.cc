@@ -7,7 +7,6 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/container/flat_hash_set.h"
-#include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
 #include "engine/log/log.h"
 #include "engine/transaction/memory_limit.h"

@@ -68,14 +68,15 @@ class WritePath {
   // needs an open gate.
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
                                     TransactionBody body,
-                                    const Deadline& deadline,
-                                    DedupEntry* dedup);
+                                    const Deadline& deadline = {},
+                                    DedupEntry* dedup = nullptr);
   // Likewise, for one command, whose keys take the place of those of `scope`.
   // Fills in `outcome`, but for its receipt.
   absl::StatusOr<uint64_t> Execute(const internal::Command& command,
                                    internal::Outcome& outcome,
-                                   const TransactionScope& scope,
-                                   const Deadline& deadline, DedupEntry* dedup);
+                                   const TransactionScope& scope = kPlainWrite,
+                                   const Deadline& deadline = {},
+                                   DedupEntry* dedup = nullptr);
 
   // As Expirer::ExpireFields.
   bool ExpireFields(const KeyName& hash);

@@ -1,5 +1,4 @@
 // The rules for a key of any type.
-#include "absl/strings/str_cat.h"
 #include "engine/types/updates.h"
 
 namespace vigil::engine {

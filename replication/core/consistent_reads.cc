@@ -1,5 +1,7 @@
 #include "replication/core/consistent_reads.h"
 
+#include <algorithm>
+
 #include "replication/core/read_index.h"
 
 namespace vigil::replication {
@@ -7,25 +9,83 @@ namespace vigil::replication {
 void ConsistentReads::Add(const ReadAsked& event, const Source& source,
                           MonoTime now) {
   source_ = source;
-  const uint64_t read = waiting_.Ask(event.token, now, event.deadline);
+  const uint64_t read =
+      AwaitReadIndex(kOwnReads, event.token, now, event.deadline);
   if (source_.epoch) request_(read, now);
 }
 
 void ConsistentReads::Add(const CommitAsked& event, const Source& source,
                           Actions& actions) {
   source_ = source;
-  if (source_.epoch == event.epoch)
-    return waiting_.AwaitCommit(event.token, event.index, event.deadline);
-  actions.push_back(AnswerRead{event.token, ReadOutcome::kChanged});
+  if (source_.epoch != event.epoch)
+    return actions.push_back(AnswerRead{event.token, ReadOutcome::kChanged});
+  Await({.what = For::kCommit,
+         .token = event.token,
+         .deadline = event.deadline,
+         .index = event.index});
 }
 
 void ConsistentReads::Add(const RecordAsked& event, const Source& source) {
   source_ = source;
-  waiting_.AwaitRecord(event.token, event.epoch, event.index, event.deadline);
+  Await({.what = For::kRecord,
+         .token = event.token,
+         .deadline = event.deadline,
+         .index = event.index,
+         .epoch = event.epoch});
 }
 
+// No deadline: the replica itself gives up.
 void ConsistentReads::AddChained(LinkId link, MonoTime now) {
-  if (relay_.TakeReads(link)) request_(waiting_.AskFor(link, now), now);
+  if (relay_.TakeReads(link))
+    request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()),
+             now);
+}
+
+uint64_t ConsistentReads::AwaitReadIndex(LinkId reader, Token token,
+                                         MonoTime now, MonoTime deadline) {
+  Await({.what = For::kReadIndex,
+         .token = token,
+         .deadline = deadline,
+         .asked = now,
+         .read = ++reads_,
+         .reader = reader});
+  return reads_;
+}
+
+void ConsistentReads::Await(const Waiter& waiter) {
+  waiters_.push_back(waiter);
+  UpdateBounds(waiter);
+}
+
+void ConsistentReads::UpdateBounds(const Waiter& waiter) {
+  earliest_deadline_ = std::min(earliest_deadline_, waiter.deadline);
+  if (waiter.what == For::kReadIndex && waiter.index)
+    least_last_ = std::min(least_last_, *waiter.index);
+  if (waiter.what == For::kCommit)
+    least_commit_ = std::min(least_commit_, *waiter.index);
+  if (waiter.what == For::kRecord) ++records_;
+}
+
+void ConsistentReads::Cancel(Token token) {
+  std::erase_if(waiters_,
+                [token](const Waiter& w) { return w.token == token; });
+}
+
+std::vector<ConsistentReads::Waiter> ConsistentReads::Take(
+    absl::FunctionRef<bool(const Waiter&)> which) {
+  std::vector<Waiter> taken;
+  earliest_deadline_ = MonoTime::InfiniteFuture();
+  least_last_ = least_commit_ = UINT64_MAX;
+  records_ = 0;
+  std::erase_if(waiters_, [&](const Waiter& waiter) {
+    if (which(waiter)) {
+      taken.push_back(waiter);
+      return true;
+    }
+    UpdateBounds(waiter);
+    return false;
+  });
+  return taken;
 }
 
 void ConsistentReads::SetSource(const Source& source, MonoTime now,
@@ -33,13 +93,33 @@ void ConsistentReads::SetSource(const Source& source, MonoTime now,
   if (std::exchange(source_, source) == source) return;
   Answer(ReadOutcome::kChanged, now, actions,
          [](const Waiter& waiter) { return waiter.what == For::kCommit; });
-  const uint64_t read = waiting_.AskAgain();
-  if (read != 0 && source_.epoch) request_(read, now);
+  // The answers of the old master are void.
+  const uint64_t read = reads_ + 1;
+  answered_ = 0;
+  for (Waiter& waiter : waiters_) {
+    if (waiter.what != For::kReadIndex) continue;
+    waiter.read = reads_ = read;
+    waiter.index.reset();
+  }
+  if (reads_ == read && source_.epoch) request_(read, now);
+}
+
+void ConsistentReads::OnReadIndex(uint64_t read, uint64_t index) {
+  if (read == answered_) return;  // each message repeats the last answer
+  answered_ = read;
+  for (Waiter& waiter : waiters_) {
+    if (waiter.what != For::kReadIndex || waiter.read > read || waiter.index)
+      continue;
+    waiter.index = index;
+    UpdateBounds(waiter);
+  }
 }
 
 void ConsistentReads::Advance(uint64_t last, uint64_t commit, bool isolated,
                               MonoTime now, Actions& actions) {
-  if (!isolated && !waiting_.MayEnd(now, last, commit)) return;
+  const bool may_end = now >= earliest_deadline_ || last >= least_last_ ||
+                       commit >= least_commit_;
+  if (!isolated && !may_end) return;
   Answer(ReadOutcome::kConfirmed, now, actions, [&](const Waiter& waiter) {
     if (waiter.what == For::kCommit) return *waiter.index <= commit;
     return waiter.what == For::kReadIndex && waiter.index &&
@@ -60,7 +140,7 @@ void ConsistentReads::Advance(uint64_t last, uint64_t commit, bool isolated,
 void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now,
                              Actions& actions,
                              absl::FunctionRef<bool(const Waiter&)> which) {
-  for (const Waiter& waiter : waiting_.Take(which)) {
+  for (const Waiter& waiter : Take(which)) {
     if (waiter.reader == kOwnReads) {
       actions.push_back(
           AnswerRead{waiter.token, outcome, source_.epoch, waiter.asked});
@@ -79,7 +159,7 @@ void ConsistentReads::FailLostRecords(const History& history,
            history.EpochAt(*waiter.index).number != waiter.epoch &&
            history.last_epoch().number > waiter.epoch;
   };
-  for (const Waiter& waiter : waiting_.Take(is_lost))
+  for (const Waiter& waiter : Take(is_lost))
     actions.push_back(AnswerRead{waiter.token, ReadOutcome::kLost});
 }
 
@@ -89,7 +169,7 @@ void ConsistentReads::ConfirmRecords(const History& history, uint64_t last,
     return waiter.what == For::kRecord && *waiter.index <= last &&
            history.EpochAt(*waiter.index).number == waiter.epoch;
   };
-  for (const Waiter& waiter : waiting_.Take(is_present))
+  for (const Waiter& waiter : Take(is_present))
     actions.push_back(AnswerRead{waiter.token, ReadOutcome::kConfirmed});
 }
 

@@ -29,7 +29,7 @@
 
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/message.h"
-#include "replication/protocol/shared_options.h"
+#include "replication/protocol/options.h"
 
 namespace vigil::replication {
 

@@ -113,7 +113,7 @@ uint64_t MasterCore::HeldBy(NodeId id) const {
 
 int MasterCore::Holders(uint64_t index) const {
   return static_cast<int>(
-      std::count_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
+      std::ranges::count_if(replicas_, [&](const auto& each) {
         return each.second.held >= index && Votes(each.first);
       }));
 }
@@ -135,7 +135,7 @@ std::vector<NodeId> MasterCore::QuickReplicas() const {
 
 int MasterCore::GoodReplicas(MonoTime now, absl::Duration max_lag) const {
   return static_cast<int>(
-      std::count_if(replicas_.begin(), replicas_.end(), [&](const auto& each) {
+      std::ranges::count_if(replicas_, [&](const auto& each) {
         const ReplicaProgress& replica = each.second;
         return replica.formed && now - replica.heard <= max_lag &&
                (Votes(each.first) || all_may_be_good_);

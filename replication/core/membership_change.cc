@@ -1,14 +1,47 @@
 #include "replication/core/membership_change.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "replication/core/upgrade.h"
 #include "replication/protocol/change_request.h"
 
 namespace vigil::replication {
+namespace {
+
+// When a master raises the protocol of its group, as etcd does its cluster version.
+//
+//   nodes know    6 6 6     7 6 6     7 7 6     7 7 7
+//   the log       ... only what 6 can read ...  | configuration: 7 | anything
+//
+// The protocol is a part of the configuration. So it outlasts restarts and failovers, and
+// every log that has a record of the new protocol has that configuration before it.
+//
+// Returns the configuration with a higher protocol, if all nodes know one. `known` is the
+// master's. Only an open stream counts: a node that is away may return with any version.
+std::optional<Configuration> Upgraded(const Configuration& current,
+                                      NodeId master, uint32_t known,
+                                      const std::map<LinkId, Follower>& links) {
+  for (const auto& [link, follower] : links)
+    known = std::min(known, follower.protocol);
+  if (known <= current.protocol) return std::nullopt;
+  const auto is_present = [&](const Member& node) {
+    return node.id == master ||
+           std::ranges::any_of(links, [&](const auto& link) {
+             return link.second.id == node.id;
+           });
+  };
+  if (!std::ranges::all_of(current.everybody(), is_present))
+    return std::nullopt;
+  Configuration next = current;
+  ++next.version;
+  next.protocol = known;
+  return next;
+}
+
+}  // namespace
 
 void MembershipChange::Request(const ChangeAsked& event, uint64_t last,
                                Actions& actions) {

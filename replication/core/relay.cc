@@ -42,12 +42,10 @@ void Relay::OnAck(LinkId link, const ReplicaAck& ack, MonoTime now) {
 }
 
 void Relay::OnTick(MonoTime now, absl::Duration timeout, Actions& actions) {
-  std::vector<LinkId> silent;
-  for (const auto& [link, replica] : replicas_) {
-    if (now - replica.progress.heard > timeout) silent.push_back(link);
+  for (const auto& [link, replica] : std::map(replicas_)) {
+    if (now - replica.progress.heard > timeout)
+      Close(link, "the replica is silent", actions);
   }
-  for (const LinkId link : silent)
-    Close(link, "the replica is silent", actions);
 }
 
 bool Relay::TakeReads(LinkId link) {

@@ -38,8 +38,8 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
 
 // --- The connection
 
-void ReplicaCore::Follow(const MasterInfo& master, uint64_t last, MonoTime now,
-                         Actions& actions, bool handed_over) {
+void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last,
+                         MonoTime now, Actions& actions, bool handed_over) {
   if (master == upstream_.master()) {
     // The same master again: keeps rewind_failed_ and the staged data.
     if (phase_ == Phase::kIdle) Connect(last, now, actions);
@@ -49,11 +49,12 @@ void ReplicaCore::Follow(const MasterInfo& master, uint64_t last, MonoTime now,
   upstream_.SetMaster(master);
   rewind_failed_ = false;
   refusal_.clear();
-  actions.push_back(Report{
-      .about_role = true,
-      .step = handed_over,
-      .line = absl::StrCat("replica of '", master.name, "' at ", master.address,
-                           ", master of epoch ", master.epoch.number)});
+  actions.push_back(
+      Report{.about_role = true,
+             .step = handed_over,
+             .line = absl::StrCat("replica of '", master.master_name, "' at ",
+                                  master.master_address, ", master of epoch ",
+                                  master.epoch.number)});
   Connect(last, now, actions);
 }
 
@@ -241,7 +242,7 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
   ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
   actions.push_back(
-      Report{.line = absl::StrCat("full sync from '", upstream_.master().name,
+      Report{.line = absl::StrCat("full sync from '", master().master_name,
                                   "' goes on at index ", resync_->last())});
 }
 
@@ -266,7 +267,7 @@ void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
   resync_.emplace(welcome, link());
   ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
   actions.push_back(Report{
-      .line = absl::StrCat(resync_->kind(), " from '", upstream_.master().name,
+      .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' at index ", welcome.from, " begins")});
   resync_->Begin(state_.history, last, actions);
 }
@@ -288,7 +289,7 @@ void ReplicaCore::CommitResync(Actions& actions) {
   state_.formed |= !observer();
   resync_->Commit(state_, actions);
   actions.push_back(Report{
-      .line = absl::StrCat(resync_->kind(), " from '", upstream_.master().name,
+      .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' is exact at index ", resync_->last())});
   resync_.reset();
   phase_ = Phase::kStreaming;

@@ -47,20 +47,17 @@ namespace vigil::replication {
 
 class ReplicaCore {
  public:
-  // `state` is the member's, shared with ReplicationCore. It must outlive this
-  // object.
+  // `options` and `state` are the member's, shared with ReplicationCore. They
+  // must outlive this object.
   ReplicaCore(const Options& options, uint64_t nonce, MemberState& state);
   ReplicaCore(const ReplicaCore&) = delete;
   ReplicaCore& operator=(const ReplicaCore&) = delete;
 
-  void SetOptions(const Options& options) {
-    options_ = options;
-    upstream_.ResetTimeout();
-  }
+  void OnOptionsChanged() { upstream_.ResetTimeout(); }
 
   // Follows `master`, and dials at once. `last` is the end of this node's log.
   // `handed_over`: this node gave up the role itself, and that is reported already.
-  void Follow(const MasterInfo& master, uint64_t last, MonoTime now,
+  void Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now,
               Actions& actions, bool handed_over = false);
   // Follows nobody. Drops an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
@@ -91,7 +88,7 @@ class ReplicaCore {
     return stream_.read_index;
   }
 
-  const MasterInfo& master() const { return upstream_.master(); }
+  const ReplicaOfRequest& master() const { return upstream_.master(); }
   bool following() const { return static_cast<bool>(epoch()); }
   // It follows under an identity that lasts for this start only, and that nobody counts.
   bool observer() const { return master().observer || state_.old_copy; }
@@ -152,7 +149,7 @@ class ReplicaCore {
   void Acknowledge(const LogProgressed& progress, MonoTime now,
                    Actions& actions);
 
-  Options options_;
+  const Options& options_;
   const uint64_t nonce_;
   MemberState& state_;
 

@@ -55,7 +55,7 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state,
       random_(seed),
       state_(std::move(state)),
       log_{.last = last, .held = last, .durable = last},
-      replica_(options, nonce, state_),
+      replica_(options_, nonce, state_),
       reads_(relay_, [this](uint64_t read, MonoTime now) {
         RequestReadIndex(read, now);
       }) {
@@ -87,7 +87,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .lineage = state_.lineage,
       .role = master_ ? Role::kMaster : Role::kReplica,
       .epoch = epoch(),
-      .master = master_ ? state_.name : replica_.master().name,
+      .master = master_ ? state_.name : replica_.master().master_name,
       .linked = replica_.linked(),
       .promise = state_.promise,
       .position = state_.history.PositionAt(last),
@@ -113,7 +113,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .witnessed = master_ && master_->witnessed(),
       .expelled = state_.expelled,
       .observer = replica_.master().observer,
-      .master_address = replica_.master().address,
+      .master_address = replica_.master().master_address,
       .relay = replica_.master().relay};
 }
 
@@ -205,7 +205,7 @@ void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
   if (recount) master_->CountReplicas(now, actions_);
   options_ = event.options;
   if (recount) master_->CountReplicas(now, actions_);
-  replica_.SetOptions(options_);
+  replica_.OnOptionsChanged();
 }
 
 // --- Changes of role
@@ -245,13 +245,8 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
     return;
   }
   RaisePromise(request.epoch, "told of a newer master");
-  replica_.Follow({.epoch = request.epoch,
-                   .name = request.master_name,
-                   .address = request.master_address,
-                   .id = request.master_id,
-                   .observer = request.observer,
-                   .relay = request.relay},
-                  log_.last, now, actions_, std::exchange(handed_over_, false));
+  replica_.Follow(request, log_.last, now, actions_,
+                  std::exchange(handed_over_, false));
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }
 

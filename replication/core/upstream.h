@@ -9,10 +9,13 @@
 #ifndef VIGIL_REPLICATION_CORE_UPSTREAM_H_
 #define VIGIL_REPLICATION_CORE_UPSTREAM_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/random.h"
@@ -21,17 +24,6 @@
 
 namespace vigil::replication {
 
-// The master to follow.
-struct MasterInfo {
-  Epoch epoch;
-  std::string name;
-  std::string address;
-  NodeId id;
-  bool observer = false;   // see ReplicaOfRequest
-  std::string relay = {};  // likewise
-  friend bool operator==(const MasterInfo&, const MasterInfo&) = default;
-};
-
 class Upstream {
  public:
   // `options` must outlive this object.
@@ -39,16 +31,44 @@ class Upstream {
       : options_(options), random_(seed) {}
 
   // {}: follows nobody. REQUIRES: there is no link.
-  void SetMaster(const MasterInfo& master);
+  void SetMaster(const ReplicaOfRequest& master) {
+    master_ = master;
+    ResetTimeout();
+    ResetBackOff();
+  }
 
   // Whether another replica is configured as the source, and may be tried now.
-  bool MayChain(MonoTime now) const;
+  bool MayChain(MonoTime now) const {
+    const std::string& from = options_.replicate_from;
+    return !from.empty() && from != master_.master_address && now >= chain_at_;
+  }
+
   // Dials the other replica if `hello.chained`, and else the master.
-  void Connect(Hello hello, MonoTime now, Actions& actions);
+  void Connect(Hello hello, MonoTime now, Actions& actions) {
+    chained_ = hello.chained;
+    link_ = kOutboundLink | ++links_dialled_;
+    heard_ = now;
+    actions.push_back(Dial{link_, chained_ ? relay() : master_.master_address,
+                           std::move(hello)});
+  }
+
   // Closes the link, if there is one.
-  void Close(std::string_view why, Actions& actions);
+  void Close(std::string_view why, Actions& actions) {
+    if (link_ == 0) return;
+    actions.push_back(CloseLink{std::exchange(link_, 0), std::string(why)});
+  }
+
   // The link has failed: sets the time of the next attempt.
-  void BackOff(MonoTime now);
+  void BackOff(MonoTime now) {
+    if (chained_) {
+      chain_at_ = now + chain_back_off_;
+      chain_back_off_ = std::min(chain_back_off_ * 2, kChainBackOffMax);
+    }
+    // With jitter, so that not all replicas dial a returning master at once.
+    redial_at_ = now + random_.Between(back_off_ / 2, back_off_);
+    back_off_ = std::min(back_off_ * 2, options_.redial_max);
+  }
+
   bool RedialIsDue(MonoTime now) const { return now >= redial_at_; }
   // This node has a stream, or a new data set.
   void ResetBackOff() { back_off_ = options_.redial_min; }
@@ -59,19 +79,32 @@ class Upstream {
   MonoTime heard() const { return heard_; }
   // Whether the source has been silent for too long. `welcomed`: it has
   // answered the Hello.
-  bool IsSilent(bool welcomed, MonoTime now) const;
+  bool IsSilent(bool welcomed, MonoTime now) const {
+    return now - heard_ >
+           (welcomed || chained_ ? timeout_ : options_.first_message_timeout());
+  }
+
   // On a slow network one message of a backlog can take longer than
   // link_timeout, and would be requested again for ever. So the timeout doubles
   // each time it expires, until this node has caught up.
-  void ExtendTimeout();
+  void ExtendTimeout() {
+    if (chained_) return;  // the master is tried next
+    timeout_ =
+        std::min(2 * timeout_, kTimeoutFactorMax * options_.link_timeout);
+  }
+
   void ResetTimeout() { timeout_ = options_.link_timeout; }
 
-  const MasterInfo& master() const { return master_; }
+  const ReplicaOfRequest& master() const { return master_; }
   LinkId link() const { return link_; }  // 0: none
   // The last node dialled was the other replica.
   bool chained() const { return chained_; }
   // The source, for the log.
-  std::string Describe() const;
+  std::string Describe() const {
+    if (chained_) return relay();
+    return absl::StrCat("master '", master_.master_name, "' at ",
+                        master_.master_address);
+  }
 
  private:
   const std::string& relay() const {
@@ -86,7 +119,7 @@ class Upstream {
 
   const Options& options_;
   Random random_;
-  MasterInfo master_;
+  ReplicaOfRequest master_;
   LinkId link_ = 0;
   uint64_t links_dialled_ = 0;
   MonoTime heard_;

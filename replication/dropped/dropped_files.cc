@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -107,9 +108,7 @@ void DroppedFiles::Recover() {
     const std::string name = file.path().filename().string();
     const uint64_t number = NumberOf(name);
     pending_made_ = std::max(pending_made_, number);
-    const bool listed =
-        std::any_of(items_.begin(), items_.end(),
-                    [&](const Item& item) { return item.name == name; });
+    const bool listed = std::ranges::count(items_, name, &Item::name) > 0;
     // The switch of an unlisted file never happened.
     if (number != 0 && !listed) fs::remove(file.path(), ignored);
   }
@@ -235,10 +234,8 @@ absl::Status DroppedFiles::ForEachLost(
     if (!next->has_value()) return absl::OkStatus();
     const uint64_t index = (*next)->record.index;
     if (index <= losses.came_back ||
-        std::binary_search(losses.done_again.begin(), losses.done_again.end(),
-                           index)) {
+        std::ranges::binary_search(losses.done_again, index))
       continue;
-    }
     const Position at = items_[nth].tail.history.PositionAt(index);
     const bool again = std::any_of(
         items_.begin(), items_.begin() + static_cast<std::ptrdiff_t>(nth),
@@ -346,11 +343,9 @@ void DroppedFiles::Tidy() {
   const auto done = [](const Item& item) {
     return item.settled && item.delivered->load();
   };
-  if (std::none_of(items_.begin(), items_.end(), done)) return;
+  if (std::ranges::none_of(items_, done)) return;
   std::vector<Item> gone;
-  for (const Item& item : items_) {
-    if (done(item)) gone.push_back(item);
-  }
+  std::ranges::copy_if(items_, std::back_inserter(gone), done);
   std::erase_if(items_, done);
   if (!SaveNames().ok()) return;  // the engine reports it
   std::error_code ignored;

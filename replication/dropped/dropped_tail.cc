@@ -16,6 +16,13 @@ namespace {
 
 constexpr std::string_view kTailFormat = "vigil-dropped 1\n";
 
+constexpr std::pair<const char*, uint64_t DroppedTail::*> kTailNumbers[] = {
+    {"first", &DroppedTail::first},
+    {"last", &DroppedTail::last},
+    {"records", &DroppedTail::records},
+    {"unread", &DroppedTail::unread},
+    {"durable", &DroppedTail::durable}};
+
 // Reads one line of the head into `tail`. False: it is unknown or malformed.
 bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
               std::vector<History::Entry>& history) {
@@ -38,21 +45,12 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
     return hex.size() % 2 == 0;
   }
   const auto number = ParseNumber(words[1]);
-  if (!number) return false;
-  if (word == "first") {
-    tail.first = *number;
-  } else if (word == "last") {
-    tail.last = *number;
-  } else if (word == "records") {
-    tail.records = *number;
-  } else if (word == "unread") {
-    tail.unread = *number;
-  } else if (word == "durable") {
-    tail.durable = *number;
-  } else {
-    return false;
+  for (const auto& [name, member] : kTailNumbers) {
+    if (!number || word != name) continue;
+    tail.*member = *number;
+    return true;
   }
-  return true;
+  return false;
 }
 
 }  // namespace
@@ -66,10 +64,8 @@ bool IsWrite(const engine::RecordView& effect) {
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {
   std::string text(kTailFormat);
-  absl::StrAppend(&text, "first ", tail.first, "\nlast ", tail.last);
-  absl::StrAppend(&text, "\nrecords ", tail.records);
-  absl::StrAppend(&text, "\nunread ", tail.unread);
-  absl::StrAppend(&text, "\ndurable ", tail.durable, "\n");
+  for (const auto& [word, member] : kTailNumbers)
+    absl::StrAppend(&text, word, " ", tail.*member, "\n");
   if (!tail.databases.empty()) {
     absl::StrAppend(&text, "databases ", absl::BytesToHexString(tail.databases),
                     "\n");

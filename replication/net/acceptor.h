@@ -15,15 +15,22 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "engine/base/logger.h"
 #include "engine/base/thread.h"
-#include "replication/net/connection_source.h"
 #include "replication/net/connection_table.h"
 #include "replication/net/listening_sockets.h"
 #include "replication/net/log_rate_limiter.h"
 
 namespace vigil::replication {
+
+// The connections of a node that does not listen itself. Explained in
+// vigil/internal/hooks.h.
+struct ConnectionSource {
+  int ready = -1;  // a descriptor that is readable when `accept` is due
+  std::function<std::vector<int>()> accept = {};
+};
 
 class Acceptor {
  public:

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "replication/auth/openssl_certificate.h"
+#include "replication/dns/address.h"
 
 namespace vigil::replication {
 namespace {
@@ -31,10 +32,7 @@ std::string_view View(const grpc::string_ref& s) {
 // socket has none: its folder's permissions say who may listen there.
 std::optional<std::string> HostOf(const std::string& address) {
   if (address.starts_with("unix:")) return std::nullopt;
-  std::string host = address.substr(0, address.rfind(':'));
-  if (host.size() > 1 && host.front() == '[' && host.back() == ']')
-    host = host.substr(1, host.size() - 2);
-  return host;
+  return HostIn(address);
 }
 
 // Checks the certificate of the member that was dialled, at the end of the

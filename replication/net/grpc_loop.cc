@@ -46,8 +46,8 @@ GrpcLoop::GrpcLoop()
         RunPosted();
       }} {
   MutexLock lock(mu_);
-  threads_.emplace_back("vigil-net", Body(/*polls=*/true));
-  threads_.emplace_back("vigil-net", Body(/*polls=*/false));
+  threads_.emplace_back("vigil-net", [this] { Run(/*polls=*/true); });
+  threads_.emplace_back("vigil-net", [this] { Run(/*polls=*/false); });
 }
 
 GrpcLoop::~GrpcLoop() {
@@ -107,14 +107,8 @@ void GrpcLoop::RunPosted() {
   for (const auto& work : posted) work();
 }
 
-std::function<void()> GrpcLoop::Body(bool polls) {
-  return [this, polls] {
-    if (polls) Poll();
-    Run();
-  };
-}
-
-void GrpcLoop::Run() {
+void GrpcLoop::Run(bool polls) {
+  if (polls) Poll();
   while (RunWatchdog()) Poll();
 }
 
@@ -163,7 +157,8 @@ bool GrpcLoop::RunWatchdog() {
     // Another thread must be the watchdog now.
     has_watchdog_ = false;
     // If the system refuses one, that which was held up will be, when it returns.
-    if (auto next = Thread::Start("vigil-net", Body(/*polls=*/false));
+    if (auto next =
+            Thread::Start("vigil-net", [this] { Run(/*polls=*/false); });
         next.ok())
       threads_.push_back(*std::move(next));
     return true;

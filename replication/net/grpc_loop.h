@@ -82,8 +82,7 @@ class GrpcLoop {
 
  private:
   void Count(int calls);
-  std::function<void()> Body(bool polls);  // of a thread
-  void Run();
+  void Run(bool polls);  // the body of a thread
   void Poll();
   bool RunWatchdog();
   void Retire() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "engine/base/logger.h"
 #include "replication/auth/credentials.h"
-#include "replication/net/connection_source.h"
+#include "replication/net/acceptor.h"
 
 namespace grpc {
 class ServerCredentials;
@@ -20,11 +20,8 @@ class ServerCredentials;
 
 namespace vigil::replication {
 
-class Acceptor;
-class ConnectionTable;
 class GrpcLoop;
 class GrpcService;
-class ListeningSockets;
 
 // Lifetime: all that uses loop() must have ended before it is destroyed.
 class GrpcServer {

@@ -49,29 +49,13 @@ class GrpcWriter {
 
   // Adds a message to the queue, and never waits. False: the stream is closed.
   bool Put(Out message, grpc::WriteOptions options = {}) {
-    bool begins = false;
-    {
-      MutexLock lock(mu_);
-      if (closed_) return false;
-      begins = Add(std::move(message), options);
-    }
-    if (begins) Write();
-    return true;
+    return Add(std::move(message), options, /*waits=*/false);
   }
 
   // The same, but waits until HasRoom(). The thread that polls does not wait,
   // because it has to make the room.
   bool Send(Out message, grpc::WriteOptions options = {}) {
-    const bool waits = !loop_.IsPolling();
-    bool begins = false;
-    {
-      MutexLock lock(mu_);
-      while (waits && !closed_ && IsFull()) changed_.Wait(mu_);
-      if (closed_) return false;
-      begins = Add(std::move(message), options);
-    }
-    if (begins) Write();
-    return true;
+    return Add(std::move(message), options, /*waits=*/!loop_.IsPolling());
   }
 
   bool HasRoom() {
@@ -125,11 +109,17 @@ class GrpcWriter {
     return rpc_ == nullptr || queue_.size() >= kQueuedMax;
   }
 
-  // Returns what TakeTurn() returns.
-  bool Add(Out message, grpc::WriteOptions options)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    queue_.push_back({std::move(message), options});
-    return TakeTurn();
+  bool Add(Out&& message, grpc::WriteOptions options, bool waits) {
+    bool begins = false;
+    {
+      MutexLock lock(mu_);
+      while (waits && !closed_ && IsFull()) changed_.Wait(mu_);
+      if (closed_) return false;
+      queue_.push_back({std::move(message), options});
+      begins = TakeTurn();
+    }
+    if (begins) Write();
+    return true;
   }
 
   // Returns true if the caller has to begin a write, once it has released the

@@ -18,13 +18,16 @@ bool Erase(Members& from, const std::string& name) {
 }
 
 bool Names(const Members& members, NodeId id) {
-  return std::any_of(members.begin(), members.end(),
-                     [&](const Member& m) { return m.id == id; });
+  return std::ranges::count(members, id, &Member::id) > 0;
 }
 
 bool HasName(const Members& members, const std::string& name) {
-  return std::any_of(members.begin(), members.end(),
-                     [&](const Member& m) { return m.name == name; });
+  return std::ranges::count(members, name, &Member::name) > 0;
+}
+
+absl::Status NotFound(const std::string& name) {
+  return absl::NotFoundError(
+      absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
 // The replica of this name that is not a member.
@@ -125,8 +128,7 @@ absl::StatusOr<ConfigurationChange> Remove(const std::string& name,
   ConfigurationChange change{.target = from, .newcomer = {}};
   ++change.target.version;
   if (Erase(change.target.readers, name)) return change;
-  return absl::NotFoundError(
-      absl::StrCat("there is no member and no read replica '", name, "'"));
+  return NotFound(name);
 }
 
 absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name,
@@ -148,13 +150,9 @@ absl::StatusOr<ConfigurationChange> Replace(const std::string& name,
                                             const Configuration& from,
                                             const Members& replicas) {
   Members members = from.members;
-  const auto place =
-      std::find_if(members.begin(), members.end(),
-                   [&](const Member& m) { return m.name == name; });
-  if (place == members.end() && !HasName(from.readers, name)) {
-    return absl::NotFoundError(
-        absl::StrCat("there is no member and no read replica '", name, "'"));
-  }
+  const auto place = std::ranges::find(members, name, &Member::name);
+  if (place == members.end() && !HasName(from.readers, name))
+    return NotFound(name);
   if (by != name && HasName(members, by)) {
     return absl::AlreadyExistsError(
         absl::StrCat("'", by, "' is a member already"));
@@ -190,8 +188,7 @@ absl::StatusOr<ConfigurationChange> Move(const std::string& name,
     }
   }
   if (found) return change;
-  return absl::NotFoundError(
-      absl::StrCat("there is no member and no read replica '", name, "'"));
+  return NotFound(name);
 }
 
 // The members stay, and so does the version.

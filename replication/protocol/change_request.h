@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "replication/protocol/configuration.h"
-#include "replication/protocol/follower.h"
+#include "replication/protocol/options.h"
 
 namespace vigil::replication {
 
@@ -28,6 +28,12 @@ struct ChangeRequest {
   std::string address = {};
   std::optional<Retention> max_memory = {};
   std::optional<Retention> spared = {};
+};
+
+// A node that follows a master, member or not, as it introduced itself.
+struct Follower : Member {
+  OpenedWith opened = {};
+  uint32_t protocol = kProtocol;  // the newest that it knows
 };
 
 struct ConfigurationChange {

@@ -44,12 +44,11 @@ const Member* FindIn(const Members& members, Match match) {
   return it == members.end() ? nullptr : &*it;
 }
 
-void AppendLines(std::string_view word, const Members& members,
-                 std::string& text) {
+void AppendLines(const char* word, const Members& members, std::string& text) {
   for (const Member& m : members) {
-    absl::StrAppend(&text, absl::string_view(word.data(), word.size()), " ",
-                    m.name, " ", m.address.empty() ? kNoAddress : m.address,
-                    " ", ToString(m.id), "\n");
+    absl::StrAppend(&text, word, " ", m.name, " ",
+                    m.address.empty() ? kNoAddress : m.address, " ",
+                    ToString(m.id), "\n");
   }
 }
 
@@ -92,8 +91,7 @@ const Member* Configuration::Find(NodeId id) const {
 }
 
 bool Configuration::IsReader(NodeId id) const {
-  return FindIn(readers, [&](const Member& m) { return m.id == id; }) !=
-         nullptr;
+  return std::ranges::count(readers, id, &Member::id) > 0;
 }
 
 std::vector<Member> Configuration::voters() const {

@@ -52,7 +52,7 @@ struct Configuration {
   std::vector<Member> readers = {};  // read replicas: they never vote
   // The epoch of the last forced recovery; {}: there was none.
   Epoch recovery = {};
-  // The newest protocol that the group may use: all nodes know it (core/upgrade.h).
+  // The newest protocol that the group may use: all nodes know it.
   uint32_t protocol = kProtocol;
   // nullopt: it is not recorded yet. The next promotion records it.
   std::optional<Policy> policy = {};

@@ -160,6 +160,8 @@ struct ReplicaOfRequest {
   bool observer = false;
   // The master is out of reach, so the observer gets the log from the replica at this address.
   std::string relay = {};
+  friend bool operator==(const ReplicaOfRequest&,
+                         const ReplicaOfRequest&) = default;
 };
 
 struct ReplicaOfReply {

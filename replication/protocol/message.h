@@ -19,9 +19,8 @@
 #include "absl/time/time.h"
 #include "engine/snapshot/snapshot_cursor.h"
 #include "replication/protocol/configuration_log.h"
-#include "replication/protocol/follower.h"
+#include "replication/protocol/options.h"
 #include "replication/protocol/position.h"
-#include "replication/protocol/shared_options.h"
 #include "replication/protocol/version.h"
 
 namespace vigil::replication {

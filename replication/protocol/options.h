@@ -4,17 +4,48 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "replication/protocol/configuration.h"
-#include "replication/protocol/follower.h"
-#include "replication/protocol/shared_options.h"
 #include "vigil/policies.h"
 
 namespace vigil::replication {
+
+// The options that must be the same on all members, by name, as
+// text. Members send them to each other, and refuse each other if they differ.
+using SharedOptions = std::map<std::string, std::string>;
+
+// Bounds for what is read from a peer. This library sends less.
+inline constexpr int kSharedOptionsMax = 32;
+inline constexpr size_t kSharedOptionBytesMax = 64;
+
+// Names the first option that differs, with both values; empty: none differs.
+// An option that only one side has belongs to another version, and is no
+// difference.
+inline std::string Difference(const SharedOptions& here,
+                              const SharedOptions& there) {
+  for (const auto& [name, value] : here) {
+    const auto theirs = there.find(name);
+    if (theirs != there.end() && theirs->second != value) {
+      return absl::StrCat("option '", name, "' is ", theirs->second,
+                          " there and ", value, " here");
+    }
+  }
+  return {};
+}
+
+// Those options of a node that matter to a change of members.
+struct OpenedWith {
+  std::vector<Member> listed = {};  // see Options::listed
+  bool memory_only = false;
+  bool autopilot = false;  // it wants a vote, and may have moved
+  Policy policy = {};      // that it asks for
+};
 
 struct Options {
   std::string address;  // where the other members reach this one

@@ -32,7 +32,7 @@ absl::StatusOr<Message> FromProto(v1::FromMaster&& from);
 std::string ReadWord(const std::string& from);
 // For a text that goes into logs and events.
 std::string ReadSentence(std::string_view from);
-// Reads no more than the bounds of shared_options.h.
+// Reads no more than the bounds of protocol/options.h.
 SharedOptions ReadSharedOptions(
     const google::protobuf::RepeatedPtrField<v1::SharedOption>& from);
 Role ReadRole(v1::Role from);

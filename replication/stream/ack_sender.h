@@ -15,6 +15,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
@@ -27,16 +28,57 @@ namespace vigil::replication {
 class AckSender {
  public:
   AckSender(std::unique_ptr<Link> link, Hello hello,
-            absl::Duration keepalive_period);
+            absl::Duration keepalive_period)
+      : keepalive_period_(keepalive_period),
+        link_(std::move(link)),
+        request_(std::move(hello)) {
+    // Without a thread the stream times out, and is dialled again.
+    worker_.Wake();
+  }
+
   // Waits for the thread, and for a running call of the link's handler.
   ~AckSender() { Close(); }
 
-  void Send(const ReplicaAck& ack);
-  void Send(RewindKeys keys);
+  void Send(const ReplicaAck& ack) {
+    MutexLock lock(mu_);
+    // Never overtake a message that is waiting.
+    if (ack.formed && !sending_ && !request_ && link_->HasRoom()) {
+      ack_.reset();
+      if (!link_->Send(ack)) Close();
+      return;
+    }
+    ack_ = ack;
+    worker_.Wake();
+  }
+
+  void Send(RewindKeys keys) {
+    MutexLock lock(mu_);
+    request_ = std::move(keys);
+    worker_.Wake();
+  }
+
   void Close() { link_->Close(); }
 
  private:
-  MonoTime Run();
+  MonoTime Run() {
+    std::optional<Message> request;
+    std::optional<ReplicaAck> ack;
+    {
+      MutexLock lock(mu_);
+      request.swap(request_);
+      ack = ack_;
+      if (ack && ack->formed) ack_.reset();
+      sending_ = true;
+    }
+    if ((request && !link_->Send(*std::move(request))) ||
+        (ack && !link_->Send(*ack))) {
+      Close();
+      return Worker::kIdle;
+    }
+    MutexLock lock(mu_);
+    sending_ = false;
+    return ack_ ? SystemClock().Mono() + keepalive_period_ : Worker::kIdle;
+  }
 
   const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;

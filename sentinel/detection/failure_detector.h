@@ -22,11 +22,20 @@ class FailureDetector {
   FailureDetector(absl::Duration down_after, bool fast_fail, MonoTime now)
       : down_after_(down_after), fast_fail_(fast_fail), quiet_since_(now) {}
 
-  void Answered(MonoTime now);
+  void Answered(MonoTime now) {
+    heard_ = true;
+    refusals_ = 0;
+    quiet_since_ = now;
+    deadline_ = now + down_after_;
+  }
 
   // The ping with number `round` was refused; `newest` is the number of the
   // newest ping sent so far.
-  void Refused(uint64_t round, uint64_t newest);
+  void Refused(uint64_t round, uint64_t newest) {
+    if (round <= refused_until_) return;
+    ++refusals_;
+    refused_until_ = newest;
+  }
 
   // A ping failed otherwise: the refusals are no longer in a row.
   void Failed() { refusals_ = 0; }
@@ -34,11 +43,19 @@ class FailureDetector {
   // Gives the peer a full down_after from `now`: after a stall of this process,
   // and when the peer was promoted.
   // REQUIRES: the peer is not down (only an answer ends that).
-  void Restart(MonoTime now);
+  void Restart(MonoTime now) {
+    refusals_ = 0;
+    quiet_since_ = now;
+    deadline_ = now + down_after_;
+  }
 
   // A peer that is up gets the whole new time from `now`: so far it may have been
   // pinged less often than that. One that is down stays so until it answers.
-  void SetDownAfter(absl::Duration down_after, MonoTime now);
+  void SetDownAfter(absl::Duration down_after, MonoTime now) {
+    if (down_after == down_after_) return;
+    down_after_ = down_after;
+    if (now < deadline_) deadline_ = now + down_after;
+  }
 
   bool Down(MonoTime now) const { return refused_twice() || now >= deadline(); }
 

@@ -52,9 +52,8 @@ std::string MasterHealth::WhyDown(const Topology& topology, MonoTime now) {
     return "nobody is master of the highest epoch promised";
   }
   deadline_ = *absent_since_ + options_.down_after;
-  const auto& instances = topology.instances();
-  const bool all_spoke = std::all_of(
-      instances.begin(), instances.end(), [&](const Instance& instance) {
+  const bool all_spoke =
+      std::ranges::all_of(topology.instances(), [&](const Instance& instance) {
         return instance.own || instance.sdown || !topology.IsNamed(instance) ||
                (instance.view.has_value() &&
                 instance.heard_at >= *absent_since_);

@@ -12,6 +12,7 @@
 #ifndef VIGIL_SENTINEL_DETECTION_TILT_H_
 #define VIGIL_SENTINEL_DETECTION_TILT_H_
 
+#include <algorithm>
 #include <cstdint>
 
 #include "absl/time/time.h"
@@ -22,34 +23,46 @@ namespace vigil::sentinel {
 
 class Tilt {
  public:
-  Tilt(absl::Duration threshold, absl::Duration longest)
-      : threshold_(threshold), longest_(longest) {}
-  void SetTimes(absl::Duration threshold, absl::Duration longest) {
-    threshold_ = threshold;
-    longest_ = longest;
-  }
+  // `options` outlive it.
+  explicit Tilt(const Options& options) : options_(options) {}
 
   // The next step is due at `wake` at the latest.
   void Arm(MonoTime wake) { armed_ = wake; }
 
   // How late the step at `now` is, if that is a stall; else zero.
-  absl::Duration Stall(MonoTime now) const;
+  absl::Duration Stall(MonoTime now) const {
+    if (armed_ == MonoTime::InfiniteFuture()) return absl::ZeroDuration();
+    const absl::Duration late = now - armed_;
+    return late > options_.tilt_threshold() ? late : absl::ZeroDuration();
+  }
 
   // `newest_ping`: the number of the newest ping sent before the stall was
   // noticed.
-  void Begin(uint64_t newest_ping, MonoTime now);
+  void Begin(uint64_t newest_ping, MonoTime now) {
+    active_ = true;
+    since_ = now;
+    newest_ping_ = newest_ping;
+  }
 
   // Ends TILT if the peers have been heard from. Returns true if this call did.
-  bool TryEnd(const Topology& topology, MonoTime now);
+  bool TryEnd(const Topology& topology, MonoTime now) {
+    if (!active_) return false;
+    const bool settled = std::ranges::all_of(
+        topology.instances(), [&](const Instance& instance) {
+          return instance.own || instance.ping.settled > newest_ping_;
+        });
+    if (!settled && now < since_ + options_.down_after) return false;
+    active_ = false;
+    return true;
+  }
 
   bool active() const { return active_; }
   MonoTime deadline() const {
-    return active_ ? since_ + longest_ : MonoTime::InfiniteFuture();
+    return active_ ? since_ + options_.down_after : MonoTime::InfiniteFuture();
   }
 
  private:
-  absl::Duration threshold_;
-  absl::Duration longest_;
+  const Options& options_;
   MonoTime armed_ = MonoTime::InfiniteFuture();
   bool active_ = false;
   MonoTime since_;

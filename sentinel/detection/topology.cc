@@ -17,9 +17,9 @@ namespace {
 
 // Redis writes host and port as two words.
 std::string SplitAddress(const std::string& address) {
-  if (address.starts_with("unix:")) return absl::StrCat(address, " 0");
   const size_t colon = address.rfind(':');
-  if (colon == std::string::npos) return absl::StrCat(address, " 0");
+  if (address.starts_with("unix:") || colon == std::string::npos)
+    return absl::StrCat(address, " 0");
   return absl::StrCat(address.substr(0, colon), " ", address.substr(colon + 1));
 }
 
@@ -30,10 +30,8 @@ bool IsMember(const Configuration& configuration, std::string_view name,
   const auto is = [&](const Member& member) {
     return (!member.id || member.id == id) && member.name == name;
   };
-  return std::any_of(configuration.members.begin(), configuration.members.end(),
-                     is) ||
-         std::any_of(configuration.before.begin(), configuration.before.end(),
-                     is);
+  return std::ranges::any_of(configuration.members, is) ||
+         std::ranges::any_of(configuration.before, is);
 }
 
 bool Expels(const Configuration& configuration, const MemberView& view) {
@@ -128,13 +126,11 @@ void Topology::FollowConfiguration(MonoTime now) {
   monitored_ = std::move(to_monitor);
   std::vector<Instance> instances;
   for (const Member& member : monitored_) {
-    const auto has_name = [&](const Instance& i) {
-      return i.name == member.name;
-    };
     // During a replacement two members may have one name: monitor the new one.
-    if (std::any_of(instances.begin(), instances.end(), has_name)) continue;
+    if (std::ranges::count(instances, member.name, &Instance::name) > 0)
+      continue;
     const auto old =
-        std::find_if(instances_.begin(), instances_.end(), has_name);
+        std::ranges::find(instances_, member.name, &Instance::name);
     // A configuration may be older than the address at which the member was found.
     const auto is_found = [&] {
       return options_.members_move && old->reachable() &&

@@ -40,12 +40,11 @@ namespace vigil::sentinel {
 
 class Election {
  public:
-  // `topology` and `outbox` outlive it.
+  // The references outlive it, except for `state`.
   Election(const Options& options, const PersistentState& state,
            Topology& topology, Outbox& outbox);
-  void SetOptions(const Options& options) {
-    options_ = options;
-    back_off_ = BackOff(options.election_timeout(), options.failover_timeout);
+  void OnOptionsChanged() {
+    back_off_ = BackOff(options_.election_timeout(), options_.failover_timeout);
   }
 
   // What the rest of the sentinel knows.
@@ -110,7 +109,7 @@ class Election {
   void Idle();
   void Hold(MonoTime until);
 
-  Options options_;
+  const Options& options_;
   Topology& topology_;
   Outbox& outbox_;
   Random random_;

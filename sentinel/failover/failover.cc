@@ -348,8 +348,7 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
   }
 }
 
-void Failover::OnFailure(const AskFailed& failed, MonoTime now) {
-  (void)now;
+void Failover::OnFailure(const AskFailed& failed) {
   if (!running() || failed.round != epoch_.number) return;
   const bool awaited =
       (failed.topic == Topic::kFence && state_ == State::kWaitFences) ||

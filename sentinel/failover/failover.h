@@ -52,10 +52,9 @@ class Failover {
   };
   enum class Outcome { kDone, kAborted };
 
-  // `topology` and `outbox` outlive it.
+  // The references outlive it.
   Failover(const Options& options, Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
-  void SetOptions(const Options& options) { options_ = options; }
 
   // Begins the failover of `epoch`. Only views that answer ping number
   // `fresh_from` or a later one count. explanation() starts with `reasons`: who
@@ -72,7 +71,7 @@ class Failover {
                     const std::string& votes, MonoTime now);
 
   void OnReply(const Answered& answered, MonoTime now);
-  void OnFailure(const AskFailed& failed, MonoTime now);
+  void OnFailure(const AskFailed& failed);
 
   // Takes every step that the answers so far allow.
   void Advance(MonoTime now);
@@ -112,7 +111,7 @@ class Failover {
       const std::vector<replication::MemberView>& promised) const;
   void Explain(const std::string& line);
 
-  Options options_;
+  const Options& options_;
   Topology& topology_;
   Outbox& outbox_;
 

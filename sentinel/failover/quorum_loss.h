@@ -21,7 +21,7 @@
 #include "sentinel/detection/witness_votes.h"
 #include "sentinel/failover/unclean_plan.h"
 #include "sentinel/protocol/options.h"
-#include "sentinel/protocol/recovery.h"
+#include "sentinel/protocol/status.h"
 #include "sentinel/protocol/step.h"
 
 namespace vigil::sentinel {

@@ -23,7 +23,7 @@
 
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/topology.h"
-#include "sentinel/protocol/reports.h"
+#include "sentinel/protocol/status.h"
 
 namespace vigil::sentinel {
 

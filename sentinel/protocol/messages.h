@@ -15,9 +15,9 @@
 
 #include "absl/time/time.h"
 #include "replication/protocol/member_messages.h"
-#include "replication/protocol/shared_options.h"
+#include "replication/protocol/options.h"
 #include "replication/protocol/version.h"
-#include "sentinel/protocol/reports.h"
+#include "sentinel/protocol/status.h"
 
 namespace vigil::sentinel {
 

@@ -12,8 +12,8 @@
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "replication/protocol/configuration.h"
-#include "replication/protocol/shared_options.h"
-#include "sentinel/protocol/reports.h"
+#include "replication/protocol/options.h"
+#include "sentinel/protocol/status.h"
 
 namespace vigil::sentinel {
 

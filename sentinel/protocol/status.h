@@ -1,8 +1,10 @@
-// A snapshot of a sentinel's state, as plain values.
+// What a sentinel tells people and clients, as plain values. None of its
+// decisions depends on a Profile or a PastFailover.
 #ifndef VIGIL_SENTINEL_PROTOCOL_STATUS_H_
 #define VIGIL_SENTINEL_PROTOCOL_STATUS_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,10 +12,33 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/reason.h"
-#include "sentinel/protocol/recovery.h"
-#include "sentinel/protocol/reports.h"
+#include "replication/protocol/configuration.h"
+#include "replication/protocol/position.h"
+#include "vigil/status.h"
 
 namespace vigil::sentinel {
+
+// What a node says about itself.
+struct Profile {
+  std::string version = {};  // of its library
+  std::map<std::string, std::string> labels = {};
+};
+
+// Nodes share no clock, so `report.ended` is not set.
+struct PastFailover {
+  FailoverReport report;
+  absl::Duration age = {};  // since its end
+};
+
+// What a forced recovery would do.
+struct RecoveryPlan {
+  std::vector<replication::Member> survivors;
+  std::vector<std::string> lost;  // names
+  std::string master;             // the survivor with the greatest position
+  Position position;
+  std::string possible_loss;
+  Epoch previous;  // of the recovery before; {}: none
+};
 
 struct PeerReport {
   std::string name;

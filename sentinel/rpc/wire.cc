@@ -90,15 +90,12 @@ absl::Status Check(const v1::Question& from) {
   }
   switch (from.body_case()) {
     case v1::Question::kPing:
-      if (from.ping().has_introduction()) {
-        if (absl::Status s = CheckView(from.ping().introduction()); !s.ok())
-          return s;
-      }
-      if (const auto& witness_vote = from.ping().witness_vote();
-          witness_vote.has_master()) {
-        if (absl::Status s = CheckView(witness_vote.master()); !s.ok())
-          return s;
-      }
+      // An absent view reads as an empty one, which is valid.
+      if (absl::Status s = CheckView(from.ping().introduction()); !s.ok())
+        return s;
+      if (absl::Status s = CheckView(from.ping().witness_vote().master());
+          !s.ok())
+        return s;
       return CheckNumber(
           "epoch", std::max({from.ping().epoch(),
                              from.ping().witness_vote().recovery().number(),

@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "tests/engine/engine_fixture.h"
+#include "tests/support/get_many.h"
 
 namespace vigil::engine {
 namespace {
@@ -73,7 +74,7 @@ class Owner {
     std::vector<std::string> names;
     for (int i = 0; i < 4; ++i) names.push_back(Key());
     const std::vector<std::string_view> keys(names.begin(), names.end());
-    const auto entries = engine.GetMany(keys);
+    const auto entries = GetMany(engine, keys);
     for (size_t i = 0; i < keys.size(); ++i) {
       const auto at = present_.find(names[i]);
       ASSERT_EQ(entries[i].has_value(), at != present_.end()) << names[i];
@@ -162,7 +163,7 @@ std::optional<int64_t> Money(const Engine& engine) {
   const std::vector<std::string> names = Numbered("account:", kAccounts);
   const std::vector<std::string_view> keys(names.begin(), names.end());
   int64_t sum = 0;
-  for (const auto& entry : engine.GetMany(keys)) {
+  for (const auto& entry : GetMany(engine, keys)) {
     int64_t money = 0;
     if (!entry || !absl::SimpleAtoi(entry->value, &money)) return std::nullopt;
     sum += money;
@@ -231,7 +232,7 @@ void Keep(Engine& engine, Random& random, int round) {
 void RequireOneRound(const Engine& engine, int database) {
   const std::vector<std::string> names = Numbered("kept:", kKept);
   const std::vector<std::string_view> keys(names.begin(), names.end());
-  const auto entries = engine.GetMany(keys, database);
+  const auto entries = GetMany(engine, keys, database);
   for (const auto& entry : entries) {
     ASSERT_EQ(entry.has_value(), entries[0].has_value());
     if (!entry.has_value()) continue;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/engine/engine_fixture.h"
+#include "tests/support/get_many.h"
 
 namespace vigil::engine {
 namespace {
@@ -281,7 +282,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
       {"GetMany",
        [](const Engine& e, const std::string& k) {
          const std::string_view keys[] = {k};
-         e.GetMany(keys);
+         GetMany(e, keys);
        },
        true},
       {"Touch", [](const Engine& e, const std::string& k) { e.Touch(k); },

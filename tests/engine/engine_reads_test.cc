@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "tests/engine/engine_fixture.h"
+#include "tests/support/get_many.h"
 
 namespace vigil::engine {
 namespace {
@@ -30,7 +31,7 @@ TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {
     }
   });
   for (int i = 0; i < 3000; ++i) {
-    const auto entries = engine_->GetMany(keys);
+    const auto entries = GetMany(*engine_, keys);
     ASSERT_EQ(entries.size(), keys.size());
     for (const auto& entry : entries) {
       ASSERT_EQ(entry.has_value(), entries[0].has_value());
@@ -60,7 +61,7 @@ TEST(EngineGetMany, SeesKeysThatExpireTogetherGoTogether) {
     ASSERT_TRUE(SetKey(*engine, key, "v", expiry, kForever).ok());
   const std::vector<std::string_view> keys = {"a", "b"};
   for (int i = 0; i < 30; ++i) {
-    const auto entries = engine->GetMany(keys);
+    const auto entries = GetMany(*engine, keys);
     EXPECT_EQ(entries[0].has_value(), entries[1].has_value()) << i;
   }
 }
@@ -87,16 +88,16 @@ TEST_F(EngineReads, APageOfAScanDoesNotTakeLongAfterAFlush) {
 }
 
 TEST_F(EngineReads, GetManyOfNothingAndOfWhatIsNotThere) {
-  EXPECT_TRUE(engine_->GetMany({}).empty());
+  EXPECT_TRUE(GetMany(*engine_, {}).empty());
   Set("k", "v");
   Set("expired", "v", {1});
   const std::vector<std::string_view> keys = {"none", "k", "expired", "k"};
-  const auto entries = engine_->GetMany(keys);
+  const auto entries = GetMany(*engine_, keys);
   EXPECT_FALSE(entries[0].has_value());
   EXPECT_EQ(entries[1]->value, "v");
   EXPECT_FALSE(entries[2].has_value());
   EXPECT_EQ(entries[3]->value, "v");
-  EXPECT_FALSE(engine_->GetMany(keys, 1)[1].has_value());
+  EXPECT_FALSE(GetMany(*engine_, keys, 1)[1].has_value());
 }
 
 TEST_F(EngineReads, APinnedValueOutlivesItsKeyAndTheEngine) {

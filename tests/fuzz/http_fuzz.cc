@@ -1,6 +1,6 @@
 // HTTP requests: whatever is accepted was in the input, and no header changes the target.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/internal/dashboard/http.h"
+#include "vigil/internal/dashboard/http_server.h"
 
 namespace vigil::fuzz::http_fuzz {
 

@@ -5,7 +5,6 @@
 #include "vigil/redis/config/deployment.h"
 #include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
-#include "vigil/redis/config/user_lines.h"
 #include "vigil/server/placement/placement_state.h"
 #include "vigil/server/placement/server_facts.h"
 

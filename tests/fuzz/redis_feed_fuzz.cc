@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/redis/replica/ambiguity.h"
-#include "vigil/redis/replica/manifest.h"
+#include "vigil/redis/replica/command_stream.h"
 #include "vigil/redis/replica/psync.h"
 #include "vigil/redis/replica/translation.h"
 #include "vigil/redis/resp/response_parser.h"

@@ -1,6 +1,6 @@
-#include "replication/disk_watchdog.h"
-
 #include <gtest/gtest.h>
+
+#include "replication/watchdog.h"
 
 namespace vigil::replication {
 namespace {

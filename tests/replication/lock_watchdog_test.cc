@@ -1,7 +1,7 @@
-#include "replication/lock_watchdog.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "replication/watchdog.h"
 
 namespace vigil::replication {
 namespace {

@@ -56,25 +56,9 @@ Answer WithRdbProgress(const char* done, const auto& work) {
 }
 
 const char* NameOf(DroppedWrite::Kind kind) {
-  switch (kind) {
-    case DroppedWrite::Kind::kSet:
-      return "set";
-    case DroppedWrite::Kind::kDeleted:
-      return "deleted";
-    case DroppedWrite::Kind::kExpired:
-      return "expired";
-    case DroppedWrite::Kind::kEvicted:
-      return "evicted";
-    case DroppedWrite::Kind::kFlushed:
-      return "flushed";
-    case DroppedWrite::Kind::kSwapped:
-      return "swapped";
-    case DroppedWrite::Kind::kPatched:
-      return "patched";
-    case DroppedWrite::Kind::kElement:
-      return "element";
-  }
-  return "?";
+  constexpr const char* kNames[] = {"set",     "deleted", "expired", "evicted",
+                                    "flushed", "swapped", "patched", "element"};
+  return kNames[static_cast<int>(kind)];
 }
 
 // What stands before the value: "put apple ".

@@ -15,7 +15,6 @@
 #include "engine/base/mutex.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
-#include "vigil/cli/screen.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/internal/dashboard/http_server.h"
 #include "vigil/internal/dashboard/status_page.h"

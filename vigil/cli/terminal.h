@@ -2,14 +2,18 @@
 #ifndef VIGIL_CLI_TERMINAL_H_
 #define VIGIL_CLI_TERMINAL_H_
 
+#include <termios.h>
+
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
-#include "vigil/internal/dashboard/text.h"
+#include "vigil/internal/dashboard/survey.h"
 #include "vigil/status.h"
 
 namespace vigil::cli {
@@ -44,6 +48,31 @@ class ProgressLine {
 
 // The shortest text that reads back as `score`.
 std::string ScoreText(double score);
+
+// Screen: the terminal, for a command that draws it again and again. While it exists, keys
+// are read as they are typed. If the output is no terminal, it has no bounds, and pictures
+// follow each other.
+class Screen {
+ public:
+  struct Size {
+    size_t columns = SIZE_MAX;
+    size_t rows = SIZE_MAX;
+  };
+
+  Screen();
+  ~Screen();
+  Screen(const Screen&) = delete;
+  Screen& operator=(const Screen&) = delete;
+
+  Size size() const;
+  // Replaces the last picture. What does not fit is cut off, so nothing wraps or scrolls.
+  void Draw(const std::string& picture) const;
+  // False: the user has typed q, or a signal asks the process to end.
+  bool Wait(absl::Duration time) const;
+
+ private:
+  std::optional<termios> saved_;  // nullopt: keys are not read
+};
 
 }  // namespace vigil::cli
 

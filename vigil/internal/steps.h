@@ -7,6 +7,7 @@
 #ifndef VIGIL_INTERNAL_STEPS_H_
 #define VIGIL_INTERNAL_STEPS_H_
 
+#include <cstdint>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -14,6 +15,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/fork.h"
 #include "vigil/async.h"
 #include "vigil/internal/command.h"
 
@@ -54,6 +56,20 @@ class StepMachine {
   virtual CallStep OnWaited(bool ready, MonoTime now) = 0;
   // Instead of the step that it has asked for, or of the end of a wait. Returns a kEnd.
   virtual CallStep Abort(absl::Status why) = 0;
+};
+
+// Cancellable: the interface through which an AsyncOperation is cancelled, by
+// its number. Thread-safe.
+class Cancellable {
+ public:
+  virtual ~Cancellable() = default;
+  // Does nothing if the operation has ended already.
+  virtual void Cancel(uint64_t number) = 0;
+  // Whether this is a copy in a forked child, which must not take its locks.
+  bool forked() const { return origin_.forked(); }
+
+ private:
+  const ForkDetector origin_;
 };
 
 // The async() of every node and client is one. Thread-safe.

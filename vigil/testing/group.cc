@@ -16,7 +16,6 @@
 #include "vigil/testing.h"
 #include "vigil/testing/group_network.h"
 #include "vigil/testing/incarnation.h"
-#include "vigil/testing/test_clock.h"
 
 namespace vigil::testing {
 namespace {

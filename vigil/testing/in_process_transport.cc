@@ -96,20 +96,12 @@ class Stream {
   void StartDialler(LinkId link, LinkHandler& handler, const char* refusal) {
     if (refusal != nullptr) Cut();
     dialling_ = Thread("vigil-link", [this, link, &handler, refusal] {
-      while (auto message = down.Pop()) {
-        handler.OnMessage(link, *std::move(message));
-      }
-      Cut();
-      handler.OnClosed(link, refusal != nullptr ? refusal : "cut");
+      Deliver(down, link, handler, refusal != nullptr ? refusal : "cut");
     });
   }
   void StartAcceptor(LinkId link, LinkHandler& handler) {
     accepting_ = Thread("vigil-link", [this, link, &handler] {
-      while (auto message = up.Pop()) {
-        handler.OnMessage(link, *std::move(message));
-      }
-      Cut();
-      handler.OnClosed(link, "cut");
+      Deliver(up, link, handler, "cut");
       accepting_done_ = true;
     });
   }
@@ -126,6 +118,14 @@ class Stream {
   Pipe down;  // to the dialler
 
  private:
+  // Until the stream is cut; then tells the handler `why`.
+  void Deliver(Pipe& pipe, LinkId link, LinkHandler& handler, const char* why) {
+    while (auto message = pipe.Pop())
+      handler.OnMessage(link, *std::move(message));
+    Cut();
+    handler.OnClosed(link, why);
+  }
+
   std::atomic<bool> dialling_done_{false};
   std::atomic<bool> accepting_done_{false};
   Thread dialling_;
@@ -226,7 +226,8 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
     // Hold the lock during the call to the acceptor, so that Unlisten() waits
     // for it.
     MutexLock lock(mu_);
-    ForgetEnded();
+    // The threads of finished streams have ended, so joining them is quick.
+    streams_.remove_if([](const auto& each) { return each->done(); });
     const auto acceptor = acceptors_.find(to);
     if (acceptor != acceptors_.end() &&
         !refused_.contains(Unordered(from, to))) {
@@ -243,12 +244,6 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
   }
   stream->StartDialler(link, handler, "connection refused");
   return std::make_unique<DiallersEnd>(std::move(stream));
-}
-
-// Destroys finished streams. Their threads have ended, so joining them is
-// quick.
-void InProcessNetwork::ForgetEnded() {
-  streams_.remove_if([](const auto& stream) { return stream->done(); });
 }
 
 void InProcessNetwork::Cut(const std::string& a, const std::string& b) {

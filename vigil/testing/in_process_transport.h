@@ -61,7 +61,6 @@ class InProcessNetwork {
   }
   std::unique_ptr<Link> Dial(const std::string& from, const std::string& to,
                              LinkId link, LinkHandler& handler);
-  void ForgetEnded() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;
   std::map<std::string, LinkAcceptor*> acceptors_ ABSL_GUARDED_BY(mu_);

@@ -6,16 +6,23 @@
 #define VIGIL_TESTING_INCARNATION_H_
 
 #include <atomic>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/clock.h"
 #include "engine/base/mutex.h"
+#include "engine/rocksdb/storage.h"
 #include "engine/storage/storage.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/node/node_impl.h"
 #include "vigil/node.h"
+#include "vigil/testing/detachable_storage.h"
 #include "vigil/testing/group_network.h"
 
 namespace vigil {
@@ -26,18 +33,72 @@ class Incarnation {
 
   // Call it once. Errors: those of Node::Open and RegisterProcedure.
   absl::Status Start(Options options, GroupNetwork& network, const Clock& clock,
-                     const std::map<std::string, Procedure>& procedures);
+                     const std::map<std::string, Procedure>& procedures) {
+    if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
+    options.logger = [this, next = options.logger](LogSeverity severity,
+                                                   std::string_view line) {
+      if (detached_) return;  // it would complain about its disk
+      Log(line);
+      if (next) next(severity, line);
+    };
+    const auto open_storage = [&](const std::string& dir,
+                                  const Logger& logger) {
+      auto opened = engine::OpenRocksDbStorage(dir, logger, options.max_memory);
+      if (!opened.ok()) return opened;
+      opened = std::make_unique<engine::DetachableStorage>(*std::move(opened));
+      storage_ = opened->get();
+      return opened;
+    };
+    const std::string address = AddressOf(options, options.node_id);
+    auto node = NodeImpl::Open(options, {.timeout = absl::InfiniteDuration()},
+                               open_storage, network.ForNode(address, clock),
+                               nullptr, &clock);
+    if (!node.ok()) return node.status();
+    node_ = *std::move(node);
+    running_ = true;
+    for (const auto& [name, procedure] : procedures) {
+      auto registered = node_->RegisterProcedure(name, procedure);
+      if (!registered.ok()) return registered.status();
+      procedures_.push_back(*std::move(registered));
+    }
+    network.Admit(address);
+    return absl::OkStatus();
+  }
+
   // Both do nothing unless it is running.
-  void Stop();
-  void Kill();
+  void Stop() {
+    if (!std::exchange(running_, false)) return;
+    node_->Close().IgnoreError();
+    DetachDisk();
+  }
+
+  void Kill() {
+    if (!running_) return;
+    static_cast<NodeImpl&>(*node_).Abandon();
+    DetachDisk();
+    Stop();
+  }
 
   bool running() const { return running_; }
   Node& node() const { return *node_; }
-  std::string log() const;
+
+  std::string log() const {
+    MutexLock lock(mu_);
+    return log_;
+  }
 
  private:
-  void DetachDisk();
-  void Log(std::string_view line);
+  void DetachDisk() {
+    detached_ = true;
+    if (storage_ != nullptr) storage_->Halt();
+  }
+
+  void Log(std::string_view line) {
+    constexpr size_t kLogBytesMax = 1 << 20;
+    MutexLock lock(mu_);
+    log_.append(line).push_back('\n');
+    if (log_.size() > kLogBytesMax) log_.erase(0, log_.size() - kLogBytesMax);
+  }
 
   mutable Mutex mu_;
   std::string log_ ABSL_GUARDED_BY(mu_);
@@ -46,6 +107,32 @@ class Incarnation {
   std::unique_ptr<Node> node_;
   engine::Storage* storage_ = nullptr;  // the node's; null: it has none
   std::vector<Subscription> procedures_;
+};
+
+// TestClock: the clocks of one node of a testing::Group. Every thread of a node reads them all
+// the time, so the node stands still while they do not answer.
+//
+// Thread-safety: thread-safe.
+class TestClock final : public Clock {
+ public:
+  MonoTime Mono() const override {
+    paused_.wait(true);
+    return SystemClock().Mono();
+  }
+  WallTime Wall() const override {
+    paused_.wait(true);
+    return {SystemClock().Wall().ms + ahead_ms_};
+  }
+
+  void SetPaused(bool paused) {
+    paused_ = paused;
+    paused_.notify_all();
+  }
+  void Move(absl::Duration by) { ahead_ms_ += absl::ToInt64Milliseconds(by); }
+
+ private:
+  std::atomic<int> paused_{false};
+  std::atomic<int64_t> ahead_ms_{0};
 };
 
 }  // namespace vigil

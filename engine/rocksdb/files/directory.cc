@@ -19,10 +19,11 @@
 namespace vigil::engine {
 namespace {
 
-absl::Status Denied(const std::string& dir, std::string_view what, int error) {
-  return absl::PermissionDeniedError(absl::StrCat(
-      "data_dir '", dir, "' ", absl::string_view(what.data(), what.size()),
-      ": ", std::generic_category().message(error)));
+absl::Status Denied(const std::string& dir, const std::string& what,
+                    int error) {
+  return absl::PermissionDeniedError(
+      absl::StrCat("data_dir '", dir, "' ", what, ": ",
+                   std::generic_category().message(error)));
 }
 
 // Whether `path` still names the open file: it may have been removed or
@@ -107,10 +108,9 @@ absl::Status DirectoryInUse(const std::string& dir) {
       absl::StrCat("data_dir '", dir, "' is in use by another node"));
 }
 
-absl::Status DirectoryDamaged(const std::string& dir, std::string_view what) {
+absl::Status DirectoryDamaged(const std::string& dir, const std::string& what) {
   return absl::DataLossError(absl::StrCat(
-      "data_dir '", dir,
-      "' is damaged: ", absl::string_view(what.data(), what.size()),
+      "data_dir '", dir, "' is damaged: ", what,
       "; restore a backup into an empty data_dir, or start with an empty one "
       "and let the node synchronise from its group"));
 }

@@ -45,7 +45,7 @@ absl::Status DirectoryInUse(const std::string& dir);
 
 // Returns a kDataLoss that says what is damaged in `dir`, and what the
 // operator can do.
-absl::Status DirectoryDamaged(const std::string& dir, std::string_view what);
+absl::Status DirectoryDamaged(const std::string& dir, const std::string& what);
 
 // The name of the file `path` if it lies in `dir` itself; otherwise empty.
 std::string_view NameIn(std::string_view dir, std::string_view path);

@@ -17,6 +17,7 @@
 #include <atomic>
 #include <memory>
 
+#include "absl/time/clock.h"
 #include "engine/base/executor.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
@@ -25,19 +26,52 @@ namespace vigil::engine {
 
 class RocksDbJobs final : public rocksdb::EnvWrapper {
  public:
-  explicit RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files);
+  explicit RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
+      : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)) {
+    // The wrapper's own file system and clock would reach the target through the
+    // old interface.
+    file_system_ = target()->GetFileSystem();
+    system_clock_ = target()->GetSystemClock();
+  }
 
   // Lets compactions run from now on. Call it before a write, which may have
   // to wait for one.
-  void Begin();
+  void Begin() {
+    if (begun_ || begun_.exchange(true)) return;
+    compactions_.Begin();
+    AwaitThreadOf(compactions_);
+  }
 
   void Schedule(void (*function)(void*), void* argument, Priority priority,
-                void* tag, void (*unscheduled)(void*)) override;
-  int UnSchedule(void* tag, Priority priority) override;
-  int GetBackgroundThreads(Priority priority) override;
+                void*, void (*)(void*)) override {
+    Executor& jobs = priority == Priority::HIGH ? flushes_ : compactions_;
+    jobs.Post([function, argument] { function(argument); });
+    AwaitThreadOf(jobs);
+  }
+
+  // RocksDB calls this when it closes, and then waits for the jobs that were not
+  // taken back. They see that it is closing, and end at once.
+  int UnSchedule(void*, Priority) override {
+    Begin();
+    return 0;
+  }
+
+  int GetBackgroundThreads(Priority priority) override {
+    return priority == Priority::HIGH || priority == Priority::LOW ? 1 : 0;
+  }
+
   void IncBackgroundThreadsIfNeeded(int, Priority) override {}
 
  private:
+  // Between two attempts to start a thread.
+  static constexpr absl::Duration kStartPause = absl::Milliseconds(20);
+
+  // RocksDB cannot be told that a job was refused, and would wait for it for
+  // ever. So until there is a thread, the storage is like a disk that hangs.
+  static void AwaitThreadOf(Executor& jobs) {
+    while (!jobs.Retry()) absl::SleepFor(kStartPause);
+  }
+
   std::atomic<bool> begun_{false};
   Executor flushes_{{.thread = "vigil-table"}};
   Executor compactions_{{.thread = "vigil-compact", .begun = false}};

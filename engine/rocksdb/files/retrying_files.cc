@@ -5,7 +5,9 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "engine/rocksdb/files/directory.h"
+#include "rocksdb/version.h"
 
 namespace vigil::engine {
 namespace {
@@ -67,6 +69,89 @@ class RetryingWriter final : public rocksdb::FSWritableFileOwnerWrapper {
   uint64_t appended_ = 0;
 };
 
+class RetryingFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
+                std::string dir, std::shared_ptr<Shortage> shortage)
+      : rocksdb::FileSystemWrapper(target),
+        dir_(std::move(dir)),
+        shortage_(std::move(shortage)) {}
+
+  const char* Name() const override { return "VigilRetryingFiles"; }
+
+  IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
+                           std::unique_ptr<FSWritableFile>* file,
+                           IODebugContext* debug) override {
+    IOStatus s = Retry(path, [&] {
+      return target()->NewWritableFile(path, options, file, debug);
+    });
+    if (s.ok() && !NameIn(dir_, path).empty())
+      *file = std::make_unique<RetryingWriter>(std::move(*file), shortage_);
+    return s;
+  }
+
+  // Only the opening waits: RocksDB reopens a file to sync it.
+  IOStatus ReopenWritableFile(const std::string& path,
+                              const FileOptions& options,
+                              std::unique_ptr<FSWritableFile>* file,
+                              IODebugContext* debug) override {
+    return Retry(path, [&] {
+      return target()->ReopenWritableFile(path, options, file, debug);
+    });
+  }
+
+  IOStatus NewSequentialFile(const std::string& path,
+                             const FileOptions& options,
+                             std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                             IODebugContext* debug) override {
+    return Retry(path, [&] {
+      return target()->NewSequentialFile(path, options, file, debug);
+    });
+  }
+
+  IOStatus NewRandomAccessFile(
+      const std::string& path, const FileOptions& options,
+      std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+      IODebugContext* debug) override {
+    return Retry(path, [&] {
+      return target()->NewRandomAccessFile(path, options, file, debug);
+    });
+  }
+
+  IOStatus RenameFile(const std::string& from, const std::string& to,
+                      const IOOptions& options,
+                      IODebugContext* debug) override {
+    return Retry(
+        to, [&] { return target()->RenameFile(from, to, options, debug); });
+  }
+
+  IOStatus LinkFile(const std::string& from, const std::string& to,
+                    const IOOptions& options, IODebugContext* debug) override {
+    return Retry(to,
+                 [&] { return target()->LinkFile(from, to, options, debug); });
+  }
+
+#if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
+  // Not the target's, which would reopen the file without waiting.
+  IOStatus SyncFile(const std::string& path, const FileOptions& file_options,
+                    const IOOptions& options, bool use_fsync,
+                    IODebugContext* debug) override {
+    return rocksdb::FileSystem::SyncFile(path, file_options, options, use_fsync,
+                                         debug);
+  }
+#endif
+
+ private:
+  IOStatus Retry(const std::string& path,
+                 absl::FunctionRef<IOStatus()> operation) {
+    return NameIn(dir_, path).empty() ? operation()
+                                      : RetryWhileShort(*shortage_, operation);
+  }
+
+  const std::string dir_;
+  const std::shared_ptr<Shortage> shortage_;  // shared with the files
+};
+
 }  // namespace
 
 // Of all but ENOSPC, RocksDB keeps only the system's message.
@@ -80,68 +165,11 @@ bool IsShortage(const rocksdb::Status& s) {
   return false;
 }
 
-RetryingFiles::RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
-                             std::string dir,
-                             std::shared_ptr<Shortage> shortage)
-    : rocksdb::FileSystemWrapper(target),
-      dir_(std::move(dir)),
-      shortage_(std::move(shortage)) {}
-
-IOStatus RetryingFiles::Retry(const std::string& path,
-                              absl::FunctionRef<IOStatus()> operation) {
-  return NameIn(dir_, path).empty() ? operation()
-                                    : RetryWhileShort(*shortage_, operation);
-}
-
-IOStatus RetryingFiles::NewWritableFile(const std::string& path,
-                                        const FileOptions& options,
-                                        std::unique_ptr<FSWritableFile>* file,
-                                        IODebugContext* debug) {
-  IOStatus s = Retry(path, [&] {
-    return target()->NewWritableFile(path, options, file, debug);
-  });
-  if (s.ok() && !NameIn(dir_, path).empty())
-    *file = std::make_unique<RetryingWriter>(std::move(*file), shortage_);
-  return s;
-}
-
-IOStatus RetryingFiles::ReopenWritableFile(
-    const std::string& path, const FileOptions& options,
-    std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) {
-  return Retry(path, [&] {
-    return target()->ReopenWritableFile(path, options, file, debug);
-  });
-}
-
-IOStatus RetryingFiles::NewSequentialFile(
-    const std::string& path, const FileOptions& options,
-    std::unique_ptr<rocksdb::FSSequentialFile>* file, IODebugContext* debug) {
-  return Retry(path, [&] {
-    return target()->NewSequentialFile(path, options, file, debug);
-  });
-}
-
-IOStatus RetryingFiles::NewRandomAccessFile(
-    const std::string& path, const FileOptions& options,
-    std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
-  return Retry(path, [&] {
-    return target()->NewRandomAccessFile(path, options, file, debug);
-  });
-}
-
-IOStatus RetryingFiles::RenameFile(const std::string& from,
-                                   const std::string& to,
-                                   const IOOptions& options,
-                                   IODebugContext* debug) {
-  return Retry(to,
-               [&] { return target()->RenameFile(from, to, options, debug); });
-}
-
-IOStatus RetryingFiles::LinkFile(const std::string& from, const std::string& to,
-                                 const IOOptions& options,
-                                 IODebugContext* debug) {
-  return Retry(to,
-               [&] { return target()->LinkFile(from, to, options, debug); });
+std::shared_ptr<rocksdb::FileSystem> NewRetryingFiles(
+    const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir,
+    std::shared_ptr<Shortage> shortage) {
+  return std::make_shared<RetryingFiles>(target, std::move(dir),
+                                         std::move(shortage));
 }
 
 }  // namespace vigil::engine

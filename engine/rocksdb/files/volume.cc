@@ -41,11 +41,6 @@ uint64_t VolumeUnitBytes(const std::string& dir) {
       BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
 }
 
-Volume::Volume(const std::string& dir, Shortage& shortage)
-    : dir_(dir),
-      shortage_(shortage),
-      unit_bytes_(static_cast<int64_t>(VolumeUnitBytes(dir))) {}
-
 int64_t Volume::FreeBytes() const {
   return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_;
 }

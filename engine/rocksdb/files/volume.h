@@ -35,7 +35,10 @@ uint64_t VolumeUnitBytes(const std::string& dir);
 class Volume {
  public:
   // `shortage` outlives it.
-  Volume(const std::string& dir, Shortage& shortage);
+  Volume(const std::string& dir, Shortage& shortage)
+      : dir_(dir),
+        shortage_(shortage),
+        unit_bytes_(static_cast<int64_t>(VolumeUnitBytes(dir))) {}
 
   int64_t unit_bytes() const { return unit_bytes_; }
   // Returns the free bytes beyond the reserve; negative: so many are missing.

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/wal/wal_reader.h"
 #include "engine/rocksdb/wal/wal_writer.h"
 
@@ -55,16 +54,6 @@ class ManifestWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 };
 
 }  // namespace
-
-WalFiles::WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
-                   std::string dir)
-    : rocksdb::FileSystemWrapper(target),
-      dir_(std::move(dir)),
-      failure_(std::make_shared<WalFailure>()) {}
-
-std::string_view WalFiles::OwnName(std::string_view path) const {
-  return NameIn(dir_, path);
-}
 
 IOStatus WalFiles::NewWritableFile(const std::string& path,
                                    const rocksdb::FileOptions& options,

@@ -26,8 +26,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
+#include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/wal/wal_failure.h"
 #include "engine/rocksdb/wal/wal_sequence.h"
 #include "rocksdb/file_system.h"
@@ -37,7 +39,8 @@ namespace vigil::engine {
 class WalFiles final : public rocksdb::FileSystemWrapper {
  public:
   // For the logs of the database in `dir`.
-  WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir);
+  WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir)
+      : rocksdb::FileSystemWrapper(target), dir_(std::move(dir)) {}
 
   const char* Name() const override { return "VigilWalFiles"; }
   rocksdb::IOStatus NewWritableFile(
@@ -60,11 +63,13 @@ class WalFiles final : public rocksdb::FileSystemWrapper {
  private:
   // The name of a file of the database itself. Empty for any other, such as a
   // copy that a backup makes.
-  std::string_view OwnName(std::string_view path) const;
+  std::string_view OwnName(std::string_view path) const {
+    return NameIn(dir_, path);
+  }
 
   const std::string dir_;
   // Shared with the files, which may outlive this object.
-  const std::shared_ptr<WalFailure> failure_;
+  const std::shared_ptr<WalFailure> failure_ = std::make_shared<WalFailure>();
   // For the logs that one thread reads while the database opens.
   const std::shared_ptr<WalSequence> sequence_ =
       std::make_shared<WalSequence>();

@@ -15,24 +15,55 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "engine/base/coding.h"
+#include "engine/rocksdb/wal/wal_format.h"
 
 namespace vigil::engine {
 
 class WalSequence {
  public:
   // Begins the next log. Logs must come in their order.
-  void BeginLog();
+  void BeginLog() {
+    lost_ |= fresh_log_ && !next_.has_value();
+    fresh_log_ = true;
+    head_.clear();
+  }
+
   // Takes the next part of a record in that log, with RocksDB's type of the
   // part. Returns false if records before this log are missing, or the type is
   // damaged.
-  bool Add(uint8_t type, std::string_view part);
+  bool Add(uint8_t type, std::string_view part) {
+    if (!IsWalType(type)) return false;
+    if (type == kWalFull || type == kWalFirst) head_.clear();
+    if (head_.size() < kHeadBytes) {
+      head_.append(part.substr(0, kHeadBytes - head_.size()));
+      if (head_.size() < kHeadBytes) return true;
+      const uint64_t first = LoadLittleEndian<8>(&head_[0]);
+      if (fresh_log_ && !FollowsOn(first)) return false;
+      end_ = first + LoadLittleEndian<4>(&head_[kCountAt]);
+    }
+    // A record without a last part was torn, and does not count.
+    if (type != kWalFull && type != kWalLast) return true;
+    fresh_log_ = false;
+    next_ = end_;
+    return true;
+  }
 
  private:
-  bool FollowsOn(uint64_t first) const;
+  // Each record is a batch. It begins with the sequence number of its first
+  // change and the number of its changes.
+  static constexpr size_t kCountAt = 8;
+  static constexpr size_t kHeadBytes = 12;
+
+  bool FollowsOn(uint64_t first) const {
+    return next_.has_value() ? first == *next_ : !lost_;
+  }
 
   std::optional<uint64_t> next_;  // the number after the last record
   bool fresh_log_ = false;        // no record of it has been read yet

@@ -17,26 +17,72 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_STAMPS_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_WAL_STAMPS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "engine/rocksdb/files/backup_files.h"
+#include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/wal/wal_format.h"
 #include "rocksdb/db.h"
 
 namespace vigil::engine {
 
 class WalStamps {
  public:
-  explicit WalStamps(const rocksdb::DB& db);
+  explicit WalStamps(const rocksdb::DB& db) {
+    db.GetDbIdentity(tag_).PermitUncheckedError();  // only copies a string
+    tag_.resize(kTagBytes, '?');
+  }
 
-  // The stamp for a sequence number.
-  std::string Encode(uint64_t synced) const;
+  // The stamp for a sequence number. It has the tag at both ends: a stamp that is
+  // torn anywhere lacks one.
+  std::string Encode(uint64_t synced) const {
+    return tag_ + schema::EncodeU64(synced) + schema::EncodeU64(~synced) + tag_;
+  }
+
   // The highest number of an intact stamp in the logs of `dir`, or 0.
-  absl::StatusOr<uint64_t> HighestIn(const std::string& dir) const;
+  absl::StatusOr<uint64_t> HighestIn(const std::string& dir) const {
+    const auto names = ListDirectory(dir);
+    if (!names.ok()) return names.status();
+    uint64_t highest = 0;
+    for (const std::string& name : *names) {
+      if (!name.ends_with(".log")) continue;
+      const auto log = ReadWholeFile(dir, name);
+      if (!log.ok()) return log.status();
+      highest = std::max(highest, HighestInLog(*log));
+    }
+    return highest;
+  }
 
  private:
-  uint64_t HighestInLog(std::string_view log) const;
+  static constexpr size_t kTagBytes = 13;  // of a UUID: 48 random bits
+
+  // Each block begins with a header, which may lie in the middle of a stamp.
+  static std::string WithoutBlockHeaders(std::string_view log) {
+    std::string bytes;
+    bytes.reserve(log.size());
+    for (size_t at = kWalHeaderBytes; at < log.size(); at += kWalBlockBytes)
+      bytes += log.substr(at, kWalBlockBytes - kWalHeaderBytes);
+    return bytes;
+  }
+
+  uint64_t HighestInLog(std::string_view log) const {
+    const std::string bytes = WithoutBlockHeaders(log);
+    uint64_t highest = 0;
+    for (size_t at = bytes.find(tag_); at != bytes.npos;
+         at = bytes.find(tag_, at + 1)) {
+      const std::string_view stamp = std::string_view(bytes).substr(at);
+      rocksdb::Slice after_tag(stamp.substr(kTagBytes));
+      const uint64_t synced = schema::TakeU64(after_tag).value_or(0);
+      if (stamp.starts_with(Encode(synced)))
+        highest = std::max(highest, synced);
+    }
+    return highest;
+  }
 
   std::string tag_;
 };

@@ -18,13 +18,16 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_WRITER_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_WAL_WRITER_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "engine/rocksdb/wal/wal_failure.h"
+#include "engine/rocksdb/wal/wal_format.h"
 #include "rocksdb/file_system.h"
 
 namespace vigil::engine {
@@ -45,22 +48,61 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
-                           rocksdb::IODebugContext* debug) override;
+                           rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus s =
+        Do([&] { return file_->Append(data, options, debug); });
+    Grow(data.size(), options, debug);
+    return s;
+  }
+
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
                            const rocksdb::DataVerificationInfo& verification,
-                           rocksdb::IODebugContext* debug) override;
+                           rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus s =
+        Do([&] { return file_->Append(data, options, verification, debug); });
+    Grow(data.size(), options, debug);
+    return s;
+  }
+
   rocksdb::IOStatus Flush(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override;
+                          rocksdb::IODebugContext* debug) override {
+    return Do([&] { return file_->Flush(options, debug); });
+  }
+
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
-                         rocksdb::IODebugContext* debug) override;
+                         rocksdb::IODebugContext* debug) override {
+    BeginSync();
+    return Do([&] { return file_->Sync(options, debug); });
+  }
+
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override;
+                          rocksdb::IODebugContext* debug) override {
+    BeginSync();
+    return Do([&] { return file_->Fsync(options, debug); });
+  }
+
   rocksdb::IOStatus RangeSync(uint64_t offset, uint64_t bytes,
                               const rocksdb::IOOptions& options,
-                              rocksdb::IODebugContext* debug) override;
+                              rocksdb::IODebugContext* debug) override {
+    return Do([&] { return file_->RangeSync(offset, bytes, options, debug); });
+  }
+
   rocksdb::IOStatus Close(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override;
+                          rocksdb::IODebugContext* debug) override {
+    // RocksDB's own file object counts the zeros as data, and would now make
+    // the file as long as everything that was ever written to it. So its length
+    // is set here. The zeros stay, because a backup that is copying the log
+    // would miss them.
+    if (ahead_ > 0) {
+      const uint64_t length = std::max<uint64_t>(size_, ahead_);
+      Do([&] {
+        return file_->Truncate(length, options, debug);
+      }).PermitUncheckedError();
+    }
+    return file_->Close(options, debug);
+  }
+
   uint64_t GetFileSize(const rocksdb::IOOptions&,
                        rocksdb::IODebugContext*) override {
     return size_;
@@ -72,9 +114,26 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
     if (failure_->happened()) return rocksdb::IOStatus::OK();
     return failure_->Keep(operation());
   }
-  void BeginSync();
+
+  void BeginSync() {
+    const uint64_t size = size_;
+    small_syncs_ = size - synced_.exchange(size) <= kSmallSyncBytes;
+  }
+
+  // Writes zeros ahead. Called by Append() and not by Sync(), because nobody else
+  // writes while RocksDB appends.
   void Grow(size_t bytes, const rocksdb::IOOptions& options,
-            rocksdb::IODebugContext* debug);
+            rocksdb::IODebugContext* debug) {
+    if (failure_->happened()) return;
+    const uint64_t size = size_ += bytes;
+    if (!small_syncs_ || disk_full_ || size < ahead_) return;
+    ahead_ = (size / kWalBlockBytes + 1) * kWalBlockBytes + kAheadBytes;
+    const std::string zeros(ahead_ - size, '\0');
+    // An error here is not a failure of the log: whatever reached the file is
+    // zeros. If the disk is full, the records may still find room in the blocks
+    // that are allocated.
+    disk_full_ = !file_->PositionedAppend(zeros, size, options, debug).ok();
+  }
 
   const std::unique_ptr<rocksdb::FSWritableFile> file_;
   const std::shared_ptr<WalFailure> failure_;

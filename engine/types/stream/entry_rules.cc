@@ -1,7 +1,6 @@
 // The rules of streams, apart from consumer groups. An id is two integers, and an entry is
 // its id and a list of (name, value).
 #include <algorithm>
-#include <optional>
 
 #include "engine/types/stream/consumer_group.h"
 #include "engine/types/stream/stream.h"

@@ -9,6 +9,7 @@
 #include "tests/engine/engine_fixture.h"
 #include "tests/engine/model/model_compare.h"
 #include "tests/engine/model/model_transaction.h"
+#include "tests/support/get_many.h"
 
 namespace vigil::engine {
 namespace {
@@ -425,7 +426,7 @@ void ModelRun::ReadMany() {
   const int database = maker_.Database();
   std::vector<std::string_view> keys(random_.Uniform(40));
   for (std::string_view& key : keys) key = maker_.Key();
-  const auto entries = engine_->GetMany(keys, database);
+  const auto entries = GetMany(*engine_, keys, database);
   if (entries.size() != keys.size()) return Check("GetMany", "wrong size");
   for (size_t i = 0; i < keys.size(); ++i)
     Check("GetMany", CompareEntry(entries[i], Find(database, keys[i])));

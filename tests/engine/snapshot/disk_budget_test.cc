@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 #include "engine/storage/shortage.h"
 #include "tests/engine/engine_fixture.h"
 

@@ -22,7 +22,7 @@ class ReplicaTest : public testing::Test {
   }
 
   // Each passes an event to the core, and returns the actions that it causes.
-  const Actions& Follow(const MasterInfo& whom, int64_t ms = 0) {
+  const Actions& Follow(const ReplicaOfRequest& whom, int64_t ms = 0) {
     core.Follow(whom, last, At(ms), Cleared());
     return actions;
   }
@@ -58,7 +58,7 @@ class ReplicaTest : public testing::Test {
   }
 
   const Options options;
-  const MasterInfo master{E(3), "a", "a:1", IdOf("a")};
+  const ReplicaOfRequest master{E(3), "a", "a:1", IdOf("a")};
   MemberState state;
   uint64_t last;
   bool loading = false;

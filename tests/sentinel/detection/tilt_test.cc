@@ -8,8 +8,9 @@ namespace {
 
 class TiltTest : public testing::Test {
  protected:
-  Tilt tilt_{absl::Milliseconds(125), absl::Milliseconds(500)};
-  Topology topology_{OptionsFor("a"), At(0)};
+  const Options options_ = OptionsFor("a");  // down_after is 500 ms
+  Tilt tilt_{options_};
+  Topology topology_{options_, At(0)};
 };
 
 TEST_F(TiltTest, ATimerThatIsALittleLateIsNoStall) {

@@ -246,7 +246,7 @@ TEST_F(FailoverTest, AbortsWhenAFenceFails) {
   BeginFencing();
   Promised("b", {kOne, 5}, 1);
   failover_.OnFailure(
-      {.to = "c", .topic = Topic::kFence, .round = 2, .why = "reset"}, At(2));
+      {.to = "c", .topic = Topic::kFence, .round = 2, .why = "reset"});
   failover_.Advance(At(2));
   EXPECT_EQ(Aborted(), "-failover-abort-not-fenced epoch 2 only 1 promised");
 }
@@ -281,8 +281,7 @@ TEST_F(FailoverTest, NeverPromotesASecondMemberInTheEpoch) {
       failover_.OnReply({"c", 2, PromoteReply{.refusal = "no"}}, At(3));
     } else if (how == "failed") {
       failover_.OnFailure(
-          {.to = "c", .topic = Topic::kPromote, .round = 2, .why = "reset"},
-          At(3));
+          {.to = "c", .topic = Topic::kPromote, .round = 2, .why = "reset"});
     } else if (how == "down") {
       topology_.Find("c")->sdown = true;
     }

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/engine.h"
+#include "tests/support/get_many.h"
 
 namespace vigil::simulation {
 
@@ -26,7 +27,7 @@ class WholeBatches {
   }
 
   static std::string Check(const engine::Engine& engine) {
-    const auto balances = engine.GetMany(Accounts());
+    const auto balances = GetMany(engine, Accounts());
     int64_t sum = 0;
     size_t open = 0;
     for (const auto& balance : balances) {

@@ -6,7 +6,7 @@
 namespace vigil::simulation {
 namespace {
 
-// As in engine/log/log_writer.cc.
+// As in engine/log/log_writer.h.
 constexpr absl::Duration kFlushInterval = absl::Milliseconds(1);
 constexpr absl::Duration kHousekeeping = absl::Milliseconds(100);
 

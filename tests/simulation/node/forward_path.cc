@@ -20,7 +20,7 @@ std::optional<ForwardRoute> ForwardPath::Route() const {
   if (core.is_master() && !core.is_settled_master()) return std::nullopt;
   const std::string& address = core.is_master()
                                    ? core.options().address
-                                   : core.replica().master().address;
+                                   : core.replica().master().master_address;
   if (address.empty()) return std::nullopt;
   return ForwardRoute{.epoch = with_.member.view().epoch, .address = address};
 }

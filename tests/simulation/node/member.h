@@ -1,5 +1,5 @@
 // Member: stands for Replicator. It connects the same parts (CoreDriver with
-// the ActionExecutor, StatusPublisher, PendingRequests, Inbox), but the
+// ExecuteActions, StatusPublisher, PendingRequests, Inbox), but the
 // scheduler takes the place of EventLoop, and VirtualLinks that of LinkTable.
 // The process may die between any two actions.
 //

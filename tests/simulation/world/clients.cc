@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/world/ledger_update.h"
+#include "tests/support/get_many.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/node.h"
 
@@ -295,7 +296,7 @@ void Clients::Transfer(Process& process) {
   const size_t from = world_.random.Uniform(accounts.size());
   const size_t to = (from + 1) % accounts.size();
   Operation op{.kind = Kind::kTransfer, .ack = AnyAck()};
-  const auto balances = process.engine().GetMany(accounts);
+  const auto balances = GetMany(process.engine(), accounts);
   std::vector<std::string> values(accounts.size());
   std::vector<Mutation> mutations;
   if (!balances[from].has_value()) {  // no account is open yet

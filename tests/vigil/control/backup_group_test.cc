@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "tests/replication/engine_group.h"
-#include "vigil/internal/control/exclusive_task.h"
+#include "vigil/internal/tasks/blocking_task.h"
 
 namespace vigil {
 namespace {

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "engine/record/databases.h"
-#include "vigil/internal/forward/session_table.h"
 
 namespace vigil {
 namespace {

@@ -1,10 +1,9 @@
-#include "vigil/internal/watch/close_feed.h"
-
 #include <gtest/gtest.h>
 
 #include <atomic>
 #include <thread>
 
+#include "vigil/internal/watch/feeds.h"
 #include "vigil/internal/watch/reporter.h"
 
 namespace vigil {

@@ -1,5 +1,3 @@
-#include "vigil/internal/watch/event_feed.h"
-
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/internal/watch/feeds.h"
 
 namespace vigil {
 namespace {

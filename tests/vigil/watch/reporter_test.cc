@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "tests/support/fakes/no_new_threads.h"
-#include "vigil/internal/watch/standard_error_log.h"
 
 namespace vigil {
 namespace {

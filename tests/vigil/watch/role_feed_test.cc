@@ -1,5 +1,3 @@
-#include "vigil/internal/watch/role_feed.h"
-
 #include <gtest/gtest.h>
 
 #include <future>
@@ -7,6 +5,7 @@
 #include <vector>
 
 #include "engine/base/mutex.h"
+#include "vigil/internal/watch/feeds.h"
 
 namespace vigil {
 namespace {

@@ -7,11 +7,11 @@
 #include "engine/base/fork.h"
 #include "engine/base/mutex.h"
 #include "vigil/internal/client/client_parts.h"
-#include "vigil/internal/client/client_security.h"
 #include "vigil/internal/config/headroom.h"
-#include "vigil/internal/read/load_request.h"
+#include "vigil/internal/config/option_files.h"
+#include "vigil/internal/read/read_through.h"
 #include "vigil/internal/tasks/exit_hook.h"
-#include "vigil/internal/write/call_guard.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
 namespace {
@@ -30,19 +30,18 @@ class ClientImpl final : public Client {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
       // A callback has called exit(), which destroys a static owner of the client.
-      if (parts_->callbacks().IsCurrentThread()) return parts_->Close();
+      if (parts_->callbacks().executor().IsCurrentThread())
+        return parts_->Close();
       parts_->async().closing.request_stop();
-      parts_->callbacks().PublishClose();
+      parts_->callbacks().closing().Publish();
       delete parts_;
     });
   }
 
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override {
-    auto reply = Call({}, admin::GetRequest{std::string(key), options.database},
-                      timeout_);
-    if (!reply.ok()) return reply.status();
-    return std::move(reply->value);
+    return Ask({}, admin::GetRequest{std::string(key), options.database},
+               &admin::GetReply::value);
   }
   absl::StatusOr<FreshValue> Get(std::string_view key,
                                  const Freshness& freshness,
@@ -92,25 +91,17 @@ class ClientImpl final : public Client {
   }
   absl::StatusOr<KeyInfo> Inspect(std::string_view key,
                                   const ReadOptions& options) const override {
-    const auto reply =
-        Call({}, admin::InspectRequest{std::string(key), options.database},
-             timeout_);
-    if (!reply.ok()) return reply.status();
-    return reply->info;
+    return Ask({}, admin::InspectRequest{std::string(key), options.database},
+               &admin::InspectReply::info);
   }
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override {
-    const auto reply =
-        Call({}, admin::InspectRequest{std::string(key), options.database},
-             timeout_);
-    if (!reply.ok()) return reply.status();
-    return reply->time_to_live;
+    return Ask({}, admin::InspectRequest{std::string(key), options.database},
+               &admin::InspectReply::time_to_live);
   }
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override {
-    const auto reply =
-        Call({}, admin::KeyCountRequest{options.database}, timeout_);
-    if (!reply.ok()) return reply.status();
-    return reply->keys;
+    return Ask({}, admin::KeyCountRequest{options.database},
+               &admin::KeyCountReply::keys);
   }
   absl::Status Scan(const ScanOptions& options,
                     const std::function<bool(const std::vector<std::string>&)>&
@@ -169,7 +160,7 @@ class ClientImpl final : public Client {
   }
   Subscription OnClose(std::function<void()> listener) override {
     if (guard_.refuses()) return {};
-    return parts_->callbacks().OnClose(std::move(listener));
+    return parts_->callbacks().closing().Subscribe(std::move(listener));
   }
 
   Topology topology() const override {
@@ -177,22 +168,19 @@ class ClientImpl final : public Client {
     return {.unavailable_reason = std::string(OpenedBeforeFork().message())};
   }
   uint64_t callback_exceptions() const override {
-    return parts_->callbacks().exceptions();
+    return parts_->callbacks().executor().exceptions().caught();
   }
   absl::StatusOr<NodeStatus> Status(const std::string& node) const override {
     return Call({node}, admin::StatusRequest{}, timeout_);
   }
   absl::StatusOr<std::vector<Event>> RecentEvents(
       const std::string& node) const override {
-    auto reply = Call({node}, admin::PollRequest{}, timeout_);
-    if (!reply.ok()) return reply.status();
-    return std::move(reply->events);
+    return Ask({node}, admin::PollRequest{}, &admin::PollReply::events);
   }
   absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node) const override {
-    auto reply = Call({node}, admin::ListDroppedRequest{}, timeout_);
-    if (!reply.ok()) return reply.status();
-    return std::move(reply->files);
+    return Ask({node}, admin::ListDroppedRequest{},
+               &admin::ListDroppedReply::files);
   }
   Admin& admin(const std::string& node) override {
     // In a child the lock may be held for good, and every Admin refuses alike.
@@ -253,10 +241,8 @@ class ClientImpl final : public Client {
           .status();
     }
     absl::StatusOr<OptionTexts> ConfigGet() const override {
-      auto reply =
-          client_.Call({node_}, admin::GetOptionsRequest{}, client_.timeout_);
-      if (!reply.ok()) return reply.status();
-      return std::move(reply->options);
+      return client_.Ask({node_}, admin::GetOptionsRequest{},
+                         &admin::GetOptionsReply::options);
     }
 
    private:
@@ -282,6 +268,15 @@ class ClientImpl final : public Client {
     absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
     if (!reply.ok()) return reply.status();
     return std::get<typename Request::Reply>(*std::move(reply));
+  }
+
+  // One member of the reply, within the client's time-out.
+  template <typename Request, typename T, typename Reply>
+  absl::StatusOr<T> Ask(const CallTarget& target, const Request& request,
+                        T Reply::*member) const {
+    auto reply = Call(target, request, timeout_);
+    if (!reply.ok()) return reply.status();
+    return std::move((*reply).*member);
   }
 
   ClientParts* const parts_;  // owned, but freed neither in a child nor at exit

@@ -1,7 +1,7 @@
 // ClientCallbacks: takes the topology and the events to the application, on a
 // thread that the client does not wait for.
 //
-// Thread-safety: thread-safe. No method blocks, except PublishClose() and Stop().
+// Thread-safety: thread-safe. No method blocks, except closing().Publish() and Stop().
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_CALLBACKS_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_CALLBACKS_H_
 
@@ -16,8 +16,9 @@
 #include "engine/base/executor.h"
 #include "engine/base/mutex.h"
 #include "vigil/client.h"
+#include "vigil/internal/client/group_view.h"
 #include "vigil/internal/rpc/admin_message.h"
-#include "vigil/internal/watch/close_feed.h"
+#include "vigil/internal/watch/feeds.h"
 #include "vigil/internal/watch/reporter.h"
 
 namespace vigil {
@@ -30,15 +31,44 @@ class ClientCallbacks {
         reporter_(Options{.logger = options.logger}) {}
 
   // Each may repeat what was passed before; only what is new is delivered.
-  void OnTopology(Topology topology);
-  void OnEvents(const admin::PollReply& reply);
+  void OnTopology(Topology topology) {
+    MutexLock lock(mu_);
+    if (!on_topology_ || !Differs(topology_, topology)) return;
+    topology_ = std::move(topology);
+    if (std::exchange(posted_, true)) return;
+    executor_.Post([this] {
+      Topology latest;
+      {
+        MutexLock again(mu_);
+        posted_ = false;
+        latest = topology_;
+      }
+      Run("on_topology", [&] { on_topology_(latest); });
+    });
+  }
+
+  void OnEvents(const admin::PollReply& reply) {
+    if (!on_event_) return;
+    MutexLock lock(mu_);
+    const std::string& node = reply.report.name;
+    // What happened before a node's first answer is history.
+    Cursor& cursor =
+        cursors_.try_emplace(node, Cursor{reply.run, reply.next_event})
+            .first->second;
+    if (cursor.run != reply.run) cursor = {reply.run, 0};
+    uint64_t number = reply.next_event - reply.events.size();
+    for (Event event : reply.events) {
+      if (number++ < cursor.next_event) continue;
+      if (executor_.waiting() >= EventFeed::kEventsMax) return;
+      event.missed = number - 1 - std::exchange(cursor.next_event, number);
+      executor_.Post([this, node, event] {
+        Run("on_event", [&] { on_event_(node, event); });
+      });
+    }
+  }
 
   Executor& executor() { return executor_; }
-  // As that of Executor.
-  void PostAfter(absl::Duration delay, std::function<void()> task) {
-    executor_.PostAfter(delay, std::move(task));
-  }
-  // How such a task calls the application. `name` is for the log.
+  // How a task of the executor calls the application. `name` is for the log.
   void Run(const char* name, absl::FunctionRef<void()> call) {
     if (!muted_) executor_.exceptions().Run(name, call);
   }
@@ -46,11 +76,7 @@ class ClientCallbacks {
     LogMessage(reporter_.logger(), LogSeverity::kWarning, text);
   }
 
-  Subscription OnClose(std::function<void()> listener) {
-    return closing_.Subscribe(std::move(listener));
-  }
-  // Calls those listeners, on this thread.
-  void PublishClose() { closing_.Publish(); }
+  CloseFeed& closing() { return closing_; }
 
   // Begins no more callbacks, and does not wait for the one that runs.
   void Mute() { muted_ = true; }
@@ -63,9 +89,6 @@ class ClientCallbacks {
     executor_.Stop();
     reporter_.Close(kLoggerGrace);
   }
-  bool IsCurrentThread() const { return executor_.IsCurrentThread(); }
-
-  uint64_t exceptions() const { return executor_.exceptions().caught(); }
 
  private:
   // Enough for a logger that keeps up, even on a busy machine.

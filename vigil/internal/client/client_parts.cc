@@ -98,7 +98,7 @@ void ClientParts::Close() {
 void ClientParts::Halt() {
   const bool is_idle = async_.idle();
   Close();
-  if (is_idle || callbacks_.IsCurrentThread()) return;
+  if (is_idle || callbacks_.executor().IsCurrentThread()) return;
   const auto stop = [this](const Limit&) {
     return async_.Stop(), absl::OkStatus();
   };

@@ -15,7 +15,6 @@
 #include "engine/base/worker.h"
 #include "vigil/internal/rpc/admin_transport.h"
 #include "vigil/internal/steps.h"
-#include "vigil/internal/tasks/cancellable.h"
 
 namespace vigil {
 

@@ -8,8 +8,8 @@
 #include "replication/net/grpc_server.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "sentinel/witness_loop.h"
-#include "vigil/internal/client/client_security.h"
 #include "vigil/internal/config/headroom.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/validation.h"
 #include "vigil/internal/tasks/exit_hook.h"
 

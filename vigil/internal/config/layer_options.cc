@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/draft/limits.h"
-#include "engine/snapshot/data_set_iterator.h"
-#include "vigil/internal/config/conversions.h"
+#include "engine/record/record.h"
+#include "engine/snapshot/snapshot_iterator.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil {
@@ -15,6 +16,21 @@ std::string AddressOf(const Options& options, std::string_view name) {
     if (member.name == name) return member.address;
   }
   return {};
+}
+
+replication::Configuration ToConfiguration(const Options& options) {
+  replication::Configuration configuration;
+  if (!options.join.empty()) return configuration;
+  for (const MemberAddress& member : options.members) {
+    configuration.members.push_back({member.name, member.address, {}});
+  }
+  return configuration;
+}
+
+replication::SharedOptions ToSharedOptions(const Options& options) {
+  return {{"databases", absl::StrCat(options.databases)},
+          {"key_bytes_max", absl::StrCat(options.key_bytes_max)},
+          {"value_bytes_max", absl::StrCat(options.value_bytes_max)}};
 }
 
 size_t LogMemoryBytes(const Options& options) {
@@ -72,14 +88,14 @@ replication::Options MakeReplicationOptions(const Options& options) {
 
 size_t MessageBytesMax(const Options& options) {
   return MakeReplicationOptions(options).message_bytes + kMessageOverhead +
-         std::max(engine::DataSetIterator::kBeyondMax,
+         std::max(engine::SnapshotIterator::kBeyondMax,
                   options.key_bytes_max + options.value_bytes_max);
 }
 
 size_t CommandBytesMax(const Options& options) {
   return engine::RecordBytesMax(options.key_bytes_max,
                                 options.value_bytes_max) +
-         engine::DataSetIterator::kBeyondMax;
+         engine::SnapshotIterator::kBeyondMax;
 }
 
 size_t MastersMessageBytesMax() {

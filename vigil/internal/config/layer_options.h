@@ -4,11 +4,14 @@
 #ifndef VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_
 #define VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_
 
+#include <charconv>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "engine/options.h"
+#include "replication/protocol/configuration.h"
 #include "replication/protocol/member.h"
 #include "replication/protocol/options.h"
 #include "sentinel/protocol/options.h"
@@ -18,6 +21,28 @@ namespace vigil {
 
 // The address of the member `name`; empty if there is none.
 std::string AddressOf(const Options& options, std::string_view name);
+
+// The port of an address: "host:port", or "unix:/path", which has none.
+inline std::optional<int> PortOf(std::string_view address) {
+  const size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos || address.starts_with("unix:"))
+    return std::nullopt;
+  const char* const end = address.data() + address.size();
+  int port = 0;
+  const auto parsed = std::from_chars(address.data() + colon + 1, end, port);
+  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
+  return port;
+}
+
+// REQUIRES: the address has a port.
+inline std::string WithPort(const std::string& address, int port) {
+  return address.substr(0, address.rfind(':') + 1) + std::to_string(port);
+}
+
+// The members that the options name; none if the node joins a group.
+replication::Configuration ToConfiguration(const Options& options);
+// The options that must be the same on all members of a group.
+replication::SharedOptions ToSharedOptions(const Options& options);
 
 // Options::log_memory_bytes, or its default.
 size_t LogMemoryBytes(const Options& options);
@@ -30,6 +55,10 @@ replication::Options MakeReplicationOptions(const Options& options);
 // group.
 sentinel::Options MakeSentinelOptions(const Options& options,
                                       const replication::MemberPort& member);
+
+// The named value of the engine that stores the sentinel's vote beside the
+// data.
+inline constexpr char kSentinelMeta[] = "sentinel";
 
 // A message of a stream may be this much larger than its records. It holds at
 // least one record, however large.

@@ -12,7 +12,6 @@
 #include "replication/protocol/configuration.h"
 #include "vigil/client.h"
 #include "vigil/internal/config/layer_options.h"
-#include "vigil/internal/config/ports.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/option_text.h"
 

@@ -8,16 +8,20 @@
 #ifndef VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 #define VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 
+#include <algorithm>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "replication/replicator.h"
 #include "sentinel/monitor.h"
+#include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {
 
@@ -33,15 +37,54 @@ class Handovers {
 
   // As in Node. Once `closing` is requested, the result is kCancelled.
   absl::Status Failover(const std::string& target, absl::Duration timeout,
-                        std::stop_token closing);
-  void SetHealth(const absl::Status& health);
+                        std::stop_token closing) {
+    return Await(target,
+                 std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24)),
+                 /*leaving=*/false, std::move(closing));
+  }
+
+  void SetHealth(const absl::Status& health) {
+    if (!replicator_.SetApplicationHealthy(health.ok())) return;
+    LogMessage(logger_,
+               health.ok() ? LogSeverity::kNotice : LogSeverity::kWarning,
+               health.ok() ? "the application is healthy again"
+                           : absl::StrCat("the application is unhealthy: ",
+                                          health.ToString()));
+    monitor_.MemberChanged();
+  }
 
   // For a node that closes: if it is master, hands over if it can.
-  void Leave(absl::Duration timeout);
+  void Leave(absl::Duration timeout) {
+    if (replicator_.view().configuration.voters().size() < 2) return;
+    const absl::Status left = Await({}, timeout, /*leaving=*/true, {});
+    if (left.ok()) return;
+    LogMessage(logger_, LogSeverity::kNotice,
+               absl::StrCat("closing without a handover: ", left.message()));
+  }
 
  private:
   absl::Status Await(const std::string& target, absl::Duration timeout,
-                     bool leaving, std::stop_token stop);
+                     bool leaving, std::stop_token stop) {
+    const auto answer = std::make_shared<OneShot<absl::Status>>();
+    const MonoTime deadline = clock_.Mono() + timeout;
+    // The sentinel's answer says why, so it gets a moment more.
+    const MonoTime give_up =
+        deadline + std::min(timeout / 4, absl::Milliseconds(250));
+    if (!stop.stop_requested()) {
+      monitor_.AskFailover(
+          target, deadline, leaving,
+          [answer](absl::Status status) { answer->Set(status); });
+    }
+    const bool answered = answer->Await({give_up, stop});
+    if (stop.stop_requested()) {
+      return absl::CancelledError(
+          "the node is being destroyed; the master may change all the same");
+    }
+    if (answered) return answer->Get();
+    return absl::DeadlineExceededError(
+        "this node's sentinel did not answer in time; the master may change "
+        "all the same");
+  }
 
   replication::Replicator& replicator_;
   sentinel::Monitor& monitor_;

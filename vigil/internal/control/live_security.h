@@ -5,35 +5,37 @@
 #ifndef VIGIL_INTERNAL_CONTROL_LIVE_SECURITY_H_
 #define VIGIL_INTERNAL_CONTROL_LIVE_SECURITY_H_
 
-#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/logger.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"
 #include "replication/auth/credentials.h"
-#include "vigil/internal/control/exclusive_task.h"
+#include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/security.h"
 
 namespace vigil {
 
 class LiveSecurity {
  public:
-  // REQUIRES: the options are valid. kInvalidArgument: the certificates cannot
-  // be read, or do not fit together.
-  static absl::StatusOr<std::unique_ptr<LiveSecurity>> Make(
-      const SecurityOptions& options, const Clock& clock, Logger logger);
+  // REQUIRES: `security` is SecurityOf(options).
+  LiveSecurity(const SecurityOptions& options, replication::Security security,
+               const Clock& clock, Logger logger)
+      : clock_(clock),
+        logger_(std::move(logger)),
+        credentials_(std::move(security)),
+        options_(options) {}
 
   // To be called regularly: has the files read again when it is time for that.
   // Does not block.
   void Tick();
 
   // Replaces the credentials for new connections. On an error nothing is
-  // changed. Errors: those of Make(); those of ExclusiveTask::Do,
+  // changed. Errors: those of SecurityOf; those of ExclusiveTask::Do,
   // because the disk with the files may hang; and
   //   kFailedPrecondition  TLS, or client certificates, would be switched on or
   //                        off
@@ -46,10 +48,6 @@ class LiveSecurity {
   const replication::Credentials& credentials() const { return credentials_; }
 
  private:
-  LiveSecurity(const SecurityOptions& options, replication::Security security,
-               const Clock& clock, Logger logger);
-  static absl::StatusOr<replication::Security> Read(
-      const SecurityOptions& options);
   absl::Status Take(const SecurityOptions& options,
                     replication::Security security);
   // The files to read again; nullopt if it is not time for that.

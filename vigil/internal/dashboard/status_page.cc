@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "vigil/internal/dashboard/text.h"
+#include "vigil/internal/dashboard/survey.h"
 
 namespace vigil::dashboard {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "engine/base/clock.h"
-#include "vigil/internal/dashboard/http.h"
+#include "vigil/internal/dashboard/http_server.h"
 #include "vigil/internal/dashboard/survey.h"
 #include "vigil/status.h"
 

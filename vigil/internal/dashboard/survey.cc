@@ -1,11 +1,13 @@
 #include "vigil/internal/dashboard/survey.h"
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "vigil/internal/dashboard/text.h"
 
 namespace vigil::dashboard {
 namespace {
@@ -149,6 +151,36 @@ std::vector<std::string> Survey::Remarks() const {
              Bytes(work.total_bytes));
   }
   return lines;
+}
+
+std::string Bytes(uint64_t bytes) {
+  if (bytes < 1024) return absl::StrCat(bytes, " B");
+  double amount = static_cast<double>(bytes) / 1024;
+  const char* unit = "KMGTPE";
+  for (; amount >= 1024; amount /= 1024) ++unit;
+  return absl::StrFormat("%.1f %ciB", amount, *unit);
+}
+
+std::string Age(absl::Duration age) {
+  return absl::FormatDuration(absl::Trunc(age, absl::Seconds(1)));
+}
+
+std::string HolderOf(const LockStatus& lock) {
+  if (lock.holder.empty()) return "-";
+  return lock.silence < lock.ttl
+             ? lock.holder
+             : lock.holder + " (silent for " + Age(lock.silence) + ")";
+}
+
+std::string JsonString(const std::string& text) {
+  std::string json = "\"";
+  for (const unsigned char c : text) {
+    const bool plain =
+        absl::ascii_isprint(c) && std::strchr("\"\\<>&", c) == nullptr;
+    json += plain ? std::string(1, static_cast<char>(c))
+                  : absl::StrFormat("\\u%04x", c);
+  }
+  return json + '"';
 }
 
 }  // namespace vigil::dashboard

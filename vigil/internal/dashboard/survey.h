@@ -2,6 +2,7 @@
 #ifndef VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
 #define VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -38,6 +39,14 @@ struct Survey {
   std::map<std::string, absl::StatusOr<NodeStatus>> nodes;
   Topology topology;
 };
+
+// How sizes and strings are written, for people and for JSON.
+std::string Bytes(uint64_t bytes);    // "12.3 MiB"
+std::string Age(absl::Duration age);  // "1m3s"
+// "b", "b (silent for 12s)" or "-".
+std::string HolderOf(const LockStatus& lock);
+// With its quotes. The result is ASCII, and has nothing that HTML takes for markup.
+std::string JsonString(const std::string& text);
 
 }  // namespace vigil::dashboard
 

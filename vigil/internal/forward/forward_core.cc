@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil {

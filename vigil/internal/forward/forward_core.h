@@ -48,7 +48,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/random.h"
 #include "replication/protocol/position.h"
-#include "vigil/internal/forward/forward_message.h"
+#include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/status.h"
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "engine/base/back_pressure.h"
+#include "engine/base/reason.h"
 #include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/write_errors.h"

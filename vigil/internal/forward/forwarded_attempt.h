@@ -25,7 +25,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/draft/dedup_entry.h"
-#include "vigil/internal/forward/forward_message.h"
+#include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/write/writer.h"
 

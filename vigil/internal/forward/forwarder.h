@@ -41,7 +41,7 @@
 #include "engine/base/worker.h"
 #include "vigil/internal/forward/forward_core.h"
 #include "vigil/internal/forward/forward_transport.h"
-#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/steps.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/write_admission.h"
 #include "vigil/status.h"

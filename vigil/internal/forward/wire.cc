@@ -23,9 +23,6 @@ bool Read(uint32_t from, Enum last, Enum& to) {
 }
 
 // The ends of the range mean infinite.
-int64_t ToNanoseconds(absl::Duration from) {
-  return absl::ToInt64Nanoseconds(from);
-}
 absl::Duration FromNanoseconds(int64_t from) {
   if (from == INT64_MAX) return absl::InfiniteDuration();
   if (from == INT64_MIN) return -absl::InfiniteDuration();
@@ -56,7 +53,7 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_sequence(from.sequence);
   replication::WriteProto(from.epoch, *to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
-  to->set_time_left(ToNanoseconds(from.time_left));
+  to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
   to->set_command(EncodeCommand(*from.command));
 }
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "proto/forwarding.pb.h"
-#include "vigil/internal/forward/forward_message.h"
+#include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil {
 

@@ -209,14 +209,10 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddWords("master_refusal", s.refusal);
 }
 
-// Writes that replicas forward to the master. Redis has no such section.
-void Forwarding(const NodeStatus& s, Lines& lines) {
-  lines.AddRows(s, metrics::kForwarding);
-}
-
-// The errors of refused writes.
-void Errorstats(const NodeStatus& s, Lines& lines) {
-  lines.AddRows(s, metrics::kErrorstats);
+// A section that has nothing but rows of status_table.h.
+template <metrics::Section kSection>
+void OnlyRows(const NodeStatus& s, Lines& lines) {
+  lines.AddRows(s, kSection);
 }
 
 // The sentinel in this process, which watches one group. A private store has
@@ -358,10 +354,10 @@ constexpr Section kSections[] = {
     {"Persistence", Persistence},
     {"Stats", Stats},
     {"Replication", Replication},
-    {"Forwarding", Forwarding},
+    {"Forwarding", OnlyRows<metrics::kForwarding>},  // Redis has none
     {"Sentinel", Sentinel},
     {"Watchers", Watchers},
-    {"Errorstats", Errorstats},
+    {"Errorstats", OnlyRows<metrics::kErrorstats>},  // of refused writes
     {"Commandstats", Commandstats},
     {"Latencystats", Latencystats},
     {"Latencyhistogram", Latencyhistogram},

@@ -10,11 +10,13 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "vigil/async.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/fresh_reader.h"
 #include "vigil/internal/read/read_through.h"
+#include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
 
@@ -33,8 +35,19 @@ class AsyncImpl final : public HookedAsync {
                          AckDelivery delivery) override {
     return commands_.Begin(command, std::move(done), delivery);
   }
+
   AsyncOperation Await(const CallStep& step, Done<bool> done,
-                       AckDelivery delivery) override;
+                       AckDelivery delivery) override {
+    AckWaiter& acks = *commands_.acks();
+    if (absl::Status permit = acks.AcquirePermit(delivery); !permit.ok())
+      return AsyncOperation(std::move(permit));
+    const bool is_pause = step.kind == CallStep::kPause;
+    return {commands_.turns(), commands_.turns()->Begin(
+                                   is_pause ? Command{} : *step.command,
+                                   {step.since, step.until, is_pause},
+                                   acks.Answering(std::move(done), delivery))};
+  }
+
   std::string name() const override { return name_; }
   AsyncOperation Update(Items<KeyName> keys, Body body,
                         const TransactOptions& options,
@@ -42,11 +55,25 @@ class AsyncImpl final : public HookedAsync {
     return transactions_.Begin(*this, keys, std::move(body), options,
                                std::move(done));
   }
+
   AsyncOperation GetOrLoad(std::string_view key, Loader loader,
                            const LoadOptions& options,
-                           Done<std::string> done) override;
+                           Done<std::string> done) override {
+    if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+      return AsyncOperation(std::move(permit));
+    return {loads_,
+            loads_->Begin(key, std::move(loader), options,
+                          commands_.acks()->Answering(std::move(done)))};
+  }
+
   AsyncOperation Read(const Freshness& freshness, std::function<void()> read,
-                      Duration timeout, Done<ReadPoint> done) override;
+                      Duration timeout, Done<ReadPoint> done) override {
+    if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
+      return AsyncOperation(std::move(permit));
+    return {reader_,
+            reader_->Begin(freshness, std::move(read), timeout,
+                           commands_.acks()->Answering(std::move(done)))};
+  }
 
  private:
   CommandExecutor& commands_;

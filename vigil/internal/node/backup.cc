@@ -13,9 +13,9 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"
 #include "replication/identity.h"
-#include "vigil/internal/config/absolute_paths.h"
-#include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/headroom.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/callback_gate.h"
@@ -98,14 +98,21 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
       "this node's epoch or role changed while the backup was made; try again");
 }
 
+absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir,
+                                       engine::TaskRegistry& tasks,
+                                       const Limit& limit) {
+  const auto manifest = engine::VerifyBackup(dir, tasks, limit);
+  if (!manifest.ok()) return manifest.status();
+  return ToInfo(*manifest);
+}
+
 absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
-                                   const OnWork& on_work, const Limit& limit) {
+                                   engine::TaskRegistry& tasks,
+                                   const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
   engine::MetaMap expected;
   if (!node.is_private()) expected["group"] = node.group;
-  const SystemClock clock;
-  engine::TaskRegistry tasks(clock, ListenerOf(on_work));
   const auto manifest =
       engine::RestoreBackup({.backup_dir = dir,
                              .data_dir = node.data_dir,
@@ -127,8 +134,8 @@ struct Task {
   const char* what;
   std::function<void()> undo;
 };
-using Doing = std::function<absl::StatusOr<BackupInfo>(const OnWork& on_work,
-                                                       const Limit& limit)>;
+using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&,
+                                                       const Limit&)>;
 
 // Runs `doing` on a thread of its own, and waits for it as long as `options`
 // allow.
@@ -141,7 +148,9 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
   const auto blocking = BlockingTask::Begin(
       task.thread, task.what, Limit::In(options.timeout, options.cancel),
       [info, guarded, doing = std::move(doing)](const Limit& limit) {
-        const absl::StatusOr<BackupInfo> done = doing(guarded, limit);
+        const SystemClock clock;
+        engine::TaskRegistry tasks(clock, ListenerOf(guarded));
+        const absl::StatusOr<BackupInfo> done = doing(tasks, limit);
         if (done.ok()) *info = *done;
         return done.status();
       },
@@ -169,16 +178,7 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const WorkOptions& options) {
   return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
                  options, on_work,
-                 [from = AbsolutePath(dir)](
-                     const OnWork& guarded,
-                     const Limit& limit) -> absl::StatusOr<BackupInfo> {
-                   const SystemClock clock;
-                   engine::TaskRegistry tasks(clock, ListenerOf(guarded));
-                   const auto manifest =
-                       engine::VerifyBackup(from, tasks, limit);
-                   if (!manifest.ok()) return manifest.status();
-                   return ToInfo(*manifest);
-                 });
+                 std::bind_front(VerifyFiles, AbsolutePath(dir)));
 }
 
 absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
@@ -201,10 +201,7 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
                   .what = "the restore",
                   .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
                  options, on_work,
-                 [from = AbsolutePath(dir), to](const OnWork& guarded,
-                                                const Limit& limit) {
-                   return Restore(from, to, guarded, limit);
-                 });
+                 std::bind_front(Restore, AbsolutePath(dir), to));
 }
 
 }  // namespace vigil

@@ -6,7 +6,7 @@
 
 #include "vigil/admin.h"
 #include "vigil/internal/node/node_parts.h"
-#include "vigil/internal/write/call_guard.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
 

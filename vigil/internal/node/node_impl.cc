@@ -11,10 +11,10 @@
 #include "engine/keyspace/key_waiters.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
-#include "vigil/internal/config/absolute_paths.h"
 #include "vigil/internal/config/headroom.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/node/node_status.h"
+#include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -186,11 +186,6 @@ void NodeImpl::Halt() {
   parts_->callbacks.reporter.Close(kReportGrace);
 }
 
-bool NodeImpl::InCallback() const {
-  return parts_->callbacks.executor.IsCurrentThread() ||
-         parts_->callbacks.gate->IsInside();
-}
-
 // --- Reads
 
 absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
@@ -300,13 +295,6 @@ absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
   return false;
 }
 
-absl::StatusOr<std::string> NodeImpl::GetOrLoad(std::string_view key,
-                                                const Loader& loader,
-                                                const LoadOptions& options) {
-  if (guard_.refuses()) return guard_.Refusal();
-  return parts_->loads->GetOrLoad(key, loader, options);
-}
-
 absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   if (options.type && *options.type > ValueType::kStream) {
@@ -331,13 +319,6 @@ absl::StatusOr<std::string> NodeImpl::RandomKey(
   auto key = parts_->engine->RandomKey(options.database);
   if (!key) return NotFound(had_data);
   return *std::move(key);
-}
-
-absl::StatusOr<ReadPoint> NodeImpl::Read(const Freshness& freshness,
-                                         const std::function<void()>& read,
-                                         Duration timeout) const {
-  if (guard_.refuses()) return guard_.Refusal();
-  return parts_->reader->Read(freshness, read, timeout);
 }
 
 absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
@@ -365,11 +346,6 @@ absl::Status NodeImpl::ForEach(
 }
 
 // --- Status and subscriptions
-
-RoleView NodeImpl::role() const {
-  if (!guard_.forked()) return parts_->callbacks.roles.latest();
-  return {.reason = std::string(OpenedBeforeFork().message())};
-}
 
 NodeStatus NodeImpl::status() const {
   if (!guard_.refuses()) return CollectStatus(*parts_, opened_);
@@ -416,18 +392,6 @@ Subscription NodeImpl::ListenToKeys(KeyListener listener) {
   Subscription listening([waiters, kept] { waiters->Unlisten(*kept); });
   waiters->Listen(*kept);
   return OfThisProcess(std::move(listening));
-}
-
-Subscription NodeImpl::OnRole(std::function<void(const RoleView&)> listener) {
-  if (guard_.refuses()) return {};
-  return OfThisProcess(parts_->callbacks.roles.Subscribe(std::move(listener)));
-}
-
-absl::StatusOr<Subscription> NodeImpl::Watch(
-    const WatchOptions& options,
-    std::function<void(const ChangeBatch&)> callback) {
-  if (guard_.refuses()) return guard_.Refusal();
-  return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
 }
 
 }  // namespace vigil

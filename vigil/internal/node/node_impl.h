@@ -26,7 +26,7 @@
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/exit_hook.h"
-#include "vigil/internal/write/call_guard.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
 
@@ -50,8 +50,13 @@ class NodeImpl final : public HookedNode {
   // if a callback never returns.
   void Halt();
   void Abandon() { parts_->Abandon(); }
+
   // Whether this thread is in a callback of this node.
-  bool InCallback() const;
+  bool InCallback() const {
+    return parts_->callbacks.executor.IsCurrentThread() ||
+           parts_->callbacks.gate->IsInside();
+  }
+
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
   using Node::Get;
@@ -73,9 +78,14 @@ class NodeImpl final : public HookedNode {
       std::string_view key, const ReadOptions& options) const override;
   absl::StatusOr<bool> Touch(std::string_view key,
                              const ReadOptions& options) const override;
+
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
-                                        const LoadOptions& options) override;
+                                        const LoadOptions& options) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->loads->GetOrLoad(key, loader, options);
+  }
+
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override;
   absl::StatusOr<std::string> RandomKey(
       const ReadOptions& options) const override;
@@ -126,9 +136,14 @@ class NodeImpl final : public HookedNode {
     return parts_->commands->writer().CountReplicas(receipt);
   }
   Async& async() override { return *parts_->async; }
+
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                  const std::function<void()>& read,
-                                 Duration timeout) const override;
+                                 Duration timeout) const override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return parts_->reader->Read(freshness, read, timeout);
+  }
+
   absl::Status PersistLog() override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->engine->Persist();
@@ -152,21 +167,37 @@ class NodeImpl final : public HookedNode {
     if (!guard_.refuses() && parts_->handovers)
       parts_->handovers->SetHealth(health);
   }
-  RoleView role() const override;
+
+  RoleView role() const override {
+    if (!guard_.forked()) return parts_->callbacks.roles.latest();
+    return {.reason = std::string(OpenedBeforeFork().message())};
+  }
+
   NodeStatus status() const override;
   Subscription WakeOnChange(absl::Span<const KeyName> keys,
                             std::string_view queue,
                             std::function<void()> wake) override;
   Subscription ListenToKeys(KeyListener listener) override;
-  Subscription OnRole(std::function<void(const RoleView&)> listener) override;
+
+  Subscription OnRole(std::function<void(const RoleView&)> listener) override {
+    if (guard_.refuses()) return {};
+    return OfThisProcess(
+        parts_->callbacks.roles.Subscribe(std::move(listener)));
+  }
+
   Subscription OnEvent(std::function<void(const Event&)> listener) override {
     if (guard_.refuses()) return {};
     return OfThisProcess(
         parts_->callbacks.events.Subscribe(std::move(listener)));
   }
+
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
-      std::function<void(const ChangeBatch&)> callback) override;
+      std::function<void(const ChangeBatch&)> callback) override {
+    if (guard_.refuses()) return guard_.Refusal();
+    return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
+  }
+
   absl::StatusOr<Subscription> Subscribe(
       std::string_view channel,
       std::function<void(std::string_view)> callback) override {

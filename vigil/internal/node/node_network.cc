@@ -15,7 +15,6 @@
 #include "replication/rpc/grpc_replication.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/internal/config/layer_options.h"
-#include "vigil/internal/config/ports.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/rpc/grpc_admin.h"

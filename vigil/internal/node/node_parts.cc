@@ -5,22 +5,30 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/input_file.h"
 #include "engine/base/random.h"
 #include "engine/keyspace/key_waiters.h"
 #include "engine/storage/shortage.h"
 #include "replication/identity.h"
 #include "sentinel/protocol/event_names.h"
-#include "vigil/internal/config/boot_identity.h"
-#include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/layer_options.h"
-#include "vigil/internal/config/ports.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/forward/write_session.h"
-#include "vigil/internal/node/node_status.h"
 #include "vigil/internal/watch/dropped_feed.h"
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
 namespace {
+
+// Identifies the present boot of the machine: after another boot, data that was
+// not synced may be gone. If the system has no such word, returns a new one each
+// time, which is safe: it looks like another boot.
+std::string BootIdentity() {
+  const std::string line =
+      ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
+  const std::string word = line.substr(0, line.find('\n'));
+  return word.empty() ? absl::StrCat("unknown-", RandomFromSystem()) : word;
+}
 
 CommandExecutor::Options MakeCommandOptions(const Options& options) {
   // Blocking calls count as forwarded writes, too, although the option is not
@@ -128,9 +136,9 @@ absl::Status SyncAndMarkClean(engine::Engine& engine,
 
 absl::Status NodeParts::Start(const OpenStorage& open_storage,
                               const Limit& limit) {
-  auto made = LiveSecurity::Make(options.security, clock, callbacks.logger);
-  if (!made.ok()) return made.status();
-  security = *std::move(made);
+  auto read = SecurityOf(options.security);
+  if (!read.ok()) return read.status();
+  security.emplace(options.security, *std::move(read), clock, callbacks.logger);
   if (absl::Status s = OpenEngine(open_storage, limit); !s.ok()) return s;
   if (absl::Status s = OpenNetwork(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
@@ -141,7 +149,11 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
-  if (absl::Status s = OpenServices(); !s.ok()) return s;
+  if (!options.is_private()) {
+    const absl::Status listens = network->Listen(
+        {*replicator, *monitor, commands->server(), admin_server});
+    if (!listens.ok()) return listens;
+  }
   replicator->Start([this] { Tick(); },
                     [this] {
                       return changes->has_subscribers() ||
@@ -430,12 +442,6 @@ absl::Status NodeParts::OpenMonitor() {
                                            .save = save,
                                            .announce = announce});
   return absl::OkStatus();
-}
-
-absl::Status NodeParts::OpenServices() {
-  if (options.is_private()) return absl::OkStatus();
-  return network->Listen(
-      {*replicator, *monitor, commands->server(), admin_server});
 }
 
 absl::Status NodeParts::AwaitMastership(const Limit& limit) {

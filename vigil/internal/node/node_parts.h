@@ -24,34 +24,72 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/executor.h"
 #include "engine/base/limit.h"
+#include "engine/base/logger.h"
 #include "engine/base/signal.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "replication/self_promotion.h"
+#include "replication/status_snapshot.h"
 #include "sentinel/monitor.h"
-#include "vigil/internal/control/exclusive_task.h"
 #include "vigil/internal/control/handovers.h"
 #include "vigil/internal/control/live_options.h"
 #include "vigil/internal/control/live_policy.h"
 #include "vigil/internal/control/live_security.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
-#include "vigil/internal/node/no_network.h"
-#include "vigil/internal/node/node_callbacks.h"
 #include "vigil/internal/node/node_network.h"
-#include "vigil/internal/node/node_status.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/data_presence.h"
 #include "vigil/internal/read/fresh_reader.h"
 #include "vigil/internal/read/read_through.h"
+#include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/admin_server.h"
+#include "vigil/internal/tasks/blocking_task.h"
+#include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/change_stream.h"
+#include "vigil/internal/watch/dropped_feed.h"
+#include "vigil/internal/watch/feeds.h"
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/internal/watch/message_router.h"
+#include "vigil/internal/watch/reporter.h"
 #include "vigil/options.h"
+#include "vigil/status.h"
 
 namespace vigil {
+
+// NodeCallbacks: all the ways in which a node calls the application.
+//
+// Thread-safe. It is built before the other parts of a node, and outlives them.
+struct NodeCallbacks {
+  explicit NodeCallbacks(const Options& options)
+      : reporter(options),
+        on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
+        events(executor, CallbackGate::Guard(gate, options.on_event)) {}
+
+  // Once it is closed, on_event and on_dropped_writes are not called.
+  const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
+  const Reporter reporter;
+  const Logger logger = reporter.logger();
+  const decltype(Options::on_progress) on_progress = reporter.on_progress();
+  const DroppedListener on_dropped_writes;
+  // Begins to run callbacks when the node is open.
+  Executor executor{{.begun = false, .exceptions = reporter.exceptions()}};
+  RoleFeed roles{executor};
+  EventFeed events;
+  CloseFeed closing{reporter.exceptions()};
+};
+
+class NodeParts;
+
+// What a node reports about itself (node_status.cc).
+RoleView ToRoleView(const replication::ReplicatorStatus& status);
+
+// `opened`: when the node began to open. REQUIRES: the parts have started.
+NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
+// What clients follow: far cheaper. REQUIRES: also, it is no private store.
+admin::NodeReport CollectReport(NodeParts& parts);
 
 using OpenStorage =
     std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
@@ -98,7 +136,7 @@ class NodeParts {
   NodeCallbacks callbacks;
   // Calls the parts below only once the node is open.
   admin::AdminServer admin_server{[this] { return CollectReport(*this); }};
-  std::unique_ptr<LiveSecurity> security;
+  std::optional<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
   std::shared_ptr<SharedPort> shared_port;  // may be set before Start()
   std::unique_ptr<NodeNetwork> network;     // gRPC, unless set before Start()
@@ -132,7 +170,6 @@ class NodeParts {
   absl::Status OpenMonitor();
   replication::Options ReplicationOptionsOf(const Options& from) const;
   sentinel::Options SentinelOptionsOf(const Options& from) const;
-  absl::Status OpenServices();
   absl::Status AwaitMastership(const Limit& limit);
   void ApplyOptions(const Options& changed);
   void Tick();

@@ -1,4 +1,3 @@
-#include "vigil/internal/node/node_status.h"
 
 #include <unistd.h>
 
@@ -9,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/stats/operation_timer.h"
 #include "replication/protocol/version.h"
-#include "vigil/internal/config/conversions.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/option_table.h"
@@ -19,6 +17,22 @@ namespace {
 
 uint64_t Behind(uint64_t ahead, uint64_t here) {
   return ahead > here ? ahead - here : 0;
+}
+
+// What `member` is in the group. Members are compared by identity, not by name.
+MemberKind KindOf(const replication::Configuration& configuration,
+                  const replication::Member& member) {
+  const auto is_in = [&](const std::vector<replication::Member>& members) {
+    return std::ranges::count(members, member.id, &replication::Member::id) > 0;
+  };
+  if (is_in(configuration.members)) {
+    return configuration.joint() && !is_in(configuration.before)
+               ? MemberKind::kJoining
+               : MemberKind::kMember;
+  }
+  if (is_in(configuration.before)) return MemberKind::kLeaving;
+  if (is_in(configuration.readers)) return MemberKind::kReadReplica;
+  return MemberKind::kNewcomer;
 }
 
 void ReportMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {

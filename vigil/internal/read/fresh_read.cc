@@ -112,11 +112,9 @@ void FreshRead::CatchUp() {
 }
 
 void FreshRead::OnCaughtUp(const ReadAnswer& answer) {
-  if (answer.outcome != ReadOutcome::kConfirmed)
-    return Finish(ToError(answer.outcome, request_.freshness));
-  if (request_.freshness.level == Freshness::kLinearizable)
-    return AwaitCommit(answer.epoch);
-  ReadNow();
+  const bool commits = answer.outcome == ReadOutcome::kConfirmed &&
+                       request_.freshness.level == Freshness::kLinearizable;
+  commits ? AwaitCommit(answer.epoch) : OnRecord(answer);
 }
 
 void FreshRead::OnRecord(const ReadAnswer& answer) {

@@ -21,7 +21,7 @@
 #include "replication/replicator.h"
 #include "vigil/freshness.h"
 #include "vigil/internal/read/fresh_read.h"
-#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/steps.h"
 #include "vigil/internal/tasks/deadline_timer.h"
 
 namespace vigil {

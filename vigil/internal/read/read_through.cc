@@ -7,7 +7,6 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "engine/base/reason.h"
-#include "vigil/internal/read/load_request.h"
 #include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/internal/watch/elements.h"
 
 namespace vigil {
 namespace {

@@ -13,13 +13,18 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
+#include "engine/base/clock.h"
 #include "engine/engine.h"
 #include "engine/log/change_filter.h"
 #include "engine/record/databases.h"
+#include "engine/record/element_effect.h"
 #include "replication/protocol/log_facts.h"
 #include "vigil/change.h"
+#include "vigil/internal/tuple.h"
 #include "vigil/internal/watch/change_cursor.h"
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/internal/watch/initial_keys.h"
@@ -81,6 +86,30 @@ class ChangeReader {
   std::optional<InitialKeys> keys_;
   uint64_t keys_generation_ = 0;  // of the log to which they belong
 };
+
+// A kElement effect as change streams and dropped writes report it.
+//
+// Fills in `element` and `value` of a Change or a DroppedWrite.
+template <typename Report>
+void DecodeElement(ValueType type, std::string_view effect, bool with_value,
+                   Report& report) {
+  engine::ElementEffect from = engine::ElementEffect::Decode(effect);
+  ElementChange& to = report.element;
+  to = {.kind = from.kind,
+        .type = type,
+        .name = std::string(from.name),
+        .count = from.count,
+        .score = from.score};
+  if (to.kind == ElementChange::Kind::kFieldExpiry) {
+    to.expires_at = ToTime({static_cast<int64_t>(from.position)});
+  } else {
+    to.position = from.position;
+  }
+  if (!with_value) return;
+  if (to.type == ValueType::kStream)
+    return internal::TupleReader(from.value).Read(to.fields);
+  report.value = from.value;
+}
 
 }  // namespace vigil
 

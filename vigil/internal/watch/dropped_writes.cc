@@ -15,13 +15,13 @@
 #include "engine/record/record.h"
 #include "replication/dropped/dropped_files.h"
 #include "replication/dropped/dropped_reader.h"
-#include "vigil/internal/config/absolute_paths.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/change_cursor.h"
+#include "vigil/internal/watch/change_reader.h"
 #include "vigil/internal/watch/dropped_feed.h"
-#include "vigil/internal/watch/elements.h"
 #include "vigil/internal/watch/reporter.h"
 
 namespace vigil {

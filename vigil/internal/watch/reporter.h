@@ -2,7 +2,7 @@
 // on_progress. Each has a queue and a thread of its own (report_queue.h), so
 // neither holds up the node, its callbacks, or the other one.
 //
-// Without a logger, warnings go to standard error (standard_error_log.h).
+// Without a logger, warnings go to standard error (StandardErrorLog).
 //
 // Thread-safety: thread-safe. Lifetime: a handle; copies and the functions that
 // it returns share the queues.
@@ -13,8 +13,10 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/exception_barrier.h"
 #include "engine/base/logger.h"
 #include "vigil/internal/tasks/report_queue.h"
@@ -61,6 +63,31 @@ class Reporter {
 inline ExceptionBarrier ExceptionsWithoutNode() {
   return Reporter(Options{}).exceptions();
 }
+
+// StandardErrorLog: where the warnings of a node without a logger go. Standard
+// error belongs to the application, so it gets few lines, and none while it is
+// full or closed.
+//
+// Time: as an argument. Thread-safety: thread-compatible.
+// REQUIRES: the calling thread is the library's own: it gets SIGPIPE blocked.
+class StandardErrorLog {
+ public:
+  // At most kLinesMax lines in each kPeriod.
+  static constexpr int kLinesMax = 10;
+  static constexpr absl::Duration kPeriod = absl::Minutes(1);
+
+  // `node` may be empty. Tests give another `descriptor`.
+  explicit StandardErrorLog(const std::string& node, int descriptor = 2);
+
+  // False: the line was not written.
+  bool Write(std::string_view warning, MonoTime now);
+
+ private:
+  const std::string prefix_;
+  const int descriptor_;
+  MonoTime period_ends_;
+  int lines_left_ = 0;
+};
 
 }  // namespace vigil
 

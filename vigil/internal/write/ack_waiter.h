@@ -33,7 +33,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "engine/base/worker.h"
-#include "vigil/internal/tasks/cancellable.h"
+#include "vigil/internal/steps.h"
 #include "vigil/internal/write/ack_queue.h"
 
 namespace vigil {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "engine/base/mutex.h"
-#include "vigil/internal/tasks/cancellable.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/wait_loop.h"
 

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/base/fork.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/load_leases.h"
@@ -116,6 +117,25 @@ inline absl::Status RunCatching(Async::Body& body, Transaction& transaction) {
         "the body threw an exception; nothing was applied");
   }
 }
+
+// CallGuard: whether a call of the application may enter a node or a client.
+//
+//   in the process that opened it   yes
+//   in a forked child               no: it has none of their threads
+//   in the body of a transaction    no: the body holds locks. Its transaction fails
+class CallGuard {
+ public:
+  bool forked() const { return origin_.forked(); }
+  // Ask only for a call that is then refused: a transaction takes note of it.
+  bool refuses() const { return forked() || RunningTransaction::RefusesCall(); }
+  // REQUIRES: refuses().
+  [[gnu::cold, gnu::noinline]] absl::Status Refusal() const {
+    return forked() ? OpenedBeforeFork() : RunningTransaction::CalledFromBody();
+  }
+
+ private:
+  const ForkDetector origin_;
+};
 
 }  // namespace vigil
 

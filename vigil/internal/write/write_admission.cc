@@ -4,7 +4,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/back_pressure.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/write/ack.h"
 

@@ -1,7 +1,6 @@
 #include "vigil/redis/acl/request.h"
 
 #include <iterator>
-#include <string>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"

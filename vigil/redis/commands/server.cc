@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/redis/acl/openssl_password.h"
 #include "vigil/redis/commands/server_state.h"
-#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
 namespace server {

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/record/glob.h"
 #include "vigil/redis/commands/server_state.h"
-#include "vigil/redis/resp/text.h"
 
 namespace vigil::redis::server {
 namespace {

@@ -181,7 +181,7 @@ void AclLog(Call& call) {
   auto entries = call.service().users().denials();
   entries.resize(std::clamp<int64_t>(*count, 0, std::ssize(entries)));
   reply.Array(entries.size());
-  for (const acl::DenialLog::Entry& each : entries) {
+  for (const LoggedDenial& each : entries) {
     reply.Map(10);
     reply.Field("count", each.count);
     reply.Field("reason", each.reason);

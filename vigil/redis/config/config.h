@@ -23,6 +23,12 @@
 
 namespace vigil::redis {
 
+// The users that `lines` declare. The default user gets `requirepass`, unless they declare
+// it without nopass.
+absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines,
+                                       std::string_view requirepass,
+                                       const acl::Dialect& dialect);
+
 class Config {
  public:
   // Redis' defaults.

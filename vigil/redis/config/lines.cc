@@ -76,6 +76,21 @@ ConfigLines SplitLines(const ConfigFile& file, Faults& faults) {
   return lines;
 }
 
+ConfigLines SplitAclFile(const ConfigFile& file) {
+  ConfigLines lines;
+  int number = 0;
+  for (const auto raw : absl::StrSplit(file.text, '\n')) {
+    ++number;
+    const std::string text(absl::StripAsciiWhitespace(raw));
+    if (text.empty() || text.starts_with('#')) continue;
+    const std::vector<std::string_view> words = SplitAtSpaces(text);
+    lines.push_back({absl::StrCat(file.path, ", line ", number),
+                     std::string(words[0]),
+                     {words.begin() + 1, words.end()}});
+  }
+  return lines;
+}
+
 ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,
                            Faults& faults) {
   ConfigLines all;

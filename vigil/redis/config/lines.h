@@ -52,6 +52,8 @@ using ReadFiles = std::function<absl::StatusOr<std::vector<ConfigFile>>(
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file);
 // Likewise, and without the lines that have a fault.
 ConfigLines SplitLines(const ConfigFile& file, Faults& faults);
+// Of an ACL file, in which quotes mean nothing.
+ConfigLines SplitAclFile(const ConfigFile& file);
 
 // Replaces each `include` by the lines of its files.
 ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,

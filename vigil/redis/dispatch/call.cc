@@ -169,8 +169,8 @@ void Call::Deny(const acl::Denial& denial, Reply& out) {
   constexpr size_t kLoggedMax = 16;  // a script can be refused without end
   auto& denials = context_.effects.denials;
   if (denials.size() < kLoggedMax)
-    denials.emplace_back(
-        denial.reason, denial.object.substr(0, acl::DenialLog::kNameBytesMax));
+    denials.emplace_back(denial.reason,
+                         denial.object.substr(0, LoggedDenial::kNameBytesMax));
   out.Error("ERR ACL failure in script: " + DenialText(denial, *context_.user));
 }
 

@@ -1,9 +1,10 @@
 #include "vigil/redis/dispatch/users.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "engine/base/input_file.h"
-#include "vigil/redis/config/user_lines.h"
+#include "vigil/redis/config/config.h"
 
 namespace vigil::redis {
 
@@ -58,19 +59,38 @@ bool Users::Renew(Login& login) const {
   return true;
 }
 
-void Users::AddDenial(acl::DenialLog::Entry entry, size_t length_max) {
+void Users::AddDenial(LoggedDenial entry, size_t length_max) {
+  // As far back as Redis looks.
+  constexpr size_t kRecentCount = 10;
+  constexpr absl::Duration kRecentTime = absl::Minutes(1);
+  entry.object = entry.object.substr(0, LoggedDenial::kNameBytesMax);
+  entry.user = entry.user.substr(0, LoggedDenial::kNameBytesMax);
   const MutexLock lock(mutex_);
-  log_.Add(std::move(entry), length_max);
+  const auto end = log_.begin() + std::min(kRecentCount, log_.size());
+  const auto alike = std::find_if(log_.begin(), end, [&](const auto& old) {
+    return old.reason == entry.reason && old.context == entry.context &&
+           old.object == entry.object && old.user == entry.user &&
+           entry.at - old.at <= kRecentTime;
+  });
+  entry.id = alike != end ? alike->id : next_denial_id_++;
+  entry.first_at = alike != end ? alike->first_at : entry.at;
+  if (alike != end) {
+    entry.count += alike->count;
+    log_.erase(alike);
+  }
+  log_.push_front(std::move(entry));
+  if (log_.size() > length_max) log_.resize(length_max);
 }
 
-std::deque<acl::DenialLog::Entry> Users::denials() const {
+std::deque<LoggedDenial> Users::denials() const {
   const MutexLock lock(mutex_);
-  return log_.entries();
+  return log_;
 }
 
 void Users::ResetDenials() {
   const MutexLock lock(mutex_);
-  log_ = {};
+  log_.clear();
+  next_denial_id_ = 0;
 }
 
 }  // namespace vigil::redis

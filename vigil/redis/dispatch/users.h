@@ -14,9 +14,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "engine/base/mutex.h"
 #include "vigil/redis.h"
-#include "vigil/redis/acl/denial_log.h"
 #include "vigil/redis/acl/user.h"
 
 namespace vigil::redis {
@@ -36,6 +36,23 @@ struct Login {
   }
 };
 
+// An entry of ACL LOG.
+struct LoggedDenial {
+  // A longer object or user is cut.
+  static constexpr size_t kNameBytesMax = 1024;
+
+  std::string_view reason;  // a literal: "command", "key", "channel", "auth"
+  std::string_view context = {};  // a literal: "toplevel", "multi", "lua"
+  std::string object;
+  std::string user;
+  absl::Time at = {};
+  std::string client = {};  // its line of CLIENT LIST
+  int64_t count = 1;
+  // AddDenial sets these two.
+  int64_t id = 0;
+  absl::Time first_at = {};
+};
+
 // Thread-safety: thread-safe.
 class Users {
  public:
@@ -52,8 +69,9 @@ class Users {
   // Takes the user's present rights. False: it was deleted, even if its name is back.
   bool Renew(Login& login) const;
 
-  void AddDenial(acl::DenialLog::Entry entry, size_t length_max);
-  std::deque<acl::DenialLog::Entry> denials() const;
+  // It replaces a recent entry that is alike, and adds that one's count.
+  void AddDenial(LoggedDenial entry, size_t length_max);
+  std::deque<LoggedDenial> denials() const;  // the newest first
   void ResetDenials();
 
  private:
@@ -62,7 +80,8 @@ class Users {
   acl::UserMap users_ ABSL_GUARDED_BY(mutex_);
   // The version that each user first was in.
   std::map<std::string, uint64_t> created_ ABSL_GUARDED_BY(mutex_);
-  acl::DenialLog log_ ABSL_GUARDED_BY(mutex_);
+  std::deque<LoggedDenial> log_ ABSL_GUARDED_BY(mutex_);
+  int64_t next_denial_id_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace vigil::redis

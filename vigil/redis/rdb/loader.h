@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "vigil/options.h"
 #include "vigil/redis/rdb.h"
+#include "vigil/redis/rdb/input.h"
 #include "vigil/redis/rdb/piece.h"
-#include "vigil/redis/rdb/source.h"
 #include "vigil/store.h"
 
 namespace vigil::redis::rdb {

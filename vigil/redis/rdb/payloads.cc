@@ -5,7 +5,7 @@
 #include "vigil/redis/rdb/key_builder.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/reader.h"
-#include "vigil/redis/rdb/value_writer.h"
+#include "vigil/redis/rdb/writer.h"
 #include "vigil/store.h"
 
 namespace vigil {

@@ -7,7 +7,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "vigil/redis/rdb/stream_reader.h"
 
 namespace vigil::redis::rdb {
 namespace {

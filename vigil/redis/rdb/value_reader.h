@@ -69,6 +69,9 @@ class ValueReader {
   std::string unsupported_;  // the reason, if it is
 };
 
+// In stream_reader.cc.
+void ReadStream(Input& in, Encoding encoding, ValueReader& value);
+
 }  // namespace vigil::redis::rdb
 
 #endif  // VIGIL_REDIS_RDB_VALUE_READER_H_

@@ -1,5 +1,4 @@
-#include "vigil/redis/rdb/value_writer.h"
-
+// EncodeValue of writer.h.
 #include <algorithm>
 #include <bit>
 #include <optional>
@@ -8,6 +7,7 @@
 
 #include "vigil/reason.h"
 #include "vigil/redis/rdb/output.h"
+#include "vigil/redis/rdb/writer.h"
 #include "vigil/types/hash.h"
 #include "vigil/types/list.h"
 #include "vigil/types/set.h"
@@ -176,7 +176,7 @@ class CollectionWriter {
     return expiries;
   }
 
-  // Writes the first entries as one node (stream_reader.h), and returns how many.
+  // Writes the first entries as one node (stream_reader.cc), and returns how many.
   size_t WriteStreamNode(absl::Span<const StreamEntry> entries) {
     constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
     size_t count = 0;

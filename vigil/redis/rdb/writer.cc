@@ -7,7 +7,6 @@
 #include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/output.h"
 #include "vigil/redis/rdb/piece.h"
-#include "vigil/redis/rdb/value_writer.h"
 
 namespace vigil::redis::rdb {
 namespace {

@@ -1,4 +1,4 @@
-// Writes an RDB file. It holds one encoded value in memory at a time.
+// Encodes values, and writes an RDB file, which takes the memory of one value at a time.
 #ifndef VIGIL_REDIS_RDB_WRITER_H_
 #define VIGIL_REDIS_RDB_WRITER_H_
 
@@ -7,6 +7,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "vigil/redis/rdb.h"
+#include "vigil/redis/rdb/format.h"
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 
@@ -14,6 +15,22 @@ namespace vigil::redis::rdb {
 
 // The name of the first auxiliary field in each file that Vigil writes.
 inline constexpr char kVigilField[] = "made-by-vigil";
+
+struct EncodedValue {
+  Encoding encoding;
+  std::string bytes;
+  // Of Redis. An older one could not read these bytes.
+  RdbVersion oldest = RdbVersion::kRedis62;
+};
+
+// In the plainest encoding: Redis chooses its own when it loads. (value_writer.cc)
+// Reads a collection from `store`, page by page. It must not be written meanwhile.
+//   kNotFound       all its elements have expired
+//   kUnimplemented  `version` cannot express it
+absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store,
+                                         const KeyName& key,
+                                         const ValueView& value,
+                                         RdbVersion version);
 
 using AddKey =
     absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;

@@ -14,7 +14,6 @@
 #include "engine/base/input_file.h"
 #include "vigil/redis/client/socket.h"
 #include "vigil/redis/replica/command_replayer.h"
-#include "vigil/redis/replica/manifest.h"
 
 namespace vigil {
 namespace redis {

@@ -7,7 +7,6 @@
 #include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/lua/commands.h"
-#include "vigil/redis/replica/ambiguity.h"
 #include "vigil/redis/replica/translation.h"
 #include "vigil/redis/resp/text.h"
 

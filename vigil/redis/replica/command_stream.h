@@ -1,5 +1,5 @@
 // CommandStream: cuts what Redis sends to a replica, or writes to an append-only file, into
-// units that must be applied whole.
+// units that must be applied whole. A manifest lists such files.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_REPLICA_COMMAND_STREAM_H_
@@ -37,11 +37,6 @@ class CommandStream {
   bool is_within_unit() const { return in_multi_ || read_ < input_.size(); }
 
  private:
-  void Consume(size_t bytes) {
-    read_ += bytes;
-    unit_.bytes += bytes;
-  }
-
   std::string input_;
   size_t read_ = 0;  // of input_
   RequestParser parser_;
@@ -49,6 +44,11 @@ class CommandStream {
   size_t words_ = 0;  // of unit_
   bool in_multi_ = false;
 };
+
+// The names of the files to load, in order: the base, and then the increments. All are in
+// the manifest's own directory. kDataLoss: it is malformed, or names none.
+absl::StatusOr<std::vector<std::string>> ParseAofManifest(
+    std::string_view text);
 
 }  // namespace vigil::redis
 

@@ -1,7 +1,5 @@
 #include "vigil/redis/replica/external_replica.h"
 
-#include <string_view>
-
 #include "absl/time/clock.h"
 #include "vigil/internal/tuple.h"
 #include "vigil/reason.h"

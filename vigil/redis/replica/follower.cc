@@ -1,12 +1,19 @@
 // RedisFollower: keeps a MasterLink running while its node is the master of an external replica.
 #include "vigil/redis/follower.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -14,10 +21,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/executor.h"
+#include "engine/base/input_file.h"
 #include "engine/base/mutex.h"
 #include "engine/base/signal.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/redis/replica/master_link.h"
+#include "vigil/reason.h"
+#include "vigil/redis/client/openssl_resp_client.h"
+#include "vigil/redis/client/socket.h"
+#include "vigil/redis/replica/command_replayer.h"
 
 namespace vigil {
 namespace redis {
@@ -33,6 +44,138 @@ constexpr absl::Duration kStableLinkTime = absl::Hours(1);
 bool NeedsFullSync(const absl::Status& end_of_link) {
   return absl::IsOutOfRange(end_of_link) || absl::IsUnimplemented(end_of_link);
 }
+
+// One connection to the Redis that a store follows; the shell around Psync.
+//
+//   socket ─▶ Psync ─┬─ snapshot ─▶ a file without a name ─▶ LoadSnapshot ─┬─▶ ExternalReplica
+//                    └─ units ─────────────────────────────▶ CommandReplayer ─────┘
+//
+// The store keeps its former copy until all of the snapshot has arrived, and has been checked.
+//
+// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+class MasterLink {
+ public:
+  // Is told what the link begins to do, and whether Redis' writes are now arriving.
+  using Report = std::function<void(const std::string& news, bool linked)>;
+  using OnUnsupported = std::function<void(const RdbUnsupported&)>;
+
+  MasterLink(RespClient& redis, ExternalReplica& external_replica,
+             const RedisFollowerOptions& options, Report report,
+             OnUnsupported on_unsupported)
+      : redis_(redis),
+        external_replica_(external_replica),
+        report_(std::move(report)),
+        on_unsupported_(std::move(on_unsupported)),
+        psync_(external_replica.source_offset().point, options.announced_host,
+               options.announced_port) {}
+
+  // Returns why it has ended.
+  //   kOutOfRange     the stream cannot take the store any further, but a snapshot can
+  //   kUnimplemented  the store cannot take the snapshot, so no further attempt would help
+  absl::Status Run() {
+    constexpr absl::Duration kSilenceMax =
+        absl::Minutes(1);  // Redis' repl-timeout
+    absl::Status status = redis_.Send(psync_.FirstRequest());
+    for (absl::Duration silence; status.ok();) {
+      const absl::StatusOr<std::string_view> bytes = redis_.ReadBytes();
+      if (!bytes.ok()) return bytes.status();
+      silence =
+          bytes->empty() ? silence + redis_.timeout() : absl::ZeroDuration();
+      if (silence >= kSilenceMax)
+        return absl::UnavailableError("Redis has been silent for a minute");
+      status = Take(psync_.Receive(*bytes));
+    }
+    return status;
+  }
+
+ private:
+  absl::Status Take(Psync::Step step) {
+    if (absl::Status s = Spool(step.snapshot); !s.ok()) return s;
+    if (step.start) {
+      if (absl::Status s = Start(*step.start, step.is_full); !s.ok()) return s;
+    }
+    const absl::Status applied = replayer_.Apply(std::move(step.units));
+    if (absl::IsUnimplemented(applied) ||
+        ReasonOf(applied) == Reason::kTooLarge)
+      return absl::OutOfRangeError(applied.message());
+    if (!applied.ok()) return applied;
+    if (!step.status.ok() && psync_.is_streaming())
+      return absl::OutOfRangeError(step.status.message());
+    if (!step.status.ok()) return step.status;
+    // After each read, which also answers REPLCONF GETACK.
+    if (psync_.is_streaming())
+      step.request += Psync::Acknowledgement(
+          external_replica_.source_offset().point.offset);
+    return redis_.Send(step.request);
+  }
+
+  absl::Status Spool(std::string_view bytes) {
+    if (bytes.empty()) return absl::OkStatus();
+    if (snapshot_ == nullptr) {
+      report_("receiving a snapshot", false);
+      std::filesystem::path folder =
+          external_replica_.node().admin().GetOptions().data_dir;
+      if (std::error_code unused; folder.empty())
+        folder = std::filesystem::temp_directory_path(unused);
+      std::string path = folder / "redis-snapshot-XXXXXX";
+      Descriptor file(mkostemp(path.data(), O_CLOEXEC));
+      if (file.get() >= 0 && unlink(path.c_str()) == 0)
+        snapshot_.reset(fdopen(file.get(), "w+"));
+      if (snapshot_ == nullptr) return SystemError(path);
+      file.Release();
+    }
+    if (std::fwrite(bytes.data(), bytes.size(), 1, snapshot_.get()) != 1 ||
+        std::fflush(snapshot_.get()) != 0)
+      return SystemError("cannot store the snapshot");
+    return absl::OkStatus();
+  }
+
+  absl::Status LoadSnapshot() {
+    const InputFile file = std::move(snapshot_);
+    if (file == nullptr) return absl::DataLossError("the snapshot is empty");
+    ImportOptions options{.dry_run = true, .on_unsupported = on_unsupported_};
+    options.on_progress = [this, is_alive = true](const RdbProgress&) mutable {
+      // Redis takes an empty line for a sign of life. If it has died, the copy matters all the more.
+      is_alive = is_alive && redis_.Send("\n").ok();
+      return external_replica_.is_cancelled() ? absl::CancelledError("")
+                                              : absl::OkStatus();
+    };
+    const absl::Status checked = external_replica_.LoadRdb(*file, options);
+    // Each attempt costs Redis a fork.
+    if (absl::IsFailedPrecondition(checked) || absl::IsDataLoss(checked))
+      return absl::UnimplementedError(checked.message());
+    if (!checked.ok()) return checked;
+    if (absl::Status s = external_replica_.BeginLoading(); !s.ok()) return s;
+    const absl::Status loaded =
+        external_replica_.LoadRdb(*file, {.on_progress = options.on_progress});
+    return absl::IsInvalidArgument(loaded)
+               ? absl::UnimplementedError(loaded.message())
+               : loaded;
+  }
+
+  absl::Status Start(const ReplicationPoint& point, bool is_full) {
+    if (is_full) {
+      if (absl::Status s = LoadSnapshot(); !s.ok()) return s;
+    }
+    SourceOffset next = external_replica_.source_offset();
+    next.phase = SourceOffset::kFollowing;
+    next.point = point;
+    const absl::Status moved = external_replica_.MoveTo(next);
+    if (moved.ok())
+      report_(absl::StrCat(is_full ? "loaded the snapshot" : "resumed",
+                           " at offset ", point.offset),
+              true);
+    return moved;
+  }
+
+  RespClient& redis_;
+  ExternalReplica& external_replica_;
+  const Report report_;
+  const OnUnsupported on_unsupported_;
+  Psync psync_;
+  CommandReplayer replayer_{external_replica_};
+  InputFile snapshot_;
+};
 
 class Follower final : public RedisFollower {
  public:

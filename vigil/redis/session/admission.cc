@@ -13,7 +13,7 @@ constexpr std::string_view kProtectedModeError =
     "accepts only clients on its own machine. Set a password (requirepass), "
     "or, if no stranger can reach this port, turn protected-mode off.";
 
-void LogDenial(Session& session, acl::DenialLog::Entry entry) {
+void LogDenial(Session& session, LoggedDenial entry) {
   if (entry.context.empty())
     entry.context = session.state().in_multi ? "multi" : "toplevel";
   session.service().statistics().Add(

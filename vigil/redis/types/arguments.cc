@@ -39,6 +39,19 @@ std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
   return Refuse(call, error);
 }
 
+std::optional<double> ParseDouble(Call& call, size_t i,
+                                  std::string_view error) {
+  if (const auto integer = ParseInteger(call[i]))
+    return static_cast<double>(*integer);
+  const std::optional<long double> exact = ParseDecimal(call[i]);
+  if (!exact) return Refuse(call, error);
+  const double number =
+      ToDouble(std::string(call[i]));  // a cast would round twice
+  if ((number == 0 || std::isinf(number)) && number != *exact)
+    return Refuse(call, error);
+  return number;
+}
+
 size_t ParseFlags(
     const Call& call, size_t i,
     std::initializer_list<std::pair<std::string_view, bool*>> flags) {
@@ -108,7 +121,9 @@ void NotifyExpiry(Call& call, std::string_view key, absl::Time at) {
               key);
 }
 
-void NotifyIfEmptied(Call& call, std::string_view key) {
+void NotifyRemoval(Call& call, EventClass type, std::string_view event,
+                   std::string_view key) {
+  call.Notify(type, event, key);
   if (call.service().wants_events() &&
       !call.data().Exists(key, {call.database()}))
     call.Notify(EventClass::kGeneric, "del", key);

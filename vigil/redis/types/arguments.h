@@ -71,6 +71,11 @@ std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
 std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
                                      std::string_view error);
 
+// Argument `i`. It may be infinite.
+std::optional<double> ParseDouble(
+    Call& call, size_t i,
+    std::string_view error = "ERR value is not a valid float");
+
 // Sets the flags that are named from argument `i` on. Returns the index of the next argument.
 size_t ParseFlags(
     const Call& call, size_t i,
@@ -96,13 +101,9 @@ std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
 // After a key was given this expiry: `expire`, `persist`, or `del` if it is past.
 void NotifyExpiry(Call& call, std::string_view key, absl::Time at);
 
-// After a removal from a collection: `del`, if that was the last element.
-void NotifyIfEmptied(Call& call, std::string_view key);
-inline void NotifyRemoval(Call& call, EventClass type, std::string_view event,
-                          std::string_view key) {
-  call.Notify(type, event, key);
-  NotifyIfEmptied(call, key);
-}
+// After a removal from a collection: `event`, and `del` if that was the last element.
+void NotifyRemoval(Call& call, EventClass type, std::string_view event,
+                   std::string_view key);
 
 // As TYPE answers, in the order of ValueType.
 inline constexpr std::string_view kTypeNames[] = {"string", "list", "set",

@@ -193,16 +193,15 @@ void BitFields(Call& call) {
 }  // namespace
 
 void AddBitmapCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1};
   table.Add("bitmap",
             {
                 {"bitcount", -2, kReadOnly, BitCount, kKey},
-                {"bitfield", -2, kWrite | kDenyOom, BitFields, kKey},
+                {"bitfield", -2, kGrows, BitFields, kKey},
                 {"bitfield_ro", -2, kReadOnly | kFast, BitFields, kKey},
-                {"bitop", -4, kWrite | kDenyOom, BitOp, {2, -1, 1}},
+                {"bitop", -4, kGrows, BitOp, {2, -1, 1}},
                 {"bitpos", -3, kReadOnly, BitPos, kKey},
                 {"getbit", 3, kReadOnly | kFast, GetBit, kKey},
-                {"setbit", 4, kWrite | kDenyOom, SetBit, kKey},
+                {"setbit", 4, kGrows, SetBit, kKey},
             });
 }
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -12,7 +11,7 @@
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
-#include "vigil/redis/types/scores.h"
+#include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {
 namespace {
@@ -79,10 +78,7 @@ void GeoPos(Call& call) {
 void GeoHash(Call& call) {
   const auto hashes =
       call.data().Geo(call.Key(1)).Geohashes(call.arguments.subspan(2));
-  if (!call.Check(hashes)) return;
-  call.reply.Array(hashes->size());
-  for (const auto& hash : *hashes)
-    hash ? call.reply.Bulk(*hash) : call.reply.Null();
+  if (call.Check(hashes)) ReplyOptionalBulks(call.reply, *hashes);
 }
 
 void GeoDist(Call& call) {
@@ -281,8 +277,6 @@ void GeoSearch(Call& call) {
 
 void AddGeoCommands(CommandTable& table) {
   using enum GeoSyntax;
-  constexpr KeyRange kKey{1, 1, 1};
-  constexpr uint32_t kGrows = kWrite | kDenyOom;
   table.Add("geo",
             {
                 {"geoadd", -5, kGrows, GeoAdd, kKey},
@@ -297,7 +291,7 @@ void AddGeoCommands(CommandTable& table) {
                 {"georadiusbymember_ro", -5, kReadOnly,
                  GeoSearch<kRadiusByMember>, kKey},
                 {"geosearch", -7, kReadOnly, GeoSearch<kSearch>, kKey},
-                {"geosearchstore", -8, kGrows, GeoSearch<kSearch>, {1, 2, 1}},
+                {"geosearchstore", -8, kGrows, GeoSearch<kSearch>, kTwoKeys},
             });
 }
 

@@ -6,6 +6,11 @@
 
 namespace vigil::redis {
 
+// For their tables.
+inline constexpr KeyRange kKey{1, 1, 1}, kSecondKey{2, 2, 1};
+inline constexpr KeyRange kTwoKeys{1, 2, 1}, kEachKey{1, -1, 1};
+inline constexpr uint32_t kGrows = kWrite | kDenyOom;
+
 void AddKeyCommands(CommandTable& table);
 void AddObjectCommands(CommandTable& table);
 void AddSortCommands(CommandTable& table);

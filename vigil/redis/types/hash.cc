@@ -140,23 +140,21 @@ void HRandField(Call& call) {
 }  // namespace
 
 void AddHashCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1};
-  constexpr uint32_t kGrows = kWrite | kDenyOom | kFast;
   table.Add("hash", {
                         {"hdel", -3, kWrite | kFast, HDel, kKey},
                         {"hexists", 3, kReadOnly | kFast, HExists, kKey},
                         {"hget", 3, kReadOnly | kFast, HGet, kKey},
                         {"hgetall", 2, kReadOnly, HGetAll, kKey},
-                        {"hincrby", 4, kGrows, HIncrBy, kKey},
-                        {"hincrbyfloat", 4, kGrows, HIncrByFloat, kKey},
+                        {"hincrby", 4, kGrows | kFast, HIncrBy, kKey},
+                        {"hincrbyfloat", 4, kGrows | kFast, HIncrByFloat, kKey},
                         {"hkeys", 2, kReadOnly, HKeys, kKey},
                         {"hlen", 2, kReadOnly | kFast, HLen, kKey},
                         {"hmget", -3, kReadOnly | kFast, HMGet, kKey},
-                        {"hmset", -4, kGrows, HSet<true>, kKey},
+                        {"hmset", -4, kGrows | kFast, HSet<true>, kKey},
                         {"hrandfield", -2, kReadOnly, HRandField, kKey},
                         {"hscan", -3, kReadOnly, HScan, kKey},
-                        {"hset", -4, kGrows, HSet<false>, kKey},
-                        {"hsetnx", 4, kGrows, HSetNx, kKey},
+                        {"hset", -4, kGrows | kFast, HSet<false>, kKey},
+                        {"hsetnx", 4, kGrows | kFast, HSetNx, kKey},
                         {"hstrlen", 3, kReadOnly | kFast, HStrlen, kKey},
                         {"hvals", 2, kReadOnly, HVals, kKey},
                     });

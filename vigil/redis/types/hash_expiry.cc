@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -267,7 +266,6 @@ void HGetDel(Call& call) {
 }  // namespace
 
 void AddHashExpiryCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1};
   table.Add(
       "hash",
       {
@@ -282,7 +280,7 @@ void AddHashExpiryCommands(CommandTable& table) {
           {"hpexpiretime", -5, kReadOnly | kFast, HTtl<kUnixMilliseconds>,
            kKey},
           {"hpttl", -5, kReadOnly | kFast, HTtl<kMilliseconds>, kKey},
-          {"hsetex", -6, kWrite | kDenyOom | kFast, HSetEx, kKey},
+          {"hsetex", -6, kGrows | kFast, HSetEx, kKey},
           {"httl", -5, kReadOnly | kFast, HTtl<kSeconds>, kKey},
       });
 }

@@ -47,12 +47,11 @@ void PfMerge(Call& call) {
 }  // namespace
 
 void AddHyperLogLogCommands(CommandTable& table) {
-  table.Add("hyperloglog",
-            {
-                {"pfadd", -2, kWrite | kDenyOom | kFast, PfAdd, {1, 1, 1}},
-                {"pfcount", -2, kReadOnly, PfCount, {1, -1, 1}},
-                {"pfmerge", -2, kWrite | kDenyOom, PfMerge, {1, -1, 1}},
-            });
+  table.Add("hyperloglog", {
+                               {"pfadd", -2, kGrows | kFast, PfAdd, kKey},
+                               {"pfcount", -2, kReadOnly, PfCount, kEachKey},
+                               {"pfmerge", -2, kGrows, PfMerge, kEachKey},
+                           });
 }
 
 }  // namespace vigil::redis

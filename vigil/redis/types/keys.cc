@@ -201,16 +201,15 @@ void Restore(Call& call) {
 }  // namespace
 
 void AddKeyCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1}, kTwo{1, 2, 1}, kEach{1, -1, 1};
   table.Add(
       "keyspace",
       {
-          {"copy", -3, kWrite | kDenyOom, Copy, KeySpec::Copy()},
+          {"copy", -3, kGrows, Copy, KeySpec::Copy()},
           {"move", 3, kWrite | kFast, Move, KeySpec::Move()},
-          {"del", -2, kWrite, Del, kEach},
+          {"del", -2, kWrite, Del, kEachKey},
           {"dump", 2, kReadOnly, Dump, kKey},
-          {"restore", -4, kWrite | kDenyOom | kDangerous, Restore, kKey},
-          {"exists", -2, kReadOnly | kFast, Exists<false>, kEach},
+          {"restore", -4, kGrows | kDangerous, Restore, kKey},
+          {"exists", -2, kReadOnly | kFast, Exists<false>, kEachKey},
           {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
           {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},
           {"expiretime", 2, kReadOnly | kFast, Ttl<kUnixSeconds>, kKey},
@@ -219,12 +218,12 @@ void AddKeyCommands(CommandTable& table) {
           {"pexpireat", -3, kWrite | kFast, Expire<kUnixMilliseconds>, kKey},
           {"pexpiretime", 2, kReadOnly | kFast, Ttl<kUnixMilliseconds>, kKey},
           {"pttl", 2, kReadOnly | kFast, Ttl<kMilliseconds>, kKey},
-          {"rename", 3, kWrite, Rename<false>, kTwo},
-          {"renamenx", 3, kWrite | kFast, Rename<true>, kTwo},
-          {"touch", -2, kReadOnly | kFast, Exists<true>, kEach},
+          {"rename", 3, kWrite, Rename<false>, kTwoKeys},
+          {"renamenx", 3, kWrite | kFast, Rename<true>, kTwoKeys},
+          {"touch", -2, kReadOnly | kFast, Exists<true>, kEachKey},
           {"ttl", 2, kReadOnly | kFast, Ttl<kSeconds>, kKey},
           {"type", 2, kReadOnly | kFast, Type, kKey},
-          {"unlink", -2, kWrite | kFast, Del, kEach},
+          {"unlink", -2, kWrite | kFast, Del, kEachKey},
       });
 }
 

@@ -251,9 +251,6 @@ void RPopLPush(Call& call) {
 void AddListCommands(CommandTable& table) {
   constexpr ListEnd kLeft = ListEnd::kFront;
   constexpr ListEnd kRight = ListEnd::kBack;
-  constexpr KeyRange kKey{1, 1, 1};
-  constexpr KeyRange kTwoKeys{1, 2, 1};
-  constexpr uint32_t kGrows = kWrite | kDenyOom;
   table.Add("list",
             {
                 {"blmove", 6, kGrows | kBlocking, LMove, kTwoKeys},

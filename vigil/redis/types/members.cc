@@ -1,9 +1,11 @@
 #include "vigil/redis/types/members.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <string>
 
+#include "engine/base/decimal.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 
@@ -17,6 +19,22 @@ std::optional<uint64_t> ParseScanCursor(std::string_view text) {
   const auto read = std::from_chars(text.data() + has_sign, end, cursor);
   if (read.ec != std::errc() || read.ptr != end) return std::nullopt;
   return cursor;
+}
+
+// Unlike a score, a bound may be empty, begin with spaces, or overflow.
+std::optional<double> ParseScoreBound(std::string_view text) {
+  text.remove_prefix(text.starts_with('('));
+  if (text.empty()) return 0;
+  text.remove_prefix(
+      std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
+  if (!ParseDecimal(text)) return std::nullopt;
+  return ToDouble(std::string(text));
+}
+
+bool ParseMemberBound(std::string_view text,
+                      std::optional<std::string_view>& bound) {
+  if (text.starts_with('(') || text.starts_with('[')) bound = text.substr(1);
+  return bound || text == "-" || text == "+";
 }
 
 }  // namespace
@@ -94,6 +112,30 @@ void ReplySampleOfNames(Call& call,
   if (!call.Check(names)) return;
   if (call.size() > 2) return call.reply.Bulks(*names);
   names->empty() ? call.reply.Null() : call.reply.Bulk(names->front());
+}
+
+std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,
+                                            bool reverse) {
+  if (by == RangeBy::kRank) {
+    const auto first = call.Integer(i);
+    const auto last = first ? call.Integer(i + 1) : std::nullopt;
+    if (!last) return std::nullopt;
+    return SortedRange{.first = *first, .last = *last, .reverse = reverse};
+  }
+  const std::string_view min = call[i + reverse], max = call[i + !reverse];
+  SortedRange range{.reverse = reverse};
+  if (by == RangeBy::kScore) {
+    range.scores = {ParseScoreBound(min), ParseScoreBound(max),
+                    min.starts_with('('), max.starts_with('(')};
+    if (range.scores.min && range.scores.max) return range;
+    return Refuse(call, "ERR min or max is not a float");
+  }
+  range.members = {{}, {}, min.starts_with('('), max.starts_with('(')};
+  if (!ParseMemberBound(min, range.members.min) ||
+      !ParseMemberBound(max, range.members.max))
+    return Refuse(call, "ERR min or max not valid string range item");
+  if (min == "+" || max == "-") range.count = 0;
+  return range;
 }
 
 }  // namespace vigil::redis

@@ -1,4 +1,4 @@
-// The scans and random samples of hashes, sets and sorted sets. A function that returns
+// The scans, random samples and ranges of hashes, sets and sorted sets. A function that returns
 // nullopt has replied with Redis' error.
 #ifndef VIGIL_REDIS_TYPES_MEMBERS_H_
 #define VIGIL_REDIS_TYPES_MEMBERS_H_
@@ -11,6 +11,7 @@
 
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/types/members.h"
+#include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {
 
@@ -33,6 +34,11 @@ std::optional<uint64_t> ParseIntersectionLimit(Call& call, size_t i);
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with);
 void ReplySampleOfNames(Call& call,
                         const absl::StatusOr<std::vector<std::string>>& names);
+
+enum class RangeBy { kRank, kScore, kLex };
+// Arguments `i` and `i + 1`: "0 -1", "(1.5 +inf" or "[a +". If `reverse`, the higher is first.
+std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,
+                                            bool reverse = false);
 
 }  // namespace vigil::redis
 

@@ -115,13 +115,12 @@ void ObjectFreq(Call& call) {
 }  // namespace
 
 void AddObjectCommands(CommandTable& table) {
-  constexpr KeyRange kSecond{2, 2, 1};
   table.Add("keyspace",
             {
-                {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecond},
-                {"object|freq", 3, kReadOnly, ObjectFreq, kSecond},
-                {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecond},
-                {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecond},
+                {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecondKey},
+                {"object|freq", 3, kReadOnly, ObjectFreq, kSecondKey},
+                {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecondKey},
+                {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecondKey},
             });
 }
 

@@ -110,28 +110,27 @@ void SInterCard(Call& call) {
 
 void AddSetCommands(CommandTable& table) {
   using Sets = SetHandle<>;
-  constexpr KeyRange kKey{1, 1, 1}, kKeys{1, -1, 1};
-  constexpr uint32_t kGrows = kWrite | kDenyOom;
   table.Add(
       "set",
       {
           {"sadd", -3, kGrows | kFast, SAdd, kKey},
           {"scard", 2, kReadOnly | kFast, SCard, kKey},
-          {"sdiff", -2, kReadOnly, SCombine<&Sets::Difference>, kKeys},
-          {"sdiffstore", -3, kGrows, SStore<&Sets::StoreDifference>, kKeys},
-          {"sinter", -2, kReadOnly, SCombine<&Sets::Intersection>, kKeys},
+          {"sdiff", -2, kReadOnly, SCombine<&Sets::Difference>, kEachKey},
+          {"sdiffstore", -3, kGrows, SStore<&Sets::StoreDifference>, kEachKey},
+          {"sinter", -2, kReadOnly, SCombine<&Sets::Intersection>, kEachKey},
           {"sintercard", -3, kReadOnly, SInterCard, KeySpec::Counted(1)},
-          {"sinterstore", -3, kGrows, SStore<&Sets::StoreIntersection>, kKeys},
+          {"sinterstore", -3, kGrows, SStore<&Sets::StoreIntersection>,
+           kEachKey},
           {"sismember", 3, kReadOnly | kFast, SIsMember, kKey},
           {"smembers", 2, kReadOnly, SCombine<&Sets::Intersection>, kKey},
           {"smismember", -3, kReadOnly | kFast, SMIsMember, kKey},
-          {"smove", 4, kWrite | kFast, SMove, {1, 2, 1}},
+          {"smove", 4, kWrite | kFast, SMove, kTwoKeys},
           {"spop", -2, kWrite | kFast, SPop, kKey},
           {"srandmember", -2, kReadOnly, SRandMember, kKey},
           {"srem", -3, kWrite | kFast, SRem, kKey},
           {"sscan", -3, kReadOnly, SScan, kKey},
-          {"sunion", -2, kReadOnly, SCombine<&Sets::Union>, kKeys},
-          {"sunionstore", -3, kGrows, SStore<&Sets::StoreUnion>, kKeys},
+          {"sunion", -2, kReadOnly, SCombine<&Sets::Union>, kEachKey},
+          {"sunionstore", -3, kGrows, SStore<&Sets::StoreUnion>, kEachKey},
       });
 }
 

@@ -13,21 +13,6 @@
 namespace vigil::redis {
 namespace {
 
-void ReplySorted(Call& call, const SortOptions& options) {
-  const auto values = call.data().Key(call.Key(1)).Sort(options);
-  if (!call.Check(values)) return;
-  call.reply.Array(values->size());
-  for (const auto& value : *values)
-    value ? call.reply.Bulk(*value) : call.reply.Null();
-}
-
-void StoreSorted(Call& call, const SortOptions& options,
-                 std::string_view list) {
-  StoreResult(call, EventClass::kList, "sortstore", list, [&] {
-    return call.data().Key(call.Key(1)).SortInto(list, options);
-  });
-}
-
 // A pattern makes names of keys from the data. False: it has replied with the error.
 bool MaySortWith(Call& call, std::string_view option) {
   if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true))
@@ -69,18 +54,22 @@ void Sort(Call& call) {
       return call.reply.Error(kSyntaxError);
     }
   }
-  store ? StoreSorted(call, options, *store) : ReplySorted(call, options);
+  const auto key = call.data().Key(call.Key(1));
+  if (store)
+    return StoreResult(call, EventClass::kList, "sortstore", *store,
+                       [&] { return key.SortInto(*store, options); });
+  const auto values = key.Sort(options);
+  if (call.Check(values)) ReplyOptionalBulks(call.reply, *values);
 }
 
 }  // namespace
 
 void AddSortCommands(CommandTable& table) {
-  table.Add(
-      "set sortedset list",
-      {
-          {"sort", -2, kWrite | kDenyOom | kDangerous, Sort, KeySpec::Sort()},
-          {"sort_ro", -2, kReadOnly | kDangerous, Sort, KeySpec::Sort()},
-      });
+  table.Add("set sortedset list",
+            {
+                {"sort", -2, kGrows | kDangerous, Sort, KeySpec::Sort()},
+                {"sort_ro", -2, kReadOnly | kDangerous, Sort, KeySpec::Sort()},
+            });
 }
 
 }  // namespace vigil::redis

@@ -13,7 +13,6 @@
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
 #include "vigil/redis/types/members.h"
-#include "vigil/redis/types/scores.h"
 
 namespace vigil::redis {
 namespace {
@@ -348,10 +347,8 @@ void AddSortedSetCommands(CommandTable& table) {
   constexpr auto kIntersection =
       ZCombine<&Z::Intersection, &Z::StoreIntersection>;
   constexpr auto kDifference = ZCombine<&Z::Difference, &Z::StoreDifference>;
-  constexpr KeyRange kKey{1, 1, 1};
   constexpr KeySpec kCounted = KeySpec::Counted(1);
   constexpr KeySpec kStored = KeySpec::StoreCounted();
-  constexpr uint32_t kGrows = kWrite | kDenyOom;
   constexpr uint32_t kWaits = kWrite | kBlocking | kFast;
   table.Add(
       "sortedset",
@@ -377,7 +374,7 @@ void AddSortedSetCommands(CommandTable& table) {
           {"zrange", -4, kReadOnly, ZRange, kKey},
           {"zrangebylex", -4, kReadOnly, ZRangeBy<kLex, kMin>, kKey},
           {"zrangebyscore", -4, kReadOnly, ZRangeBy<kScore, kMin>, kKey},
-          {"zrangestore", -5, kGrows, ZRange, {1, 2, 1}},
+          {"zrangestore", -5, kGrows, ZRange, kTwoKeys},
           {"zrank", -3, kReadOnly | kFast, ZRank<kMin>, kKey},
           {"zrem", -3, kWrite | kFast, ZRem, kKey},
           {"zremrangebylex", 4, kWrite, ZRemRange<kLex>, kKey},

@@ -29,7 +29,7 @@ bool ParseXGroupOptions(Call& call, GroupSeekOptions& options,
     if (options.entries_read == -1) options.entries_read.reset();
   }
   if (options.entries_read) {
-    const auto info = call.data().Stream(call.Key(2)).Info();
+    const auto info = StreamAt(call, 2).Info();
     if (info.ok() &&
         std::cmp_greater(*options.entries_read, info->entries_added))
       options.entries_read = info->entries_added;
@@ -38,7 +38,7 @@ bool ParseXGroupOptions(Call& call, GroupSeekOptions& options,
 }
 
 bool CheckXGroupKey(Call& call, bool make_stream = false) {
-  const auto info = call.data().Stream(call.Key(2)).Info();
+  const auto info = StreamAt(call, 2).Info();
   if (!call.Check(info)) return false;
   return info->exists || make_stream ||
          Reject(call,
@@ -49,7 +49,7 @@ bool CheckXGroupKey(Call& call, bool make_stream = false) {
 
 std::optional<ConsumerGroupHandle<>> FindXGroup(Call& call) {
   if (!CheckXGroupKey(call)) return std::nullopt;
-  return FindConsumerGroup(call, call.data().Stream(call.Key(2)), call[3],
+  return FindConsumerGroup(call, StreamAt(call, 2), call[3],
                            NoGroupError::kGroup);
 }
 
@@ -63,8 +63,7 @@ void XGroupCreate(Call& call) {
     return call.reply.Error(SubcommandError(call[0], call[1]));
   if (call[4] != "$" && !ParseStreamId(call, call[4], options.after.emplace()))
     return;
-  const auto created =
-      call.data().Stream(call.Key(2)).Group(call[3]).Create(options);
+  const auto created = StreamAt(call, 2).Group(call[3]).Create(options);
   if (!call.Check(created)) return;
   if (!created->value)
     return call.reply.Error("BUSYGROUP Consumer Group name already exists");
@@ -88,8 +87,7 @@ void XGroupSetId(Call& call) {
 
 void XGroupDestroy(Call& call) {
   if (!CheckXGroupKey(call)) return;
-  if (ReplyCount(call,
-                 call.data().Stream(call.Key(2)).Group(call[3]).Destroy()))
+  if (ReplyCount(call, StreamAt(call, 2).Group(call[3]).Destroy()))
     call.Notify(EventClass::kStream, "xgroup-destroy", call[2]);
 }
 
@@ -112,7 +110,7 @@ void XGroupDelConsumer(Call& call) {
 
 void XAck(Call& call) {
   const std::vector<StreamId> ids = LeadingStreamIds(call, 3);
-  const auto group = call.data().Stream(call.Key(1)).Group(call[2]);
+  const auto group = StreamAt(call, 1).Group(call[2]);
   // Redis looks for the group before it looks at the ids.
   if (3 + ids.size() < call.size()) {
     const auto exists = group.Exists();
@@ -164,8 +162,7 @@ bool ParseXClaimOptions(Call& call, size_t i, ClaimOptions& options) {
 }
 
 void XClaim(Call& call) {
-  const auto group =
-      FindConsumerGroup(call, call.data().Stream(call.Key(1)), call[2]);
+  const auto group = FindConsumerGroup(call, StreamAt(call, 1), call[2]);
   if (!group) return;
   const auto idle_ms =
       call.Integer(4, "ERR Invalid min-idle-time argument for XCLAIM");
@@ -198,8 +195,7 @@ void XAutoClaim(Call& call) {
       return call.reply.Error(kSyntaxError);
     }
   }
-  const auto group =
-      FindConsumerGroup(call, call.data().Stream(call.Key(1)), call[2]);
+  const auto group = FindConsumerGroup(call, StreamAt(call, 1), call[2]);
   if (!group) return;
   const NewConsumerNotifier notifier(call, *group);
   const auto claimed =
@@ -217,19 +213,19 @@ void XAutoClaim(Call& call) {
 }  // namespace
 
 void AddStreamGroupCommands(CommandTable& table) {
-  constexpr KeyRange kFirst{1, 1, 1}, kSecond{2, 2, 1};
-  table.Add("stream",
-            {
-                {"xack", -4, kWrite | kFast, XAck, kFirst},
-                {"xautoclaim", -6, kWrite | kFast, XAutoClaim, kFirst},
-                {"xclaim", -6, kWrite | kFast, XClaim, kFirst},
-                {"xgroup|create", -5, kWrite | kDenyOom, XGroupCreate, kSecond},
-                {"xgroup|createconsumer", 5, kWrite | kDenyOom,
-                 XGroupCreateConsumer, kSecond},
-                {"xgroup|delconsumer", 5, kWrite, XGroupDelConsumer, kSecond},
-                {"xgroup|destroy", 4, kWrite, XGroupDestroy, kSecond},
-                {"xgroup|setid", -5, kWrite, XGroupSetId, kSecond},
-            });
+  table.Add(
+      "stream",
+      {
+          {"xack", -4, kWrite | kFast, XAck, kKey},
+          {"xautoclaim", -6, kWrite | kFast, XAutoClaim, kKey},
+          {"xclaim", -6, kWrite | kFast, XClaim, kKey},
+          {"xgroup|create", -5, kGrows, XGroupCreate, kSecondKey},
+          {"xgroup|createconsumer", 5, kGrows, XGroupCreateConsumer,
+           kSecondKey},
+          {"xgroup|delconsumer", 5, kWrite, XGroupDelConsumer, kSecondKey},
+          {"xgroup|destroy", 4, kWrite, XGroupDestroy, kSecondKey},
+          {"xgroup|setid", -5, kWrite, XGroupSetId, kSecondKey},
+      });
 }
 
 }  // namespace vigil::redis

@@ -91,7 +91,7 @@ void XAdd(Call& call) {
   if (options.id == StreamId{} && !options.next_sequence)
     return call.reply.Error(
         "ERR The ID specified in XADD must be greater than 0-0");
-  const auto added = call.data().Stream(call.Key(1)).Add(fields, options);
+  const auto added = StreamAt(call, 1).Add(fields, options);
   if (absl::IsNotFound(added.status())) return call.reply.Null();
   if (!call.Check(added)) return;
   call.reply.Bulk(added->value.id.ToString());
@@ -103,13 +103,13 @@ void XAdd(Call& call) {
 void XTrim(Call& call) {
   StreamAddOptions options;
   if (size_t i = 2; !ParseAddOrTrim(call, /*adds=*/false, i, options)) return;
-  if (ReplyCount(call, call.data().Stream(call.Key(1)).Trim(*options.trim)))
+  if (ReplyCount(call, StreamAt(call, 1).Trim(*options.trim)))
     call.Notify(EventClass::kStream, "xtrim", call[1]);
 }
 
 void XDel(Call& call) {
   const std::vector<StreamId> ids = LeadingStreamIds(call, 2);
-  const auto stream = call.data().Stream(call.Key(1));
+  const auto stream = StreamAt(call, 1);
   // Redis looks at the key before the ids.
   if (2 + ids.size() < call.size()) {
     const auto info = stream.Info();
@@ -142,15 +142,12 @@ void XSetId(Call& call) {
     }
   }
   if (options.max_deleted_id == StreamId{}) options.max_deleted_id.reset();
-  if (!call.Check(call.data().Stream(call.Key(1)).SetLastId(id, options)))
-    return;
+  if (!call.Check(StreamAt(call, 1).SetLastId(id, options))) return;
   call.reply.Ok();
   call.Notify(EventClass::kStream, "xsetid", call[1]);
 }
 
-void XLen(Call& call) {
-  ReplyCount(call, call.data().Stream(call.Key(1)).Size());
-}
+void XLen(Call& call) { ReplyCount(call, StreamAt(call, 1).Size()); }
 
 template <bool kReverse>
 void XRange(Call& call) {
@@ -163,7 +160,7 @@ void XRange(Call& call) {
       return call.reply.Error(kSyntaxError);
     if (!ParseStreamCount(call, i + 1, range.count)) return;
   }
-  const auto entries = call.data().Stream(call.Key(1)).Range(range);
+  const auto entries = StreamAt(call, 1).Range(range);
   if (!call.Check(entries)) return;
   if (range.count == 0 && call.data().Exists(call[1], {call.database()}))
     return call.reply.NullArray();
@@ -173,17 +170,15 @@ void XRange(Call& call) {
 }  // namespace
 
 void AddStreamCommands(CommandTable& table) {
-  constexpr KeyRange kKey{1, 1, 1};
-  table.Add("stream",
-            {
-                {"xadd", -5, kWrite | kDenyOom | kFast, XAdd, kKey},
-                {"xdel", -3, kWrite | kFast, XDel, kKey},
-                {"xlen", 2, kReadOnly | kFast, XLen, kKey},
-                {"xrange", -4, kReadOnly, XRange<false>, kKey},
-                {"xrevrange", -4, kReadOnly, XRange<true>, kKey},
-                {"xsetid", -3, kWrite | kDenyOom | kFast, XSetId, kKey},
-                {"xtrim", -4, kWrite, XTrim, kKey},
-            });
+  table.Add("stream", {
+                          {"xadd", -5, kGrows | kFast, XAdd, kKey},
+                          {"xdel", -3, kWrite | kFast, XDel, kKey},
+                          {"xlen", 2, kReadOnly | kFast, XLen, kKey},
+                          {"xrange", -4, kReadOnly, XRange<false>, kKey},
+                          {"xrevrange", -4, kReadOnly, XRange<true>, kKey},
+                          {"xsetid", -3, kGrows | kFast, XSetId, kKey},
+                          {"xtrim", -4, kWrite, XTrim, kKey},
+                      });
 }
 
 }  // namespace vigil::redis

@@ -100,7 +100,7 @@ void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
 }
 
 void XInfoStream(Call& call) {
-  const auto stream = call.data().Stream(call.Key(2));
+  const auto stream = StreamAt(call, 2);
   const auto info = FindXInfoStream(call, stream);
   if (!info) return;
   const bool full = call.size() > 3 && Is(call[3], "full");
@@ -133,7 +133,7 @@ void XInfoStream(Call& call) {
 }
 
 void XInfoGroups(Call& call) {
-  const auto stream = call.data().Stream(call.Key(2));
+  const auto stream = StreamAt(call, 2);
   if (!FindXInfoStream(call, stream)) return;
   XInfoReply out(call);
   for (const ConsumerGroupInfo& group : out.ArrayOf(stream.Groups())) {
@@ -146,7 +146,7 @@ void XInfoGroups(Call& call) {
 }
 
 void XInfoConsumers(Call& call) {
-  const auto stream = call.data().Stream(call.Key(2));
+  const auto stream = StreamAt(call, 2);
   if (!FindXInfoStream(call, stream)) return;
   const auto group =
       FindConsumerGroup(call, stream, call[3], NoGroupError::kGroup);
@@ -197,8 +197,7 @@ void XPending(Call& call) {
   const bool summary = call.size() == 3;
   PendingRange range;
   if (!summary && !ParsePendingRange(call, range)) return;
-  const auto group =
-      FindConsumerGroup(call, call.data().Stream(call.Key(1)), call[2]);
+  const auto group = FindConsumerGroup(call, StreamAt(call, 1), call[2]);
   if (!group) return;
   XInfoReply out(call);
   if (summary) return AddPendingSummary(out, *group);
@@ -214,13 +213,12 @@ void XPending(Call& call) {
 }  // namespace
 
 void AddStreamInfoCommands(CommandTable& table) {
-  constexpr KeyRange kSecond{2, 2, 1};
   table.Add("stream",
             {
-                {"xinfo|consumers", 4, kReadOnly, XInfoConsumers, kSecond},
-                {"xinfo|groups", 3, kReadOnly, XInfoGroups, kSecond},
-                {"xinfo|stream", -3, kReadOnly, XInfoStream, kSecond},
-                {"xpending", -3, kReadOnly, XPending, {1, 1, 1}},
+                {"xinfo|consumers", 4, kReadOnly, XInfoConsumers, kSecondKey},
+                {"xinfo|groups", 3, kReadOnly, XInfoGroups, kSecondKey},
+                {"xinfo|stream", -3, kReadOnly, XInfoStream, kSecondKey},
+                {"xpending", -3, kReadOnly, XPending, kKey},
             });
 }
 

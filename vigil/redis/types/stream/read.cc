@@ -103,7 +103,7 @@ void XRead(Call& call) {
   // For a blocked client, "$" and "+" stay what the last id is now.
   std::vector<std::string> again;
   for (size_t i = read.first_key; i < read.first_key + read.streams; ++i) {
-    const auto stream = call.data().Stream(call.Key(i));
+    const auto stream = StreamAt(call, i);
     const std::string_view word = call[i + read.streams];
     if (const std::optional<StreamId> after = StreamIdOf(word)) {
       const auto entries = stream.Read(*after, {.count = read.count});
@@ -155,8 +155,7 @@ void XReadGroup(Call& call) {
     return call.reply.Error("ERR Missing GROUP option for XREADGROUP");
   std::vector<std::pair<StreamHandle<>, StreamId>> sources;
   for (size_t i = read.first_key; i < read.first_key + read.streams; ++i) {
-    auto& [stream, after] =
-        sources.emplace_back(call.data().Stream(call.Key(i)), StreamId{});
+    auto& [stream, after] = sources.emplace_back(StreamAt(call, i), StreamId{});
     if (!FindConsumerGroup(call, stream, *read.group, NoGroupError::kInRead) ||
         !ParseXReadGroupId(call, call[i + read.streams], after))
       return;

@@ -1,7 +1,6 @@
 #include "vigil/redis/types/stream/text.h"
 
 #include <algorithm>
-#include <string>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"

@@ -18,6 +18,10 @@ namespace vigil::redis {
 inline constexpr std::string_view kInvalidStreamIdError =
     "ERR Invalid stream ID specified as stream command argument";
 
+inline StreamHandle<> StreamAt(Call& call, size_t i) {
+  return call.data().Stream(call.Key(i));
+}
+
 // "5-1"; or "5", which gets `sequence`.
 std::optional<StreamId> StreamIdOf(std::string_view word,
                                    uint64_t sequence = 0);

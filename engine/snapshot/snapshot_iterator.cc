@@ -1,9 +1,11 @@
-#include "engine/snapshot/data_set_iterator.h"
+#include "engine/snapshot/snapshot_iterator.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/data_set.h"
+#include "engine/log/log.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
@@ -15,7 +17,7 @@ constexpr int kSegmentsMax = 4096;
 // A segment has at most 62 * 8 slots, each with a small cell, whose record is a
 // few bytes longer.
 static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <=
-              DataSetIterator::kBeyondMax);
+              SnapshotIterator::kBeyondMax);
 
 // The most that is reserved for a caller who sets no bound.
 constexpr size_t kReserved = 1 << 20;
@@ -26,9 +28,9 @@ void Encode(const Cell& cell, std::string& out) {
 
 }  // namespace
 
-DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
-                                 SnapshotCache& cache,
-                                 const std::optional<SnapshotResume>& resume)
+SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log,
+                                   SnapshotCache& cache,
+                                   const std::optional<SnapshotResume>& resume)
     : data_(data),
       log_(log),
       cache_(cache),
@@ -52,7 +54,9 @@ DataSetIterator::DataSetIterator(const DataSet& data, const Log& log,
   at_ = next_;
 }
 
-std::string DataSetIterator::Next(size_t bytes_max) {
+uint64_t SnapshotIterator::hash_seed() const { return data_.seed(); }
+
+std::string SnapshotIterator::Next(size_t bytes_max) {
   if (!large_.empty()) return NextLarge();
   if (done()) return {};
   std::string records = cache_.Next(
@@ -75,7 +79,7 @@ std::string DataSetIterator::Next(size_t bytes_max) {
 
 // Encodes segments from next_ on. Returns how often it has passed the
 // last shard's end.
-int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
+int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
   int wraps = 0;
   // The last segment may exceed `bytes_max`, by more than `bytes_max` itself if
   // values have a kilobyte. Unused capacity costs nothing; growing does.
@@ -93,7 +97,7 @@ int DataSetIterator::EncodeSome(size_t bytes_max, std::string& out) {
   return wraps;
 }
 
-void DataSetIterator::EncodeSegment(std::string& out) {
+void SnapshotIterator::EncodeSegment(std::string& out) {
   data_.ReadLowPriority(next_.shard, [&](const Shard& shard) {
     // A cell is encoded while the next one is on its way from memory.
     const Cell* previous = nullptr;
@@ -118,7 +122,7 @@ void DataSetIterator::EncodeSegment(std::string& out) {
 
 // Encodes the present entry of a large key. If the key was deleted meanwhile,
 // it is left out; the log has its deletion.
-std::string DataSetIterator::NextLarge() {
+std::string SnapshotIterator::NextLarge() {
   const LargeKey key = std::move(large_.back());
   large_.pop_back();
   floor_ = log_.last_index();

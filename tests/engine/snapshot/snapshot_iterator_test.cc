@@ -1,6 +1,6 @@
 // Tests of iterators over a data set: where they begin and resume, and what
 // they share; and of the receiver, which combines an iterator with the log.
-#include "engine/snapshot/data_set_iterator.h"
+#include "engine/snapshot/snapshot_iterator.h"
 
 #include <gtest/gtest.h>
 

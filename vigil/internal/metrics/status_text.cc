@@ -1,4 +1,4 @@
-// The ToString functions of vigil/status.h for failovers.
+// The ToString functions of vigil/status.h.
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -38,6 +38,22 @@ std::string ToString(const FailoverReport& report) {
   for (const std::string& step : report.steps)
     absl::StrAppend(&text, "  step:  ", step, "\n");
   return text;
+}
+
+std::string_view ToString(MemberKind kind) {
+  switch (kind) {
+    case MemberKind::kMember:
+      return "member";
+    case MemberKind::kJoining:
+      return "joining";
+    case MemberKind::kLeaving:
+      return "leaving";
+    case MemberKind::kReadReplica:
+      return "read_replica";
+    case MemberKind::kNewcomer:
+      return "newcomer";
+  }
+  return "";
 }
 
 }  // namespace vigil

@@ -1,0 +1,120 @@
+#include "vigil/internal/config/option_files.h"
+
+#include <fnmatch.h>
+
+#include <filesystem>
+#include <system_error>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/input_file.h"
+#include "replication/auth/openssl_certificate.h"
+
+namespace vigil {
+namespace {
+
+// Does not check the contents. kInvalidArgument names the option, after `prefix`.
+absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(
+    const TlsOptions& tls, const std::string& prefix) {
+  replication::TlsMaterial material{tls.certificate_pem, tls.key_pem,
+                                    tls.authority_pem};
+  for (const auto& [option, file, pem] :
+       {std::tuple("certificate_file", tls.certificate_file,
+                   &material.certificate),
+        {"key_file", tls.key_file, &material.key},
+        {"authority_file", tls.authority_file, &material.authority},
+        {"client_certificate_file", tls.client_certificate_file,
+         &material.client_certificate},
+        {"client_key_file", tls.client_key_file, &material.client_key}}) {
+    if (file.empty()) continue;
+    *pem = ReadWholeFile(file).value_or("");
+    if (pem->empty())
+      return absl::InvalidArgumentError(absl::StrCat(
+          prefix, option, " is '", file, "', which cannot be read"));
+  }
+  std::error_code error;  // as for OpenSSL, a missing folder is an empty one
+  for (std::filesystem::directory_iterator each(tls.authority_directory, error),
+       end;
+       each != end; each.increment(error)) {
+    if (fnmatch("????????.[0-9]", each->path().filename().c_str(), 0) == 0)
+      material.authority += "\n" + ReadWholeFile(each->path()).value_or("");
+  }
+  return material;
+}
+
+}  // namespace
+
+std::string AbsolutePath(const std::string& path) {
+  if (path.empty()) return path;
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  // The working directory was removed: the first use of the path reports that.
+  return error ? path : absolute.string();
+}
+
+SecurityOptions WithAbsolutePaths(SecurityOptions security) {
+  if (!security.tls) return security;
+  TlsOptions& tls = *security.tls;
+  for (std::string* file : {&tls.certificate_file, &tls.key_file,
+                            &tls.authority_file, &tls.client_certificate_file,
+                            &tls.client_key_file, &tls.authority_directory})
+    *file = AbsolutePath(*file);
+  return security;
+}
+
+// Those of Unix sockets are valid only if they are absolute.
+Options WithAbsolutePaths(Options options) {
+  options.data_dir = AbsolutePath(options.data_dir);
+  options.security = WithAbsolutePaths(std::move(options.security));
+  return options;
+}
+
+absl::StatusOr<replication::TlsMaterial> CertificatesOf(const TlsOptions& tls) {
+  auto material = ReadTlsFiles(tls, "security.tls.");
+  if (!material.ok()) return material;
+  const absl::Status fits =
+      replication::CheckMaterial(*material, tls.client_certificates);
+  if (fits.ok()) return material;
+  const std::string& file = tls.certificate_file;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "security.tls", file.empty() ? "" : ".certificate_file '" + file + "'",
+      ": ", fits.message()));
+}
+
+absl::StatusOr<replication::Security> SecurityOf(
+    const SecurityOptions& options) {
+  using replication::Access;
+  static_assert(static_cast<Access>(ClientAccess::kAdmin) == Access::kAdmin);
+  replication::Security security{.secrets = options.secrets};
+  for (const auto& [secret, access] : options.clients)
+    security.clients.push_back({secret, static_cast<Access>(access)});
+  if (!options.tls) return security;
+  auto material = CertificatesOf(*options.tls);
+  if (!material.ok()) return material.status();
+  security.tls = true;
+  security.material = *std::move(material);
+  security.client_certificates = options.tls->client_certificates;
+  security.check_host = options.tls->check_host;
+  return security;
+}
+
+absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
+  replication::Security security;
+  if (!options.secret.empty()) security.secrets = {options.secret};
+  if (!options.tls) return security;
+  const TlsOptions& tls = *options.tls;
+  const auto read = ReadTlsFiles(tls, "tls.");
+  if (!read.ok()) return read.status();
+  const replication::TlsMaterial material = read->ForDialling();
+  security.material = material;
+  security.tls = true;
+  security.client_certificates =
+      !material.certificate.empty() || !material.key.empty();
+  security.check_host = tls.check_host;
+  const absl::Status fits = replication::CheckClientMaterial(material);
+  if (fits.ok()) return security;
+  return absl::InvalidArgumentError(absl::StrCat("tls: ", fits.message()));
+}
+
+}  // namespace vigil

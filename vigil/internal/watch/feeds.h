@@ -1,0 +1,180 @@
+// The feeds that take news of a node to the application: roles, events, and its end.
+#ifndef VIGIL_INTERNAL_WATCH_FEEDS_H_
+#define VIGIL_INTERNAL_WATCH_FEEDS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "engine/base/exception_barrier.h"
+#include "engine/base/executor.h"
+#include "engine/base/mutex.h"
+#include "vigil/internal/watch/listeners.h"
+#include "vigil/options.h"
+#include "vigil/status.h"
+#include "vigil/subscription.h"
+
+namespace vigil {
+
+// RoleFeed: delivers the role of a node to subscribers.
+//
+// Level-triggered: each subscriber gets the present view when it subscribes and
+// the latest view after that, never an old one after a newer one. A slow
+// subscriber misses views in between, but never the last one.
+//
+// Thread-safe. `executor` must outlive the feed, and be stopped before the feed
+// is destroyed. Subscriptions may outlive both.
+class RoleFeed {
+ public:
+  explicit RoleFeed(Executor& executor) : executor_(executor) {}
+
+  void Publish(const RoleView& view) {
+    const MutexLock lock(mu_);
+    if (view == view_) return;
+    view_ = view;
+    ++version_;
+    Post();
+  }
+
+  Subscription Subscribe(std::function<void(const RoleView&)> listener) {
+    auto call = executor_.exceptions().Around("OnRole", std::move(listener));
+    Subscription added = listeners_.Add(
+        [this, call = std::move(call), seen = uint64_t{0}]() mutable {
+          if (const std::optional<RoleView> view = Unseen(seen)) call(*view);
+        });
+    const MutexLock lock(mu_);
+    Post();
+    return added;
+  }
+
+  RoleView latest() const {
+    const MutexLock lock(mu_);
+    return view_;
+  }
+
+ private:
+  // A delivery that has not begun yet will deliver the latest view, so one at a
+  // time is enough.
+  void Post() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (listeners_.empty() || std::exchange(posted_, true)) return;
+    executor_.Post([this] { Deliver(); });
+  }
+  void Deliver() {
+    {
+      const MutexLock lock(mu_);
+      posted_ = false;
+    }
+    listeners_.Call();
+  }
+  // The view, unless `seen` is its version, as it is afterwards.
+  std::optional<RoleView> Unseen(uint64_t& seen) const {
+    const MutexLock lock(mu_);
+    if (std::exchange(seen, version_) == version_) return std::nullopt;
+    return view_;
+  }
+
+  Executor& executor_;
+  Listeners<> listeners_;
+  mutable Mutex mu_;
+  RoleView view_ ABSL_GUARDED_BY(mu_);
+  uint64_t version_ ABSL_GUARDED_BY(mu_) = 1;
+  bool posted_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+// EventFeed: delivers events to the application, in order, on the callback
+// thread.
+//
+// Every event counts, not only the latest. But an application that blocks must
+// not hold up the sentinel. So at most kEventsMax events wait; a further one
+// pushes out the oldest, and the next event that is delivered says how many are
+// missing before it.
+//
+// Thread-safe. `executor` must outlive the feed, and be stopped before the feed
+// is destroyed.
+class EventFeed {
+ public:
+  // About 1 MiB. A failover causes some twenty events.
+  static constexpr size_t kEventsMax = 10'000;
+  using Listener = std::function<void(const Event&)>;
+
+  // `listener` may be empty.
+  EventFeed(Executor& executor, Listener listener)
+      : executor_(executor),
+        of_options_(Subscribe(std::move(listener), "on_event")) {}
+
+  // As Node::OnEvent. The subscription may outlive the feed. `name` is for the log.
+  Subscription Subscribe(Listener listener, const char* name = "OnEvent") {
+    if (!listener) return {};
+    return listeners_.Add(
+        executor_.exceptions().Around(name, std::move(listener)));
+  }
+
+  void Publish(Event event) {
+    if (listeners_.empty()) return;
+    MutexLock lock(mu_);
+    if (events_.empty()) executor_.Post([this] { Deliver(); });
+    events_.push_back(std::move(event));
+    if (events_.size() <= kEventsMax) return;
+    events_.pop_front();
+    ++missed_;
+  }
+
+ private:
+  // Delivers one event; then the other tasks of the executor get their turn.
+  void Deliver() {
+    Event event;
+    {
+      MutexLock lock(mu_);
+      event = std::move(events_.front());
+      events_.pop_front();
+      event.missed = std::exchange(missed_, 0);
+      if (!events_.empty()) executor_.Post([this] { Deliver(); });
+    }
+    listeners_.Call(event);
+  }
+
+  Executor& executor_;
+  Listeners<const Event&> listeners_;
+  const Subscription of_options_;
+  Mutex mu_;
+  // While there are any, one task is posted.
+  std::deque<Event> events_ ABSL_GUARDED_BY(mu_);
+  uint64_t missed_ ABSL_GUARDED_BY(mu_) = 0;  // before the first event
+};
+
+// CloseFeed: the listeners of Store::OnClose.
+//
+// Thread-safety: thread-safe. Lifetime: a subscription may outlive it.
+class CloseFeed {
+ public:
+  explicit CloseFeed(ExceptionBarrier exceptions)
+      : exceptions_(std::move(exceptions)) {}
+
+  // After Publish(), the listener is called at once.
+  Subscription Subscribe(std::function<void()> call) {
+    if (!call) return {};
+    if (const MutexLock lock(mu_); !closed_)
+      return listeners_.Add(exceptions_.Around("OnClose", std::move(call)));
+    call();
+    return {};
+  }
+
+  // Calls each listener, on this thread. Idempotent.
+  void Publish() {
+    if (const MutexLock lock(mu_); std::exchange(closed_, true)) return;
+    listeners_.Call();
+  }
+
+ private:
+  const ExceptionBarrier exceptions_;
+  Listeners<> listeners_;
+  Mutex mu_;
+  bool closed_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_WATCH_FEEDS_H_
