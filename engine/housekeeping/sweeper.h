@@ -8,6 +8,8 @@
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_SWEEPER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_SWEEPER_H_
 
+#include <unistd.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <numeric>
@@ -23,7 +25,7 @@ class Sweeper {
  public:
   explicit Sweeper(DataSet& data)
       : data_(data),
-        compactors_(data.shards(), Compactor(kSweptEmptyPercent)),
+        compactors_(data.shards(), Compactor(kSweptEmptyPercent, Retries())),
         used_bytes_(data.shards(), 0) {}
 
   // Returns true when nothing is left to do, false if `deadline`, of
@@ -50,6 +52,13 @@ class Sweeper {
   }
 
  private:
+  // Each pass merges holes between large cells, but frees only those that span a
+  // page of the system. That takes one pass with pages of 4 KiB, and about eight
+  // with pages of 64 KiB.
+  static size_t Retries() {
+    return static_cast<size_t>(getpagesize()) / (8 << 10);
+  }
+
   // A shard is compacted when this share of its memory is empty.
   static constexpr size_t kSweptEmptyPercent = 12;
 

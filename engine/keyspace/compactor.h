@@ -16,7 +16,10 @@ namespace vigil::engine {
 class Compactor {
  public:
   // A pass begins when `empty_percent` of the shard's memory is empty.
-  explicit Compactor(size_t empty_percent) : empty_percent_(empty_percent) {}
+  // While large cells have holes, a pass that frees little is repeated up to
+  // `retries` times.
+  explicit Compactor(size_t empty_percent, size_t retries = 0)
+      : empty_percent_(empty_percent), retries_(retries) {}
 
   // Begins a pass if one is due. Returns whether one is running.
   bool Needed(Shard& shard) {
@@ -45,7 +48,10 @@ class Compactor {
     // already compacted.
     const bool changed = shard.cells() * 8 < cells_at_begin_ * 7;
     const bool helped = empty * 4 < empty_at_begin_ * 3;
-    left_empty_ = changed || helped ? 0 : empty;
+    const bool retry = !helped && retried_ < retries_ &&
+                       shard.large_hole_bytes() > kEmptyBytesMin;
+    retried_ = retry ? retried_ + 1 : 0;
+    left_empty_ = changed || helped || retry ? 0 : empty;
   }
 
   bool running() const { return position_ < HashTable::kPositionEnd; }
@@ -66,6 +72,8 @@ class Compactor {
   }
 
   size_t empty_percent_;
+  size_t retries_;
+  size_t retried_ = 0;
   uint64_t position_ = HashTable::kPositionEnd;
   size_t left_empty_ = 0;  // bytes that the last pass could not free
   size_t cells_at_begin_ = 0;

@@ -1,6 +1,7 @@
 // Tests of the housekeeper: it expires keys, frees flushed memory and compacts
 // sparse pages in bounded steps, and finishes all of it.
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -156,7 +157,9 @@ TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
     ASSERT_TRUE(DeleteKey(*engine_, std::to_string(i), kForever).ok());
   EXPECT_GT(engine_->status().idle_page_bytes, kKeys / 2 * 3000u);
   // A round is one pass, and each move leaves a hole for the next one.
-  for (int round = 0; round < 3; ++round) engine_->DeleteExpired();
+  // Larger pages of the system need more.
+  const int rounds = 3 * getpagesize() / 4096;
+  for (int round = 0; round < rounds; ++round) engine_->DeleteExpired();
   EXPECT_LT(engine_->status().idle_page_bytes, kKeys / 4 * 3000u);
   for (int i = 1; i < kKeys; i += 2)
     ASSERT_EQ(Get(std::to_string(i)), value(i));

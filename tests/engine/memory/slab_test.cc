@@ -86,6 +86,21 @@ TEST(Slab, APageBelongsToTheSystemAgainWhenManyAreIdle) {
   EXPECT_LT(pool.idle_bytes(), 200 * PagePool::kPageBytes);
 }
 
+// A page of the system may hold several of ours.
+TEST(Slab, ReturningAPageToTheSystemSparesItsNeighbors) {
+  PagePool pool;
+  std::vector<char*> pages;
+  for (int i = 0; i < 1000; ++i) {
+    pages.push_back(static_cast<char*>(pool.Take()));
+    *pages.back() = 'x';
+  }
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (i % 3 != 0) pool.Give(pages[i]);
+  }
+  pool.ReturnIdle();
+  for (size_t i = 0; i < pages.size(); i += 3) ASSERT_EQ(*pages[i], 'x') << i;
+}
+
 TEST(SlabAllocator, ADequeTakesItsBlocksFromThePoolAndGivesThemBack) {
   PagePool pool;
   DequeBlocks blocks(pool);
