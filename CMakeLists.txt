@@ -30,6 +30,10 @@ endif()
 # For every target, so that all can share a precompiled header. The headers of the API make
 # their own names visible.
 add_compile_options(-fPIC -pthread -fvisibility=hidden -fvisibility-inlines-hidden)
+# A fused multiply-add rounds once, where x86-64 rounds twice. All nodes must compute the same.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-ffp-contract=off)
+endif()
 
 find_program(VIGIL_CCACHE ccache)
 if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
