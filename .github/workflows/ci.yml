@@ -24,8 +24,8 @@ jobs:
         # For a change; or at night, and on request.
         suite: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["change"]' || '["all", "fuzz"]') }}
-    runs-on: ubuntu-24.04
+          && '["change", "arm64"]' || '["all", "fuzz", "arm64"]') }}
+    runs-on: ${{ matrix.suite == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 300
     container:
       image: debian:12
@@ -56,6 +56,9 @@ jobs:
         run: ./tests/run all
       - if: matrix.suite == 'fuzz'
         run: tests/fuzz/run --seconds 120
+      # On a real processor, which reorders memory accesses as the emulator of `all` does not.
+      - if: matrix.suite == 'arm64'
+        run: ./tests/run
 
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -78,6 +78,7 @@ TEST_F(UnixSocket, AFolderThatIsNotThereIsNamed) {
 
 // Runs in a separate process that is not root, because root may write anywhere.
 TEST_F(UnixSocket, AFolderThatMayNotBeWrittenIsNamed) {
+  if (std::getenv("VIGIL_EMULATOR")) GTEST_SKIP() << "emulated: cannot exec";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   ASSERT_EQ(chmod(folder_.path().c_str(), 0555), 0);
   EXPECT_EXIT(

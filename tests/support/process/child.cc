@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <climits>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -73,6 +75,12 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(
     if (!log_fd.valid()) return absl::ErrnoToStatus(errno, log);
   }
   std::vector<char*> argv{const_cast<char*>(program.c_str())};
+  // The kernel cannot run our programs if they are another processor's. The
+  // emulator needs the real path: /proc/self/exe would be the emulator itself.
+  char path[PATH_MAX];
+  char* const emulator = std::getenv("VIGIL_EMULATOR");
+  if (emulator && program.starts_with('/') && realpath(argv[0], path))
+    argv = {emulator, path};
   for (const std::string& a : arguments)
     argv.push_back(const_cast<char*>(a.c_str()));
   argv.push_back(nullptr);

@@ -99,6 +99,7 @@ TEST_F(Locks, ThousandsAreRenewedByFewWrites) {
 }
 
 TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
+  if (std::getenv("VIGIL_EMULATOR")) GTEST_SKIP() << "emulated: cannot exec";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto program = [] {
     static std::optional<LockGuard> guard;

@@ -108,6 +108,7 @@ TEST(Close, ReportsADiskThatFails) {
 }
 
 TEST(OpenDeathTest, ExitWaitsForAStartThatWasGivenUp) {
+  if (std::getenv("VIGIL_EMULATOR")) GTEST_SKIP() << "emulated: cannot exec";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto program = [] {
     static std::stop_source cancel;
