@@ -58,7 +58,7 @@ typedef struct vigil_error {
 
 typedef struct vigil_node vigil_node;
 
-/* Such as "0.2.0". The text is static. */
+/* Such as "0.3.0". The text is static. */
 const char* vigil_version(void);
 
 /* Loads the node's data, and joins its group. On failure `*node` is NULL.
