@@ -190,7 +190,16 @@ void Healing::Operate() {
     Recover();
   }
   Process* const master = Master();
-  if (!recovered_ || master == nullptr) return;
+  if (master == nullptr) return;
+  // A read replica may be all that is left of a first master, and the group has begun anew.
+  for (const auto& process : processes_) {
+    const Lineage own = process->member().view().lineage;
+    if (!process->reader() || !own || own == master->member().view().lineage)
+      continue;
+    process->Kill("restart");
+    return process->Wipe();
+  }
+  if (!recovered_) return;
   for (const auto& process : processes_) {
     if (process->reader() ||
         master->member().core().configuration().Find(process->name()))
