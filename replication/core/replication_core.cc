@@ -308,9 +308,14 @@ std::string ReplicationCore::RefusalToPromote(
                                      ? *request.next_configuration
                                  : recorded.version > 0 ? recorded
                                                         : request.configuration;
-  if (members.Find(state_.id) == nullptr) {
+  // Only its own log may have the record that removes it. It then commits that record, and steps
+  // down (Ongaro's dissertation, 4.2.2).
+  const Configuration& leaders = request.configuration;
+  const bool is_leaving = !request.next_configuration && leaders.joint() &&
+                          leaders.version + 1 == recorded.version &&
+                          leaders.Find(state_.id) != nullptr;
+  if (members.Find(state_.id) == nullptr && !is_leaving)
     return "the configuration does not name it with its identity";
-  }
   return {};
 }
 

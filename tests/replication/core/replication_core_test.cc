@@ -206,6 +206,22 @@ TEST(Promotion, WaitsUntilTheMemberHasLoadedItsData) {
   EXPECT_EQ(core.Promote(request), "");
 }
 
+// Regression test: it had the greatest position, so each election chose it again.
+TEST(Promotion, OfAMemberThatAloneHasTheRecordOfItsRemovalIsAccepted) {
+  Configuration joint = Group(2), final = Group(2);
+  joint.before = Group(3).members;
+  joint.version = 2;
+  final.version = 3;
+  MemberState leaving = Formed("c", H({{1, 1}}), E(1));
+  leaving.configurations = final;
+  TestMember core(leaving, 10);
+  ASSERT_TRUE(core.Fence(E(2)));
+  PromoteRequest request = core.RequestFor(E(2));
+  EXPECT_NE(core.Promote(request), "");
+  request.configuration = joint;
+  EXPECT_EQ(core.Promote(request), "");
+}
+
 TEST(Promotion, OfAMemberThatTheGroupKnowsUnderAnotherIdentityIsRefused) {
   MemberState wiped = Formed("a", H({{1, 1}}), E(1));
   wiped.id = NodeId{99};
