@@ -44,9 +44,8 @@ class ServerGroup {
   // whole command, in which __rand_int__ hardly ever repeats.
   Throughput Benchmark(const std::string& command, int requests, int pipeline,
                        int clients = kConnections);
-  // How many SETs `clients` connections get answered in `time`, one at a time each. With
-  // replicas, one of them must acknowledge: by WAIT 1, sent with the SET, or else by
-  // CLIENT ACK quorum. redis-benchmark can do neither.
+  // How many SETs `clients` connections get answered in `time`, one at a time each. `by_wait`:
+  // if there are replicas, each SET is sent with WAIT 1, which redis-benchmark cannot do.
   double AcknowledgedSets(int clients, bool by_wait, absl::Duration time);
   // One client on each server sends INCR of the same key, one at a time.
   Turns IncrementEverywhere(absl::Duration time);

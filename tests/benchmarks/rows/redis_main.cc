@@ -64,14 +64,6 @@ void MeasureCommands(int replicas, const Settings& settings, Report& report) {
                                .replicas = replicas,
                                .keys = settings.Choose(1'000'000, 1000)});
             Sample sample;
-            if (replicas > 0 && report.Wanted("set_quorum")) {
-              const absl::Duration time =
-                  absl::Seconds(settings.Choose(3.0, 0.2));
-              sample["set_quorum"] =
-                  group.AcknowledgedSets(ServerGroup::kConnections,
-                                         program != kOurs, time) /
-                  absl::ToDoubleMilliseconds(time);
-            }
             for (const std::string command : {"get", "set"}) {
               const std::string rate = command + "_unpipelined";
               if (replicas == 0 &&
@@ -100,6 +92,27 @@ void MeasureCommands(int replicas, const Settings& settings, Report& report) {
           });
 }
 
+// Redis has no such directive. Its clients send WAIT.
+std::string QuorumDirective(const std::string& program, int replicas) {
+  return program == kOurs && replicas > 0 ? "write-ack quorum\n" : "";
+}
+
+void MeasureQuorum(const Settings& settings, Report& report) {
+  Compare(
+      settings.Choose(3, 1), PeerServers(), report,
+      [&](const std::string& program) {
+        ServerGroup group({.program = program,
+                           .dir = settings.dir,
+                           .replicas = 2,
+                           .keys = settings.Choose(1'000'000, 1000),
+                           .directives = QuorumDirective(program, 2)});
+        const absl::Duration time = absl::Seconds(settings.Choose(3.0, 0.2));
+        const double sets = group.AcknowledgedSets(ServerGroup::kConnections,
+                                                   program != kOurs, time);
+        return Sample{{"set_quorum", sets / absl::ToDoubleMilliseconds(time)}};
+      });
+}
+
 Measurement CostOfASet(int replicas, int clients) {
   const std::string name = absl::StrCat(
       replicas == 0 ? "cost_alone_" : "cost_quorum_", clients, "_");
@@ -110,7 +123,8 @@ Measurement CostOfASet(int replicas, int clients) {
       ServerGroup group({.program = program,
                          .dir = settings.dir,
                          .replicas = replicas,
-                         .keys = 1000});
+                         .keys = 1000,
+                         .directives = QuorumDirective(program, replicas)});
       ProcessMeter meter(group.master_pid(), /*counts_system_calls=*/true);
       const double sets = group.AcknowledgedSets(
           clients, program != kOurs, absl::Seconds(settings.Choose(2.0, 0.2)));
@@ -178,10 +192,10 @@ std::vector<Measurement> RedisRows() {
                         "k/s",
                         "one connection, without pipelining",
                         {Bound::kRatioAtLeast, 0.8}});
-  replicated.rows.push_back({"set_quorum",
-                             "k/s",
-                             "SET that waits for a quorum; peer: SET, WAIT 1",
-                             {Bound::kRatioAtLeast, 0.95}});
+  const RowSpec quorum = {"set_quorum",
+                          "k/s",
+                          "SET that waits for a quorum; peer: SET, WAIT 1",
+                          {Bound::kRatioAtLeast, 0.95}};
   const RowSpec failover = {"deployment_failover",
                             "ms",
                             "examples/redis_deployment: SIGKILL of the master "
@@ -196,6 +210,7 @@ std::vector<Measurement> RedisRows() {
       MeasureIdle};
   return {alone,
           replicated,
+          {.rows = {quorum}, .measure = MeasureQuorum},
           CostOfASet(0, 1),
           CostOfASet(0, 50),
           CostOfASet(2, 1),
