@@ -102,7 +102,7 @@ struct Candidate {
   // it can.
   std::string ineligible_reason = {};
 };
-// "b at 2/120, priority 100: can be promoted"
+// "b at position 2/120, priority 100: can be promoted"
 std::string ToString(const Candidate& candidate);
 
 // A failover, as the sentinel that led it explains it. The election of a group's

@@ -299,7 +299,7 @@ std::string ReplicationCore::RefusalToPromote(
   if (replica_.replacing())
     return "it is in the middle of a full sync or a rewind";
   if (log_.loading) return "it is still loading its data";
-  if (!state_.formed && !request.all_members) return "it is not formed";
+  if (!state_.formed && !request.all_members) return "it has not caught up";
   if (state_.history.last_epoch() >= request.epoch) {
     return "its history has that epoch already";
   }

@@ -49,7 +49,7 @@ std::string MasterHealth::WhyDown(const Topology& topology, MonoTime now) {
   const Instance* last = topology.Find(topology.newest_master());
   if (last != nullptr && last->sdown) return "it does not answer";
   if (now >= *absent_since_ + options_.down_after) {
-    return "nobody is master of the highest epoch promised";
+    return "the last election has not produced a master";
   }
   deadline_ = *absent_since_ + options_.down_after;
   const bool all_spoke =

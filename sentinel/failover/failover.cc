@@ -226,7 +226,7 @@ void Failover::Promote(MonoTime now) {
   const Configuration configuration =
       unclean_ ? unclean_->recorded : ConfigurationAmong(promised);
   for (const MemberView& view : promised) {
-    Explain(absl::StrCat("fenced ", DescribeCandidate(view)));
+    Explain(DescribeCandidate(view));
   }
   const Configuration counted = CountedAmong(promised);
   Selection selection = SelectReplica(rule_, counted, promised);
@@ -331,7 +331,7 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
     } else {
       // This member cannot promise any more. The others may be enough.
       Explain(absl::StrCat(
-          answered.from, " does not promise",
+          answered.from, " does not accept the new epoch",
           fence->view.healthy ? "" : ": its storage failed, or it hangs"));
     }
   } else if (const auto* promote = std::get_if<PromoteReply>(&answered.answer);

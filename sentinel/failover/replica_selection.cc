@@ -93,10 +93,11 @@ bool Better(const MemberView& a, const MemberView& b) {
 
 std::string DescribeCandidate(const MemberView& view) {
   const std::string unfit = Unfit(view);
-  return absl::StrCat(view.name, " ", ToString(view.position), " priority ",
-                      view.priority, Formed(view) ? " formed" : " not formed",
-                      view.application_healthy ? "" : " unhealthy",
-                      unfit.empty() ? "" : " ", unfit);
+  return absl::StrCat(
+      view.name, " accepts the new epoch at position ", ToString(view.position),
+      ", priority ", view.priority, Formed(view) ? "" : ", has not caught up",
+      view.application_healthy ? "" : ", has an unhealthy application",
+      unfit.empty() ? "" : ", ", unfit);
 }
 
 std::vector<Candidate> CandidatesIn(const Topology& topology) {
@@ -110,7 +111,7 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
     if (!topology.IsNamed(node)) return "is not a member";
     if (node.view->old_copy) return "has an old copy of its data_dir";
     if (!topology.Counts(node))
-      return "has lost its data_dir, and is not recorded again yet";
+      return "has lost its data_dir, and has not rejoined yet";
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
     if (node.view->priority == 0) return "has priority 0";
     if (!node.view->application_healthy) return "has an unhealthy application";
@@ -136,30 +137,31 @@ FencePlan PlanFence(const Configuration& configuration,
   const std::vector<MemberView> members = Members(configuration, views);
   const std::vector<MemberView> formed = FormedOfOneLineage(members);
   const int quorum = configuration.fence_quorum();
-  const auto count =
-      absl::StrCat(formed.size(), " formed of ", members.size(), " present of ",
-                   configuration.voters().size());
   // If the start of a group was interrupted, a quorum may be formed while no
   // configuration is recorded. A member that is left out now would be recorded
   // without its identity, and would never count.
   const bool begun = configuration.version > 0;
+  std::string count =
+      absl::StrCat(members.size(), " of ", configuration.voters().size(),
+                   " members are present");
+  if (begun)
+    absl::StrAppend(&count, ", ", formed.size(), " with complete data");
   FencePlan plan;
   if (begun && configuration.IsFenceQuorum(Among(formed))) {
     plan.rule = PromotionRule::kFenceQuorum;
     for (const MemberView& view : formed) plan.targets.push_back(view.name);
-    plan.why = absl::StrCat(count, ": a fence quorum of ", quorum);
+    plan.why = absl::StrCat(count, " (needed ", quorum, ")");
   } else if (!OneLineage(members)) {
-    plan.why = absl::StrCat(count, ", and they are of different lineages");
+    plan.why = absl::StrCat(count, ", but their data are of different groups");
   } else if (configuration.IsAll(Among(members))) {
     plan.rule = PromotionRule::kAllMembers;
     for (const MemberView& view : members) plan.targets.push_back(view.name);
-    plan.why =
-        absl::StrCat(count, begun ? ": too few are formed, but all are here"
-                                  : ": the group begins, and all are here");
+    plan.why = count + (begun ? ": enough, because none is absent"
+                              : ": a new group begins");
   } else {
     plan.why = begun ? absl::StrCat(count, "; needed: ", quorum,
-                                    " formed, or all members")
-                     : absl::StrCat(count, "; a group begins with all members");
+                                    " with complete data, or all members")
+                     : absl::StrCat(count, "; a new group needs all");
   }
   return plan;
 }
@@ -206,9 +208,9 @@ Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
         unfit);
     selection.chosen.reset();
   } else {
-    selection.why =
-        absl::StrCat(selection.chosen->name, " has the greatest position, ",
-                     ToString(greatest), unfit);
+    selection.why = absl::StrCat(selection.chosen->name,
+                                 " has the newest data, at position ",
+                                 ToString(greatest), unfit);
   }
   return selection;
 }

@@ -69,7 +69,7 @@ replication::Configuration ConfigurationToRecord(
     const replication::Configuration& configuration,
     const std::vector<replication::MemberView>& promised);
 
-// "b 2/120 priority 100 formed"
+// "b accepts the new epoch at position 2/120, priority 100"
 std::string DescribeCandidate(const replication::MemberView& view);
 
 // Every node that is monitored, with what keeps it from being promoted.

@@ -171,9 +171,10 @@ void PreferSuccessor(const Configuration& configuration,
     return;
   }
   selection.chosen = successor;
-  selection.why = absl::StrCat(
-      successor.name, " is the successor, and has the greatest position, ",
-      ToString(successor.position));
+  selection.why =
+      absl::StrCat(successor.name,
+                   " is the successor, and has the newest data, at position ",
+                   ToString(successor.position));
 }
 
 bool IsInterim(const Configuration& configuration, const MemberView& chosen,

@@ -170,7 +170,7 @@ TEST_F(BadInput, AGroupThatLostTooManyDirectoriesSaysSo) {
     unavailable_reason = (*nodes[master])->status().unavailable_reason;
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
-  EXPECT_THAT(unavailable_reason, HasSubstr("1 formed"));
+  EXPECT_THAT(unavailable_reason, HasSubstr("1 with complete data"));
   EXPECT_TRUE((*nodes[master])->Exists("kept").value());
 }
 

@@ -231,9 +231,9 @@ TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
   for (int64_t ms = 0; ms <= 1000; ms += 125) Pass(ms);
   const std::string unavailable_reason =
       sentinel_.status(At(1000)).unavailable_reason;
-  EXPECT_THAT(
-      unavailable_reason,
-      StartsWith("waiting for b, c: 1 formed of 1 present of 3; needed: 2"));
+  EXPECT_THAT(unavailable_reason,
+              StartsWith("waiting for b, c: 1 of 3 members are present, 1 with "
+                         "complete data; needed: 2"));
   EXPECT_THAT(unavailable_reason, HasSubstr("recover the group"));
 }
 
@@ -277,7 +277,8 @@ TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
   ReceivePong(old, 1);
   ReceivePong(Formed("c", {kOne, 5}), 1);
   EXPECT_THAT(sentinel_.status(At(1)).unavailable_reason,
-              StartsWith("waiting for b: 1 formed of 2 present of 3; needed"));
+              StartsWith("waiting for b: 2 of 3 members are present, 1 with "
+                         "complete data; needed"));
 }
 
 // Nodes without a disk that restart together lose their votes together.

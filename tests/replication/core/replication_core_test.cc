@@ -179,7 +179,7 @@ TEST(Promotion, OfAnUnformedMemberNeedsAllMembers) {
   TestMember core(lost, 10);
   ASSERT_TRUE(core.Fence(E(2)));
   PromoteRequest request = core.RequestFor(E(2));
-  EXPECT_EQ(core.Promote(request), "it is not formed");
+  EXPECT_EQ(core.Promote(request), "it has not caught up");
   request.all_members = true;
   EXPECT_EQ(core.Promote(request), "");
   EXPECT_TRUE(core.on_disk.formed) << "a promotion makes the chosen formed";
@@ -250,7 +250,7 @@ TEST(Bootstrap, TheChosenOneCreatesTheLineageAndRecordsTheMembers) {
   EXPECT_FALSE(core.view().formed);
   ASSERT_TRUE(core.Fence(E(1)));
   PromoteRequest request = core.RequestFor(E(1));
-  EXPECT_EQ(core.Promote(request), "it is not formed");
+  EXPECT_EQ(core.Promote(request), "it has not caught up");
   request.all_members = true;
   EXPECT_EQ(core.Promote(request), "");
   EXPECT_TRUE(core.on_disk.lineage);

@@ -206,8 +206,9 @@ TEST_F(CandidateTest, AsksForNothingThatCannotHelp) {
   Learn(Unformed(Formed("c", {kOne, 5})));
   EXPECT_THAT(
       Lines(Advance(0)),
-      ElementsAre("-failover-abort-no-good-replica 1 formed of 2 present of 3; "
-                  "needed: 2 formed, or all members"));
+      ElementsAre("-failover-abort-no-good-replica 2 of 3 members are present, "
+                  "1 with complete data; needed: 2 with complete data, or all "
+                  "members"));
   EXPECT_THAT(Advance(1000), IsEmpty()) << "announced once, and no epoch spent";
   Learn(Formed("c", {kOne, 5}));
   EXPECT_THAT(Only<Ask>(AdvanceUntilAsked(1001)), SizeIs(2))

@@ -143,11 +143,12 @@ TEST_F(FailoverTest, TellsTheOthersAndEnds) {
               Contains("+failover-end master c 127.0.0.1 7003"));
   EXPECT_EQ(failover_.TakeOutcome(), Failover::Outcome::kDone);
   EXPECT_EQ(failover_.state(), Failover::State::kNone);
-  EXPECT_EQ(
-      failover_.explanation(),
-      "epoch 2: why; 2 formed of 2 present of 3: a fence quorum of 2; "
-      "fenced b 1/5 priority 100 formed; fenced c 1/7 priority 100 formed; "
-      "chosen c: c has the greatest position, 1/7");
+  EXPECT_EQ(failover_.explanation(),
+            "epoch 2: why; 2 of 3 members are present, 2 with complete data "
+            "(needed 2); "
+            "b accepts the new epoch at position 1/5, priority 100; "
+            "c accepts the new epoch at position 1/7, priority 100; "
+            "chosen c: c has the newest data, at position 1/7");
 }
 
 // Regression test: it obeyed, and gave up the writes of its own group.
@@ -214,7 +215,8 @@ TEST_F(FailoverTest, AbortsWhenTooFewAreFormed) {
   failover_.Begin(kTwo, kPing, "why", At(0));
   failover_.Advance(At(0));
   EXPECT_THAT(Aborted(),
-              HasSubstr("-failover-abort-no-good-replica epoch 2 1 formed"));
+              HasSubstr("-failover-abort-no-good-replica epoch 2 2 of 3 "
+                        "members are present, 1 with complete data"));
 }
 
 TEST_F(FailoverTest, AbortsOnAHigherPromise) {

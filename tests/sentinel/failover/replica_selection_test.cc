@@ -46,7 +46,7 @@ TEST(ReplicaSelection, Table) {
       {kQuorum,
        {Priority(Formed("a", {kOne, 5}), 1), Formed("b", {kOne, 7})},
        "b",
-       "b has the greatest position, 1/7"},
+       "b has the newest data, at position 1/7"},
       // Then the lower priority, then the lower id.
       {kQuorum,
        {Formed("a", {kOne, 7}), Priority(Formed("b", {kOne, 7}), 50)},
@@ -109,7 +109,7 @@ TEST(ReplicaSelection, Table) {
       {kAll,
        {Formed("a", {kOne, 5}), Unformed(Formed("b", {kOne, 7})), Empty("c")},
        "b",
-       "b has the greatest position, 1/7"},
+       "b has the newest data, at position 1/7"},
   };
   for (size_t i = 0; i < rows.size(); ++i) {
     const Row& row = rows[i];

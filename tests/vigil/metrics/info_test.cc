@@ -414,8 +414,8 @@ TEST(FailoverReport, ReadsAsText) {
             R"(epoch 2: b became master in place of a
   when:  1970-01-01 00:00:01.500 UTC, led by c, in 4.3ms
   cause: master a down
-  node:  a at 1/9, priority 100: is down
-  node:  b at 1/8, priority 50: can be promoted
+  node:  a at position 1/9, priority 100: is down
+  node:  b at position 1/8, priority 50: can be promoted
   step:  chosen b
 )");
 }

@@ -8,7 +8,7 @@
 namespace vigil {
 
 std::string ToString(const Candidate& candidate) {
-  return absl::StrCat(candidate.name, " at ", candidate.epoch, "/",
+  return absl::StrCat(candidate.name, " at position ", candidate.epoch, "/",
                       candidate.index, ", priority ", candidate.priority, ": ",
                       candidate.ineligible_reason.empty()
                           ? "can be promoted"
