@@ -106,6 +106,19 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"get", "--stale", "cart:3"}), Ends(0, "bread"));
 }
 
+TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
+  LiveGroup group(3);
+  const size_t alone = group.master_index();
+  Node& master = group.master();
+  Use(group.options(0).members[alone].address);
+  group.Close((alone + 1) % 3);
+  group.Close((alone + 2) % 3);
+  ASSERT_TRUE(
+      Eventually([&] { return !master.status().unavailable_reason.empty(); }));
+  EXPECT_TRUE(master.Set("k", "v").ok());
+  EXPECT_THAT(Run({"explain"}), Ends(0, "TAKES NO QUORUM WRITES"));
+}
+
 TEST_F(Cli, ChangesMembers) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);

@@ -103,10 +103,10 @@ std::string RemarksText(const Survey& survey) {
   return text.empty() ? text : "\n" + text + "\n";
 }
 
-std::string Headline(const Survey& survey) {
+// `trouble` is empty if the group takes all writes.
+std::string Headline(const Survey& survey, const std::string& trouble) {
   const Topology& group = survey.topology;
-  const std::string advice = survey.Advice();
-  if (advice.empty()) {
+  if (trouble.empty()) {
     return absl::StrCat("group ", group.group, ": master ", group.master,
                         ", epoch ", group.epoch, "\n\n");
   }
@@ -115,11 +115,11 @@ std::string Headline(const Survey& survey) {
       survey.conclusive()
           ? ": TAKES NO " + absl::AsciiStrToUpper(survey.Refused())
           : ": STATE UNKNOWN",
-      ": ", absl::StrReplaceAll(advice, {{". ", ".\n"}}), "\n\n");
+      ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
 }
 
 std::string StatusText(const Survey& survey) {
-  return Headline(survey) + Table(NodeRows(survey, nullptr)) +
+  return Headline(survey, survey.Advice()) + Table(NodeRows(survey, nullptr)) +
          LabelsTable(survey.topology) + RemarksText(survey);
 }
 
@@ -128,8 +128,9 @@ std::string TopText(const Survey& now, const Survey& before,
                     const std::deque<std::string>& events, Screen::Size size) {
   std::string text = absl::StrCat(
       absl::FormatTime("%H:%M:%S  ", now.time, absl::LocalTimeZone()),
-      Headline(now), NarrowTable(NodeRows(now, &before), size.columns),
-      RemarksText(now), "\n");
+      Headline(now, now.Advice()),
+      NarrowTable(NodeRows(now, &before), size.columns), RemarksText(now),
+      "\n");
   const size_t used = std::ranges::count(text, '\n');
   const size_t shown =
       std::min(events.size(), size.rows - std::min(used, size.rows));
@@ -176,11 +177,6 @@ struct EventLines {
   std::vector<std::string> lines ABSL_GUARDED_BY(mu);
 } collected;
 
-std::vector<std::string> TakeCollected() {
-  const MutexLock lock(collected.mu);
-  return std::exchange(collected.lines, {});
-}
-
 // Of all nodes in reach, by their clocks.
 std::vector<std::string> RecentLines(const Client& client,
                                      const Arguments& arguments) {
@@ -204,11 +200,11 @@ std::vector<std::string> RecentLines(const Client& client,
 
 // Those that were collected since, and are not among the `recent` ones.
 std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
-  std::vector<std::string> lines = TakeCollected();
-  std::erase_if(lines, [&](const std::string& line) {
+  const MutexLock lock(collected.mu);
+  std::erase_if(collected.lines, [&](const std::string& line) {
     return std::ranges::count(recent, line) != 0;
   });
-  return lines;
+  return std::exchange(collected.lines, {});
 }
 
 Answer ShowRecipes(const std::vector<Row>& rows) {
@@ -292,9 +288,7 @@ Answer Explain(Client& client, const Arguments&) {
   }
   if (judge == nullptr)
     return absl::UnavailableError(survey.unavailable_reason());
-  if (!survey.unavailable_reason().empty())
-    std::cout << "The group takes no writes: " << survey.unavailable_reason()
-              << "\n\n";
+  std::cout << Headline(survey, survey.unavailable_reason());
   const Topology& group = survey.topology;
   if (newest == nullptr) {
     std::cout << "No reachable node has a record of a failover.\n";
