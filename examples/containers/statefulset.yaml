@@ -62,6 +62,9 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
+          # For the memory, see docs/operations.md. Set no limit for the processor: throttling
+          # delays the pings, which can cause a failover.
+          resources: {requests: {cpu: 500m, memory: 1Gi}}
           workingDir: /data
           volumeMounts: [{name: data, mountPath: /data}]
           ports: [{name: vigil, containerPort: 7001}]
