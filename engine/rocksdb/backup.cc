@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
 #include "engine/rocksdb/blobs.h"
@@ -93,7 +92,7 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
 // generation of its state.
 absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
                                       BackupManifest& manifest) {
-  const auto db = OpenRocksDbReadOnly(dir, RocksDbOptions());
+  const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
   const auto generation = ReadNumber(**db, schema::kGeneration);
   if (!generation.ok()) return generation.status();
@@ -111,7 +110,7 @@ absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
 
 // A checksum of ours would only confirm damage that a table has already.
 absl::Status CheckIfTable(const std::string& path) {
-  if (!absl::EndsWith(path, ".sst")) return absl::OkStatus();
+  if (!path.ends_with(".sst")) return absl::OkStatus();
   return schema::ToStatus(rocksdb::VerifySstFileChecksum(
       rocksdb::Options(), rocksdb::EnvOptions(), path));
 }

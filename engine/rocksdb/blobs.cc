@@ -14,12 +14,6 @@ using rocksdb::Slice;
 using schema::EncodeU64;
 using schema::LogKey;
 
-rocksdb::ReadOptions ReadOnce() {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  return options;
-}
-
 absl::Status TableWasSkipped(uint64_t near) {
   return absl::DataLossError(
       absl::StrCat("a table of the log cannot be read, near record ", near));
@@ -31,8 +25,7 @@ void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch) {
   const std::string key = LogKey(blob.generation, blob.first);
   const std::string head = EncodeBlobHead(blob);
   const Slice key_part(key);
-  const Slice value_parts[] = {head,
-                               Slice(blob.records.data(), blob.records.size())};
+  const Slice value_parts[] = {head, blob.records};
   batch.Put(db.log(), rocksdb::SliceParts(&key_part, 1),
             rocksdb::SliceParts(value_parts, 2));
 }
@@ -41,7 +34,7 @@ BlobCursor::BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest)
     : newest_(newest),
       begin_(EncodeU64(oldest)),
       end_(EncodeU64(newest + 1)),
-      it_(db->NewIterator(ReadOnce(), db.log())) {
+      it_(db.Iterate(db.log())) {
   // After the iterator is made: the tables before this key are deleted in any
   // order, and it must not see the gaps between them.
   std::string trimmed;

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/rocksdb/files/ballast.h"
@@ -64,116 +63,98 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   return options;
 }
 
-// The same memory in more and smaller memtables. With two, appending to the log
-// stops when one flush is late, and with it a replica's stream. A short flush
-// also takes the core from other threads for less time.
-rocksdb::ColumnFamilyOptions InPieces(rocksdb::ColumnFamilyOptions options) {
+rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log,
+                                       int pieces_max) {
+  // The same memory in more and smaller memtables. With two, appending to the log
+  // stops when one flush is late, and with it a replica's stream. A short flush
+  // also takes the core from other threads for less time.
   constexpr int kPieces = 4;
-  options.write_buffer_size /= kPieces;
-  options.level0_slowdown_writes_trigger *= kPieces;
-  options.level0_stop_writes_trigger *= kPieces;
-  return options;
+  log.write_buffer_size /= kPieces;
+  log.max_write_buffer_number = pieces_max;
+  log.level0_slowdown_writes_trigger *= kPieces;
+  log.level0_stop_writes_trigger *= kPieces;
+  // Its tables do not overlap. They move to level 1 at once, where they can
+  // be deleted, and stay there.
+  log.level0_file_num_compaction_trigger = 1;
+  log.max_bytes_for_level_base = uint64_t{1} << 44;
+  return log;
 }
 
-std::vector<rocksdb::ColumnFamilyDescriptor> Families(size_t write_buffer) {
-  rocksdb::ColumnFamilyOptions options;
-  options.compression = rocksdb::kNoCompression;
-  options.write_buffer_size = write_buffer;
-  // The default changed in RocksDB 8.4. The same tables with every version.
-  options.level_compaction_dynamic_level_bytes = false;
-  rocksdb::ColumnFamilyOptions state = options;
+rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state,
+                                         uint64_t unit) {
   // Rows come in the order of their sort keys, so each is inserted near the one
   // before, which has the same first byte of the sort key. Deleted ranges must
   // begin with keys shorter than this prefix: before 9.2, RocksDB mixes up
   // their hints.
   state.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
-  return {{rocksdb::kDefaultColumnFamilyName, options},
-          {schema::kLogFamily, InPieces(options)},
-          {schema::kStateFamily, state}};
+  // Nine tenths are in the last level, whatever the size.
+  state.level_compaction_dynamic_level_bytes = true;
+  state.max_bytes_for_level_base = 4 * unit;
+  // These would also stall the log. Checkpoints wait for compactions sooner.
+  state.level0_slowdown_writes_trigger *= 4;
+  state.level0_stop_writes_trigger *= 4;
+  return state;
 }
 
-// Bounds what the database has on disk beside its live rows, in units of the
-// volume. TableCompactor and DiskBudget do the rest.
-void BoundSpace(uint64_t unit, rocksdb::DBOptions& options,
-                std::vector<rocksdb::ColumnFamilyDescriptor>& families) {
-  // Also bounds the time of opening, which reads it again.
-  options.max_total_wal_size = unit + unit / 2;
-  options.max_manifest_file_size = unit / 4;
-  options.allow_fallocate = false;  // a whole write buffer for each log
-  for (rocksdb::ColumnFamilyDescriptor& family : families) {
-    rocksdb::ColumnFamilyOptions& of = family.options;
-    // A compaction has its input and its output on disk at once.
-    of.target_file_size_base = unit;
-    of.max_compaction_bytes = 4 * unit;
-    if (family.name == schema::kLogFamily) {
-      // Its tables do not overlap. They move to level 1 at once, where they can
-      // be deleted, and stay there.
-      of.level0_file_num_compaction_trigger = 1;
-      of.level_compaction_dynamic_level_bytes = false;
-      of.max_bytes_for_level_base = uint64_t{1} << 44;
-    } else if (family.name == schema::kStateFamily) {
-      // Nine tenths are in the last level, whatever the size.
-      of.level_compaction_dynamic_level_bytes = true;
-      of.max_bytes_for_level_base = 4 * unit;
-      // These would also stall the log. Checkpoints wait for compactions sooner.
-      of.level0_slowdown_writes_trigger *= 4;
-      of.level0_stop_writes_trigger *= 4;
-    }
-  }
+std::vector<rocksdb::ColumnFamilyDescriptor> Families(
+    const RocksDbOptions& options, uint64_t unit) {
+  rocksdb::ColumnFamilyOptions all;
+  all.compression = rocksdb::kNoCompression;
+  all.write_buffer_size = std::min<uint64_t>(options.write_buffer_bytes, unit);
+  // The default changed in RocksDB 8.4. The same tables with every version.
+  all.level_compaction_dynamic_level_bytes = false;
+  // A compaction has its input and its output on disk at once.
+  all.target_file_size_base = unit;
+  all.max_compaction_bytes = 4 * unit;
+  return {{rocksdb::kDefaultColumnFamilyName, all},
+          {schema::kLogFamily, LogFamily(all, options.log_pieces_max)},
+          {schema::kStateFamily, StateFamily(all, unit)}};
 }
 
-// A directory, and the options to open it with.
-struct Target {
-  const std::string& dir;
-  const RocksDbOptions& options;
-
-  std::shared_ptr<rocksdb::FileSystem> file_system() const {
-    return options.file_system != nullptr ? options.file_system
-                                          : rocksdb::FileSystem::Default();
-  }
-};
+std::shared_ptr<rocksdb::FileSystem> FileSystemOf(
+    const RocksDbOptions& options) {
+  return options.file_system != nullptr ? options.file_system
+                                        : rocksdb::FileSystem::Default();
+}
 
 struct Opened {
   rocksdb::Status status;
-  std::unique_ptr<RocksDb> db;
+  std::unique_ptr<RocksDb> db = {};
 };
 
-Opened OpenWith(const Target& target, WALRecoveryMode mode, bool read_only) {
+Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
+                WALRecoveryMode mode, bool read_only) {
   std::shared_ptr<rocksdb::FileSystem> below =
-      std::make_shared<PrivateFiles>(target.file_system());
-  if (const auto& shortage = target.options.shortage)
-    below = NewRetryingFiles(below, target.dir, shortage);
+      std::make_shared<PrivateFiles>(FileSystemOf(options));
+  if (options.shortage) below = NewRetryingFiles(below, dir, options.shortage);
   const auto tables = std::make_shared<DirectTables>(below);
-  auto files = std::make_shared<WalFiles>(tables, target.dir);
+  auto files = std::make_shared<WalFiles>(tables, dir);
   auto env = std::make_unique<RocksDbJobs>(files);
+  rocksdb::DBOptions how = DatabaseOptions(mode, env.get());
+  how.listeners.push_back(tables->listener());
+  // What the database has on disk beside its live rows is bounded in units of the
+  // volume, here and in Families(). TableCompactor and DiskBudget do the rest.
+  const uint64_t unit = VolumeUnitBytes(dir);
+  // Also bounds the time of opening, which reads it again.
+  how.max_total_wal_size = unit + unit / 2;
+  how.max_manifest_file_size = unit / 4;
+  how.allow_fallocate = false;  // a whole write buffer for each log
+  const auto families = Families(options, unit);
+
   DbPointer db = nullptr;
-  std::vector<rocksdb::ColumnFamilyHandle*> families;
-  rocksdb::DBOptions options = DatabaseOptions(mode, env.get());
-  options.listeners.push_back(tables->listener());
-  const uint64_t unit = VolumeUnitBytes(target.dir);
-  auto descriptors =
-      Families(std::min<uint64_t>(target.options.write_buffer_bytes, unit));
-  BoundSpace(unit, options, descriptors);
-  Opened opened;
-  descriptors[1].options.max_write_buffer_number =
-      target.options.log_pieces_max;
-  opened.status =
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  const rocksdb::Status status =
       read_only
-          ? rocksdb::DB::OpenForReadOnly(options, target.dir, descriptors,
-                                         &families, &db)
-          : rocksdb::DB::Open(options, target.dir, descriptors, &families, &db);
-  if (opened.status.ok()) {
-    opened.db = std::make_unique<RocksDb>(std::move(files), std::move(env),
-                                          std::move(db), std::move(families));
-    // WalFiles hides a failed write of the log from RocksDB.
-    const absl::Status failure = opened.db->wal_files().failure();
-    if (!failure.ok()) {
-      opened.status = rocksdb::Status::IOError(std::string(failure.message()));
-    }
-  }
-  if (!opened.status.ok()) opened.db.reset();
-  return opened;
+          ? rocksdb::DB::OpenForReadOnly(how, dir, families, &handles, &db)
+          : rocksdb::DB::Open(how, dir, families, &handles, &db);
+  if (!status.ok()) return {status};
+  auto opened = std::make_unique<RocksDb>(std::move(files), std::move(env),
+                                          std::move(db), std::move(handles));
+  // WalFiles hides a failed write of the log from RocksDB.
+  if (const absl::Status failure = opened->wal_files().failure(); !failure.ok())
+    return {rocksdb::Status::IOError(std::string(failure.message()))};
+  return {status, std::move(opened)};
 }
 
 absl::Status Damaged(const std::string& dir, const rocksdb::Status& s) {
@@ -207,10 +188,10 @@ bool IsInUse(const std::string& dir) {
 // before CURRENT is.
 bool IsOurFile(const std::string& name) {
   return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
-         name == SyncedMark::kFileName || absl::StartsWith(name, "LOG") ||
-         absl::StartsWith(name, "MANIFEST-") ||
-         absl::StartsWith(name, "OPTIONS-") || absl::EndsWith(name, ".log") ||
-         absl::EndsWith(name, ".sst") || absl::EndsWith(name, ".dbtmp");
+         name == SyncedMark::kFileName || name.starts_with("LOG") ||
+         name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
+         name.ends_with(".log") || name.ends_with(".sst") ||
+         name.ends_with(".dbtmp");
 }
 
 // Whether a file system has that name in its root by itself: ext4, and those with
@@ -240,8 +221,7 @@ bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
 // Refuses a directory that belongs to something else, before anything in it is
 // changed. An empty database is accepted: a node that died while it made its
 // database leaves one.
-absl::Status CheckOwner(const Target& target) {
-  const std::string& dir = target.dir;
+absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   if (std::binary_search(names->begin(), names->end(), schema::kBackupFile)) {
@@ -254,8 +234,8 @@ absl::Status CheckOwner(const Target& target) {
       if (IsOfVolume(name)) continue;
       if (!IsOurFile(name)) return Foreign(dir, "there is a file " + name);
       // These exist only after CURRENT does.
-      has_data = has_data || absl::EndsWith(name, ".log") ||
-                 absl::EndsWith(name, ".sst") || name == SyncedMark::kFileName;
+      has_data = has_data || name.ends_with(".log") || name.ends_with(".sst") ||
+                 name == SyncedMark::kFileName;
     }
     // RocksDB would begin a new database and delete the old one's files.
     return has_data ? DirectoryDamaged(dir, "the file CURRENT is missing")
@@ -263,7 +243,7 @@ absl::Status CheckOwner(const Target& target) {
   }
   std::vector<std::string> families;
   const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(target.file_system());
+      rocksdb::NewCompositeEnv(FileSystemOf(given));
   const rocksdb::DBOptions options =
       DatabaseOptions(WALRecoveryMode::kPointInTimeRecovery, env.get());
   if (!rocksdb::DB::ListColumnFamilies(options, dir, &families).ok()) {
@@ -292,27 +272,27 @@ absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
   const uint64_t there = db->GetLatestSequenceNumber();
   const uint64_t synced = std::max(SyncedMark::Read(dir).value_or(0), stamped);
   if (there >= synced) return absl::OkStatus();
-  return DirectoryDamaged(
-      dir, std::string(absl::StrCat("only ", there, " of ", synced,
-                                    " synced changes are readable")));
+  return DirectoryDamaged(dir, absl::StrCat("only ", there, " of ", synced,
+                                            " synced changes are readable"));
 }
 
 // Checks that a cut of the write-ahead log at its break loses only what
 // was never synced.
-absl::Status CheckBreak(const Target& target) {
-  const Opened cut = OpenWith(target, WALRecoveryMode::kPointInTimeRecovery,
-                              /*read_only=*/true);
-  if (IsShortage(cut.status)) return Lacking(target.dir, cut.status);
-  if (!cut.status.ok()) return Damaged(target.dir, cut.status);
-  if (!SyncedMark::Read(target.dir).has_value()) {
+absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
+  const Opened cut =
+      OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
+               /*read_only=*/true);
+  if (IsShortage(cut.status)) return Lacking(dir, cut.status);
+  if (!cut.status.ok()) return Damaged(dir, cut.status);
+  if (!SyncedMark::Read(dir).has_value()) {
     return DirectoryDamaged(
-        target.dir,
+        dir,
         "the log is broken, and the file SYNCED, which says how much of it was "
         "synced, is missing or damaged");
   }
-  const auto stamped = WalStamps(*cut.db->get()).HighestIn(target.dir);
+  const auto stamped = WalStamps(*cut.db->get()).HighestIn(dir);
   if (!stamped.ok()) return stamped.status();
-  return CheckSynced(target.dir, *cut.db, *stamped);
+  return CheckSynced(dir, *cut.db, *stamped);
 }
 
 // Writes the format into a new database, or checks that of an old one.
@@ -348,16 +328,15 @@ absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
-  const Target target{dir, options};
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
-  if (absl::Status s = CheckOwner(target); !s.ok()) return s;
+  if (absl::Status s = CheckOwner(dir, options); !s.ok()) return s;
   Ballast::Drop(dir);
-  Opened opened = OpenWith(target, WALRecoveryMode::kAbsoluteConsistency,
+  Opened opened = OpenWith(dir, options, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);
   if (opened.status.IsCorruption()) {
-    if (absl::Status s = CheckBreak(target); !s.ok()) return s;
+    if (absl::Status s = CheckBreak(dir, options); !s.ok()) return s;
     const std::string torn = opened.status.ToString();
-    opened = OpenWith(target, WALRecoveryMode::kPointInTimeRecovery,
+    opened = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
                       /*read_only=*/false);
     if (opened.status.ok()) {
       vigil::LogMessage(
@@ -388,11 +367,10 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
 }
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
-    const std::string& dir, const RocksDbOptions& options) {
+    const std::string& dir) {
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
-  Opened opened =
-      OpenWith({dir, options}, WALRecoveryMode::kPointInTimeRecovery,
-               /*read_only=*/true);
+  Opened opened = OpenWith(dir, {}, WALRecoveryMode::kPointInTimeRecovery,
+                           /*read_only=*/true);
   if (!opened.status.ok()) return schema::ToStatus(opened.status);
   return std::move(opened.db);
 }

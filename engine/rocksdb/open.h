@@ -63,6 +63,14 @@ class RocksDb {
   rocksdb::ColumnFamilyHandle* log() const { return families_[1]; }
   rocksdb::ColumnFamilyHandle* state() const { return families_[2]; }
 
+  std::unique_ptr<rocksdb::Iterator> Iterate(
+      rocksdb::ColumnFamilyHandle* family,
+      rocksdb::ReadOptions options = rocksdb::ReadOptions()) const {
+    options.fill_cache = false;  // everything is read once
+    return std::unique_ptr<rocksdb::Iterator>(
+        db_->NewIterator(options, family));
+  }
+
  private:
   const std::shared_ptr<WalFiles> wal_files_;
   const std::unique_ptr<RocksDbJobs> env_;  // outlives db_
@@ -78,7 +86,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
 // Opens a database without changing anything; a torn end of the log is ignored.
 // For a directory that no node has open.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
-    const std::string& dir, const RocksDbOptions& options);
+    const std::string& dir);
 
 // Reads a number of the default column family. kDataLoss: it is not there.
 absl::StatusOr<uint64_t> ReadNumber(const RocksDb& db, const char* name);

@@ -42,20 +42,20 @@ inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key,
       *last < *first) {
     return absl::DataLossError("the log holds a row that is not a blob");
   }
-  return Blob{*generation, *first, *last, *offset, schema::View(value)};
+  return Blob{*generation, *first, *last, *offset, value.ToStringView()};
 }
 
 // Returns the entry in a row of the state. kDataLoss: it is damaged, or
 // another key's.
 inline absl::StatusOr<RecordView> DecodeStateRow(const rocksdb::Slice& key,
                                                  const rocksdb::Slice& value) {
-  std::string_view bytes = schema::View(value);
+  std::string_view bytes = value.ToStringView();
   const auto record = DecodeRecord(bytes);
   if (!record.ok() || !bytes.empty() || record->type != RecordType::kSet ||
       key.size() != schema::kStateKeyHeadBytes + record->key.size() ||
       static_cast<uint8_t>(key[schema::kStateKeyHeadBytes - 1]) !=
           record->database ||
-      schema::View(key).substr(schema::kStateKeyHeadBytes) != record->key) {
+      key.ToStringView().substr(schema::kStateKeyHeadBytes) != record->key) {
     return absl::DataLossError(absl::StrCat("the state's row ",
                                             key.ToString(/*hex=*/true),
                                             " is not what was written"));

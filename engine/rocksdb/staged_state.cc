@@ -5,7 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/record/hash.h"
 #include "engine/record/record.h"
@@ -118,8 +117,7 @@ absl::Status StagedState::WriteTable(absl::Span<const StateRow> rows) {
   rocksdb::Status s = table.Open(path);
   for (const StateRow& row : rows) {
     if (!s.ok()) break;
-    s = table.Put(row.key,
-                  rocksdb::Slice(row.record.data(), row.record.size()));
+    s = table.Put(row.key, row.record);
   }
   if (s.ok()) s = table.Finish();
   if (s.ok()) {
@@ -141,7 +139,7 @@ absl::Status StagedState::RemoveLeftovers(const std::string& dir) {
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
     std::error_code error;
-    if (absl::StartsWith(name, kPrefix))
+    if (name.starts_with(kPrefix))
       std::filesystem::remove(std::filesystem::path(dir) / name, error);
     if (error) return absl::InternalError(error.message());
   }

@@ -113,9 +113,6 @@ class RocksDbStorage final : public Storage {
                            const MetaMap& meta) override;
 
  private:
-  using Iterator = std::unique_ptr<rocksdb::Iterator>;
-
-  Iterator Iterate(rocksdb::ColumnFamilyHandle* family) const;
   BlobCursor Blobs() const {
     return BlobCursor(*db_, generation_, log_generation_);
   }
@@ -189,7 +186,7 @@ absl::Status RocksDbStorage::Init() {
   for (const auto& [family, newest] :
        {std::pair(db_->log(), log_generation_.load()),
         std::pair(db_->state(), generation_.load())}) {
-    const Iterator it = Iterate(family);
+    const auto it = db_->Iterate(family);
     it->SeekToFirst();
     if (it->Valid() && it->key().compare(EncodeU64(generation_)) < 0) {
       batch.DeleteRange(family, Slice(), EncodeU64(generation_));
@@ -229,13 +226,6 @@ absl::Status RocksDbStorage::MeasureLog() {
   if (cursor.Valid())
     log_bytes_ = cursor.blob().offset + cursor.blob().records.size();
   return cursor.status();
-}
-
-RocksDbStorage::Iterator RocksDbStorage::Iterate(
-    rocksdb::ColumnFamilyHandle* family) const {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;  // everything is read once
-  return Iterator((*db_)->NewIterator(options, family));
 }
 
 // --- Writing
@@ -349,7 +339,7 @@ absl::StatusOr<LogSlice> RocksDbStorage::ReadLog(uint64_t from,
 
 absl::StatusOr<MetaMap> RocksDbStorage::ReadMeta() {
   MetaMap values;
-  const Iterator it = Iterate(db_->main());
+  const auto it = db_->Iterate(db_->main());
   const Slice prefix(schema::kMetaPrefix);
   for (it->Seek(prefix); it->Valid() && it->key().starts_with(prefix);
        it->Next()) {
@@ -364,8 +354,7 @@ absl::StatusOr<MetaMap> RocksDbStorage::ReadMeta() {
 absl::Status RocksDbStorage::WriteMeta(std::string_view name,
                                        std::string_view value) {
   WriteBatch batch;
-  batch.Put(db_->main(), std::string(schema::kMetaPrefix).append(name),
-            Slice(value.data(), value.size()));
+  batch.Put(db_->main(), std::string(schema::kMetaPrefix).append(name), value);
   return Write(batch, /*sync=*/true);
 }
 
@@ -398,14 +387,13 @@ absl::Status RocksDbStorage::LoadState(
   const std::string end = StateBegin(generation_, slice_end);
   const Slice end_slice(end);
   rocksdb::ReadOptions options;
-  options.fill_cache = false;  // everything is read once
   options.readahead_size = kLoadReadahead;
   options.iterate_upper_bound = &end_slice;
   // An iterator of RocksDB 7.8 that heeds them forgets the error if it cannot
   // enter the next table, and goes on without the rest of that level
   // (facebook/rocksdb#11782). Only other generations have deleted ranges.
   options.ignore_range_deletions = true;
-  const Iterator it((*db_)->NewIterator(options, db_->state()));
+  const auto it = db_->Iterate(db_->state(), options);
   for (it->Seek(begin); it->Valid(); it->Next()) {
     const auto record = DecodeStateRow(it->key(), it->value());
     if (!record.ok()) return Explain(record.status());

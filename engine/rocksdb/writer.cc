@@ -60,8 +60,7 @@ void PutRow(const RocksDb& db, const StateRow& row,
   if (row.record.empty()) {
     batch.Delete(db.state(), row.key);
   } else {
-    batch.Put(db.state(), row.key,
-              rocksdb::Slice(row.record.data(), row.record.size()));
+    batch.Put(db.state(), row.key, row.record);
   }
 }
 

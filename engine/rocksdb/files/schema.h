@@ -27,7 +27,6 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
 #include "engine/record/hash.h"
 #include "engine/storage/storage.h"
@@ -86,10 +85,6 @@ inline std::string StateKey(uint64_t generation, uint64_t order,
   row.append(EncodeU64(generation)).append(EncodeU64(order));
   row.append(1, static_cast<char>(database));
   return row.append(key);
-}
-
-inline std::string_view View(const rocksdb::Slice& slice) {
-  return {slice.data(), slice.size()};
 }
 
 // Converts a RocksDB status: kDataLoss for damage, kInternal for other errors.

@@ -32,7 +32,7 @@
 
 namespace vigil::engine {
 
-class WalWriter final : public rocksdb::FSWritableFileWrapper {
+class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   // After a sync of no more than this, zeros are written ahead for those that
   // follow. That costs at most 2 % of what a hundred such syncs save.
@@ -42,50 +42,47 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
   // `file` is new and empty.
   WalWriter(std::unique_ptr<rocksdb::FSWritableFile> file,
             std::shared_ptr<WalFailure> failure)
-      : rocksdb::FSWritableFileWrapper(file.get()),
-        file_(std::move(file)),
+      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
         failure_(std::move(failure)) {}
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* debug) override {
     rocksdb::IOStatus s =
-        Do([&] { return file_->Append(data, options, debug); });
+        Do([&] { return target()->Append(data, options, debug); });
     Grow(data.size(), options, debug);
     return s;
   }
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
-                           const rocksdb::DataVerificationInfo& verification,
+                           const rocksdb::DataVerificationInfo&,
                            rocksdb::IODebugContext* debug) override {
-    rocksdb::IOStatus s =
-        Do([&] { return file_->Append(data, options, verification, debug); });
-    Grow(data.size(), options, debug);
-    return s;
+    return Append(data, options, debug);
   }
 
   rocksdb::IOStatus Flush(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override {
-    return Do([&] { return file_->Flush(options, debug); });
+    return Do([&] { return target()->Flush(options, debug); });
   }
 
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
                          rocksdb::IODebugContext* debug) override {
     BeginSync();
-    return Do([&] { return file_->Sync(options, debug); });
+    return Do([&] { return target()->Sync(options, debug); });
   }
 
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override {
     BeginSync();
-    return Do([&] { return file_->Fsync(options, debug); });
+    return Do([&] { return target()->Fsync(options, debug); });
   }
 
   rocksdb::IOStatus RangeSync(uint64_t offset, uint64_t bytes,
                               const rocksdb::IOOptions& options,
                               rocksdb::IODebugContext* debug) override {
-    return Do([&] { return file_->RangeSync(offset, bytes, options, debug); });
+    return Do(
+        [&] { return target()->RangeSync(offset, bytes, options, debug); });
   }
 
   rocksdb::IOStatus Close(const rocksdb::IOOptions& options,
@@ -97,10 +94,10 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
     if (ahead_ > 0) {
       const uint64_t length = std::max<uint64_t>(size_, ahead_);
       Do([&] {
-        return file_->Truncate(length, options, debug);
+        return target()->Truncate(length, options, debug);
       }).PermitUncheckedError();
     }
-    return file_->Close(options, debug);
+    return target()->Close(options, debug);
   }
 
   uint64_t GetFileSize(const rocksdb::IOOptions&,
@@ -132,10 +129,9 @@ class WalWriter final : public rocksdb::FSWritableFileWrapper {
     // An error here is not a failure of the log: whatever reached the file is
     // zeros. If the disk is full, the records may still find room in the blocks
     // that are allocated.
-    disk_full_ = !file_->PositionedAppend(zeros, size, options, debug).ok();
+    disk_full_ = !target()->PositionedAppend(zeros, size, options, debug).ok();
   }
 
-  const std::unique_ptr<rocksdb::FSWritableFile> file_;
   const std::shared_ptr<WalFailure> failure_;
   std::atomic<uint64_t> size_{0};    // of the records
   std::atomic<uint64_t> synced_{0};  // size_ when the last sync began
