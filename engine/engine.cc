@@ -71,7 +71,6 @@ void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes,
 struct Engine::Parts {
   const EngineOptions options;
   const Clock& clock;
-  const Logger logger;
   const std::unique_ptr<Storage> storage;  // null: memory only
   const std::unique_ptr<TaskRegistry> tasks;
   const std::unique_ptr<PagePool> pool;
@@ -112,8 +111,8 @@ struct Engine::Parts {
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const EngineOptions& options, std::unique_ptr<Storage> storage,
-    const Clock& clock, Logger logger, TaskRegistry::Listener on_progress,
-    const Limit& limit) {
+    const Clock& clock, const Logger& logger,
+    TaskRegistry::Listener on_progress, const Limit& limit) {
   auto tasks = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>(options.max_memory);
@@ -150,7 +149,6 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   return std::unique_ptr<Engine>(new Engine(std::unique_ptr<Parts>(new Parts{
       .options = options,
       .clock = clock,
-      .logger = std::move(logger),
       .storage = std::move(storage),
       .tasks = std::move(tasks),
       .pool = std::move(pool),
@@ -204,7 +202,7 @@ void Engine::StopThreads() {
   if (parts_->storage != nullptr && parts_->storage->shortage() != nullptr)
     parts_->storage->shortage()->EndWaits();
   parts_->housekeeper.Stop();
-  parts_->resyncer.Stop();
+  parts_->resyncer.CancelLoad();
   // 2. From now on whoever releases a large value last also frees it: readers
   // may keep their pins longer than the engine lives.
   parts_->reclaimer->Close();

@@ -73,7 +73,7 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   // kDataLoss: the storage is damaged; nothing was changed on disk.
   static absl::StatusOr<std::unique_ptr<Engine>> Open(
       const EngineOptions& options, std::unique_ptr<Storage> storage,
-      const Clock& clock, Logger logger,
+      const Clock& clock, const Logger& logger,
       TaskRegistry::Listener on_progress = nullptr, const Limit& limit = {});
   ~Engine();
   // Syncs the log and ends all threads, the storage's too, but frees nothing:

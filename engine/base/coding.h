@@ -29,8 +29,6 @@ using internal::StoreVarint;
 using internal::TakeVarint;
 using internal::TupleReader;
 using internal::TupleWriter;
-using internal::UnZigZag;
-using internal::ZigZag;
 
 // The machine is little-endian: tuple.h has made sure of it.
 template <size_t kBytes>

@@ -23,9 +23,6 @@ struct MemoryNeed {
     constexpr size_t kKeyOverhead = 64;
     return key.size() + value_bytes + kKeyOverhead;
   }
-  static size_t Of(std::string_view key, std::string_view value) {
-    return Of(key, value.size());
-  }
 };
 
 }  // namespace vigil::engine

@@ -102,8 +102,9 @@ bool LazyFree::FreeSomeIn(Shard& shard) {
   RecordView record{.type = RecordType::kBatch, .value = effects};
   record.index = log_.Append(record);
   if (record.index == 0) return false;
-  ApplyTo(record, data_.seed(), data_.shards(),
-          [&](size_t) -> Shard& { return shard; });
+  ForEachEffect(record, [&](const RecordView& effect) {
+    shard.Apply(data_.Hash(database, effect.key), effect);
+  });
   return true;
 }
 

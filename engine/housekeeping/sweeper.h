@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <numeric>
 #include <vector>
 

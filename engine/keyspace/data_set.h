@@ -116,12 +116,12 @@ class DataSet {
   // longer than locking again.)
   template <typename Use>
   auto ReadLowPriority(size_t shard_id, Use use) const {
-    const BackOff afterwards(*this, shard_id);
+    const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
     return Read(shard_id, use);
   }
   template <typename Use>
   auto WriteLowPriority(size_t shard_id, Use use) {
-    const BackOff afterwards(*this, shard_id);
+    const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
     return Write(shard_id, use);
   }
   // Finds the shard by the hash of a key. The shard is not const, because a
@@ -207,21 +207,12 @@ class DataSet {
   void BeginMetering();
 
   // Bytes in use by all shards; 0 if not metered.
-  size_t used_bytes() const {
-    return static_cast<size_t>(
-        std::max<int64_t>(0, used_.load(std::memory_order_relaxed)));
-  }
+  size_t used_bytes() const { return AtLeastZero(used_); }
   // Cells in all shards that were flushed but are not erased yet.
-  size_t flushed_cells() const {
-    return static_cast<size_t>(
-        std::max<int64_t>(0, flushed_.load(std::memory_order_relaxed)));
-  }
+  size_t flushed_cells() const { return AtLeastZero(flushed_); }
 
   // Deleted collections whose pages are not all freed yet.
-  size_t orphans() const {
-    return static_cast<size_t>(
-        std::max<int64_t>(0, orphans_.load(std::memory_order_relaxed)));
-  }
+  size_t orphans() const { return AtLeastZero(orphans_); }
 
   // Replaces the whole data set. `unloaded`: the keys of the new one are on
   // disk only. REQUIRES: the same number of shards and the same seed; one
@@ -321,25 +312,19 @@ class DataSet {
     size_t bytes_ = 0;  // modulo 2^64, as are the other differences
   };
 
-  class BackOff {
-   public:
-    BackOff(const DataSet& data, size_t shard_id)
-        : data_(data), shard_id_(shard_id) {}
-    ~BackOff() {
-      const GuardedShard& guarded = data_.present_.load()->shards[shard_id_];
-      // Sleep, do not yield: the woken thread may be waiting for this core.
-      for (int i = 0; i < kPollsMax && guarded.mu.Contended(); ++i)
-        std::this_thread::sleep_for(kPollInterval);
-    }
-    BackOff(const BackOff&) = delete;
-    BackOff& operator=(const BackOff&) = delete;
+  static size_t AtLeastZero(const std::atomic<int64_t>& sum) {
+    return static_cast<size_t>(
+        std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
+  }
 
-   private:
-    static constexpr std::chrono::microseconds kPollInterval{20};
-    static constexpr int kPollsMax = 20;
-    const DataSet& data_;
-    const size_t shard_id_;
-  };
+  void BackOff(size_t shard_id) const {
+    constexpr std::chrono::microseconds kPollInterval{20};
+    constexpr int kPollsMax = 20;
+    const GuardedShard& guarded = present_.load()->shards[shard_id];
+    // Sleep, do not yield: the woken thread may be waiting for this core.
+    for (int i = 0; i < kPollsMax && guarded.mu.Contended(); ++i)
+      std::this_thread::sleep_for(kPollInterval);
+  }
 
   template <typename OnWait>
   void LockOne(FairMutex& mu, OnWait on_wait) const

@@ -29,10 +29,12 @@ class SamplingEvictor final : public Evictor {
  public:
   // REQUIRES: one of Redis' policies that evict.
   SamplingEvictor(Eviction policy, uint64_t seed)
-      : policy_(policy),
-        volatile_only_(IsVolatile(policy)),
+      : volatile_only_(IsVolatile(policy)),
+        lru_(policy == Eviction::kAllkeysLru ||
+             policy == Eviction::kVolatileLru),
         lfu_(policy == Eviction::kAllkeysLfu ||
              policy == Eviction::kVolatileLfu),
+        by_ttl_(policy == Eviction::kVolatileTtl),
         random_(seed) {}
 
   void Inserted(uint64_t, Cell& cell, bool, const HashTable&) override {
@@ -90,33 +92,16 @@ class SamplingEvictor final : public Evictor {
   }
 
   double Rank(const Cell& cell) const override {
-    switch (policy_) {
-      case Eviction::kAllkeysLru:
-      case Eviction::kVolatileLru:
-        return (Recency(true) - cell.access()) & kRecencyMask;
-      case Eviction::kAllkeysLfu:
-      case Eviction::kVolatileLfu:
-        return kLfuMax - DecayedCounter(cell);
-      case Eviction::kVolatileTtl:
-        return -static_cast<double>(cell.expires_at().ms);
-      case Eviction::kAllkeysRandom:
-      case Eviction::kVolatileRandom:
-      case Eviction::kNoEviction:
-      case Eviction::kS3Fifo:
-      case Eviction::kSieve:
-        return 0;
-    }
-    return 0;
+    if (lru_) return Age(cell);
+    if (lfu_) return kLfuMax - DecayedCounter(cell);
+    if (by_ttl_) return -static_cast<double>(cell.expires_at().ms);
+    return 0;  // random: all are equal
   }
 
   Usage UsageOf(const Cell& cell) const override {
+    if (lru_) return {.idle = (Age(cell) >> 1) * absl::Milliseconds(100)};
     if (lfu_) return {.frequency = static_cast<int>(DecayedCounter(cell))};
-    if (policy_ != Eviction::kAllkeysLru && policy_ != Eviction::kVolatileLru) {
-      return {};
-    }
-    const uint32_t ticks =
-        ((Recency(true) - cell.access()) & kRecencyMask) >> 1;
-    return {.idle = ticks * absl::Milliseconds(100)};
+    return {};
   }
 
   size_t bytes() const override { return 0; }
@@ -133,11 +118,15 @@ class SamplingEvictor final : public Evictor {
   uint32_t Recency(bool used_again) const {
     return (tick_ << 1 | used_again) & 0xffffff;
   }
+  uint32_t Age(const Cell& cell) const {
+    return (Recency(true) - cell.access()) & kRecencyMask;
+  }
   uint32_t Minute() const { return tick_ / 600 & 0xffff; }
 
-  const Eviction policy_;
   const bool volatile_only_;
+  const bool lru_;
   const bool lfu_;
+  const bool by_ttl_;
   Random random_;
 };
 

@@ -1,7 +1,6 @@
 #include "engine/keyspace/hash_table.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
 #include <new>
 #include <utility>
@@ -91,17 +90,6 @@ HashTable::HashTable(uint64_t seed, PageSource& pool)
   Point(0, NewSegment(kBucketsMin));
 }
 
-// The slab frees the segments with their pages.
-HashTable::~HashTable() = default;
-
-HashTable::HashTable(HashTable&& other) noexcept
-    : seed_(other.seed_),
-      heap_(std::move(other.heap_)),
-      depth_(std::exchange(other.depth_, 0)),
-      directory_(std::exchange(other.directory_, {})),
-      size_(std::exchange(other.size_, 0)),
-      expected_(other.expected_) {}
-
 size_t HashTable::SegmentSizes::ClassOf(size_t bytes) {
   size_t size_class = 0;
   while (BytesOf(size_class) < bytes) ++size_class;
@@ -117,8 +105,6 @@ HashTable::Segment* HashTable::NewSegment(size_t buckets) {
   segment->buckets = static_cast<uint16_t>(bytes / kCacheLine - 1);
   return segment;
 }
-
-void HashTable::FreeSegment(Segment* segment) { heap_.Free(segment); }
 
 uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
   return (hash & kTagMask) << kTagShift | (cell->expires() ? kExpiresBit : 0) |
@@ -140,9 +126,14 @@ uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
       hash, [&](const Cell& cell) { return IsThere(&cell, database, key); });
 }
 
-void HashTable::ForEachTagged(uint64_t hash,
-                              absl::FunctionRef<bool(Cell*)> visit) const {
-  VisitTagged(LinkAt(hash), hash, visit);
+Cell* HashTable::FindByHash(uint64_t hash,
+                            absl::FunctionRef<bool(const Cell&)> is_it) const {
+  Cell* found = nullptr;
+  VisitTagged(LinkAt(hash), hash, [&](Cell* cell) {
+    if (is_it(*cell)) found = cell;
+    return found != nullptr;
+  });
+  return found;
 }
 
 void HashTable::PrefetchBucket(uint64_t hash) const {
@@ -258,7 +249,7 @@ void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
   if (fresh == nullptr) return Split(segment, position);
   fresh->depth = segment.depth;
   Point(position, fresh);
-  FreeSegment(&segment);
+  heap_.Free(&segment);
 }
 
 // Returns a segment with these slots and the summary of `old`. It is larger
@@ -272,7 +263,7 @@ HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots,
   for (const uint64_t slot : slots) {
     if (slot == 0 || TryInsert(*fresh, slot)) continue;
     const size_t more = fresh->buckets + 1u;
-    FreeSegment(fresh);
+    heap_.Free(fresh);
     return Filled(slots, more, old);
   }
   return fresh;
@@ -316,7 +307,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     fresh->depth = static_cast<uint8_t>(depth);
     Point(upper ? middle : begin, fresh);
   }
-  FreeSegment(&segment);
+  heap_.Free(&segment);
 }
 
 // A segment as large as `old`, with each of these slots where it was in `old`.
@@ -348,12 +339,6 @@ HashTable::Group HashTable::Step(uint64_t& position) {
   const int shift = 48 - segment.depth;
   position = ((position >> shift) + 1) << shift;
   return Group(segment.slots(), segment.slot_count(), &segment.summary);
-}
-
-size_t HashTable::Group::size() const {
-  size_t count = 0;
-  for (size_t i = 0; i < slot_count_; ++i) count += slots_[i] != 0;
-  return count;
 }
 
 void HashTable::Compact(uint64_t position) {

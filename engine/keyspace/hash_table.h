@@ -47,15 +47,12 @@ class HashTable {
   // `seed` is that of HashKey(), because a split hashes keys again. `pool`
   // outlives the table.
   HashTable(uint64_t seed, PageSource& pool);
-  ~HashTable();
-  HashTable(HashTable&& other) noexcept;
-  HashTable& operator=(HashTable&&) = delete;
 
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key) const;
   // Likewise, but finds the cell of this hash for which is_it(cell) returns
   // true.
-  template <typename IsIt>
-  Cell* FindByHash(uint64_t hash, IsIt is_it) const;
+  Cell* FindByHash(uint64_t hash,
+                   absl::FunctionRef<bool(const Cell&)> is_it) const;
   // These prefetch what a later lookup needs. Call PrefetchCell() when the
   // bucket has had the time to arrive. It returns the first cell in the bucket
   // with the right tag, or nullptr. That is mostly the cell of the key: if
@@ -109,7 +106,6 @@ class HashTable {
     // Replaces each cell by the one that move(cell) returns.
     template <typename Move>
     void Update(Move move);
-    size_t size() const;
     Summary& summary() { return *summary_; }
 
    private:
@@ -171,13 +167,12 @@ class HashTable {
   };
 
   static uint64_t SlotFor(uint64_t hash, const Cell* cell);
-  template <typename Visit>
-  static void VisitTagged(Link link, uint64_t hash, Visit visit);
   // Calls visit(cell) for each cell with the tag of `hash`, until it returns
   // true.
+  template <typename Visit>
+  static void VisitTagged(Link link, uint64_t hash, Visit visit);
   Cell* FindAmongTagged(uint64_t hash, uint8_t database,
                         std::string_view key) const;
-  void ForEachTagged(uint64_t hash, absl::FunctionRef<bool(Cell*)> visit) const;
   static uint64_t* FindSlot(const Segment& segment, uint64_t hash,
                             const Cell* cell);
 
@@ -193,7 +188,6 @@ class HashTable {
   Segment* NewSegment(size_t buckets);
   Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets,
                   const Segment& old);
-  void FreeSegment(Segment* segment);
   Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
   static bool TryInsert(Segment& segment, uint64_t slot);
   void Grow(uint64_t position);
@@ -214,23 +208,12 @@ class HashTable {
   };
 
   uint64_t seed_;
-  Slab<SegmentSizes> heap_;
-  int depth_ = 0;  // the directory has 2^depth_ entries
+  Slab<SegmentSizes> heap_;  // it frees the segments with their pages
+  int depth_ = 0;            // the directory has 2^depth_ entries
   std::vector<Link> directory_;
   size_t size_ = 0;
   size_t expected_ = 0;
 };
-
-template <typename IsIt>
-Cell* HashTable::FindByHash(uint64_t hash, IsIt is_it) const {
-  Cell* found = nullptr;
-  ForEachTagged(hash, [&](Cell* cell) {
-    if (!is_it(static_cast<const Cell&>(*cell))) return false;
-    found = cell;
-    return true;
-  });
-  return found;
-}
 
 template <typename Visit>
 void HashTable::Sample(uint64_t position, uint64_t random, size_t count,

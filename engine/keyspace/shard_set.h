@@ -8,8 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "engine/keyspace/shard.h"
@@ -18,24 +16,6 @@
 #include "engine/record/record.h"
 
 namespace vigil::engine {
-
-// Applies each effect of `record` to its shard: at(n) is the n-th of `shards`
-// shards. A flush is applied to all of them. False: a patch did not find its base.
-template <typename At>
-bool ApplyTo(const RecordView& record, uint64_t seed, size_t shards, At at) {
-  bool found_bases = true;
-  ForEachEffect(record, [&](const RecordView& effect) {
-    if (!ChangesKey(effect)) return;
-    const uint64_t hash = HashKey(effect.database, effect.key, seed);
-    const bool changed = at(ShardOf(hash, shards)).Apply(hash, effect);
-    if (!changed && effect.type == RecordType::kPatch) found_bases = false;
-    if (effect.database != kOwnDatabase) return;
-    if (const auto flushed = FlushedBy(effect.key)) {
-      for (size_t i = 0; i < shards; ++i) at(i).Flush(*flushed, effect.index);
-    }
-  });
-  return found_bases;
-}
 
 class ShardSet {
  public:
@@ -54,9 +34,16 @@ class ShardSet {
     return bytes;
   }
 
+  // Applies each effect of `record` to its shard, and a flush to all of them.
   void Apply(const RecordView& record) {
-    ApplyTo(record, seed_, size(),
-            [&](size_t i) -> Shard& { return shards_[i]; });
+    ForEachEffect(record, [&](const RecordView& effect) {
+      if (!ChangesKey(effect)) return;
+      const uint64_t hash = HashKey(effect.database, effect.key, seed_);
+      shards_[ShardOf(hash, size())].Apply(hash, effect);
+      if (effect.database != kOwnDatabase) return;
+      if (const auto flushed = FlushedBy(effect.key))
+        Flush(*flushed, effect.index);
+    });
   }
   // So many keys are going to be loaded into all shards; 0: nobody knows.
   void Expect(size_t keys) {

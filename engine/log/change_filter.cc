@@ -23,7 +23,7 @@ ChangeKind KindOfDelete(Cause cause) {
 std::optional<ChangeView> FlushOf(const RecordView& effect) {
   if (effect.type != RecordType::kSet) return std::nullopt;
   const std::optional<uint8_t> database = FlushedBy(effect.key);
-  if (!database || *database == kOwnDatabase) return std::nullopt;
+  if (!database) return std::nullopt;
   return ChangeView{.index = effect.index,
                     .kind = ChangeKind::kFlushed,
                     .database = *database};
@@ -56,7 +56,6 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
       change.value = effect.value;
       return change;
     case RecordType::kBatch:  // ForEachEffect has opened it
-
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return std::nullopt;

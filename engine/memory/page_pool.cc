@@ -146,14 +146,9 @@ void* PagePool::Take() {
   {
     MutexLock lock(mu_);
     ++used_;
-    if (!idle_.empty()) {
-      page = idle_.back();
-      idle_.pop_back();
-      return page;
-    }
-    if (!cold_.empty()) {
-      page = cold_.back();
-      cold_.pop_back();
+    if (auto& given = idle_.empty() ? cold_ : idle_; !given.empty()) {
+      page = given.back();
+      given.pop_back();
       return page;
     }
     if (present_.empty()) {
@@ -223,9 +218,7 @@ size_t PagePool::idle_bytes() const {
 
 size_t PagePool::ready_bytes() const {
   MutexLock lock(mu_);
-  size_t bytes = 0;
-  for (const Chunk& chunk : ready_) bytes += chunk.bytes();
-  return bytes;
+  return ready_.size() * kHugePage;
 }
 
 }  // namespace vigil::engine

@@ -1,6 +1,7 @@
 #include "engine/memory/slab.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <utility>
 #include <vector>
@@ -33,12 +34,7 @@ SlabPages::SlabPages(SlabPages& other, Page** partial)
 
 SlabPages::~SlabPages() {
   const auto give = [this](Page* page) {
-    while (page != nullptr) {
-      Page* const next = page->next;
-      ASAN_UNPOISON_MEMORY_REGION(page, PageSource::kPageBytes);
-      pool_->Give(page);
-      page = next;
-    }
+    while (page != nullptr) GiveBack(std::exchange(page, page->next));
   };
   for (size_t i = 0; i < classes_; ++i) give(partial_[i]);
   give(full_);
@@ -49,8 +45,7 @@ SlabPages::Page* SlabPages::PageOf(const void* slot) {
   return reinterpret_cast<Page*>(address & ~(PageSource::kPageBytes - 1));
 }
 
-void SlabPages::Link(Page* page) {
-  Page*& first = partial_[page->size_class];
+void SlabPages::Link(Page* page, Page*& first) {
   page->previous = nullptr;
   page->next = first;
   if (first != nullptr) first->previous = page;
@@ -81,7 +76,7 @@ SlabPages::Page* SlabPages::NewPage(size_t size_class, size_t slot_bytes) {
   ASAN_POISON_MEMORY_REGION(page->At(kHeadBytes),
                             PageSource::kPageBytes - kHeadBytes);
   ++pages_;
-  Link(page);
+  Link(page, partial_[size_class]);
   return page;
 }
 
@@ -100,10 +95,7 @@ void* SlabPages::Allocate(size_t size_class, size_t slot_bytes) {
   used_bytes_ += slot_bytes;
   if (++page->live == page->capacity) {
     Unlink(page);
-    page->previous = nullptr;
-    page->next = full_;
-    if (full_ != nullptr) full_->previous = page;
-    full_ = page;
+    Link(page, full_);
   }
   return slot;
 }
@@ -118,7 +110,7 @@ void SlabPages::Free(void* slot) {
   used_bytes_ -= slot_bytes;
   if (page->live == page->capacity) {
     Unlink(page);
-    Link(page);
+    Link(page, partial_[page->size_class]);
   }
   std::memcpy(slot, &page->free_slot, sizeof page->free_slot);
   ASAN_POISON_MEMORY_REGION(slot, slot_bytes);
@@ -150,7 +142,7 @@ void SlabPages::OrderPages() {
     partial_[i] = nullptr;
     for (const auto& [live, page] : pages) {
       if (live > 0) {
-        Link(page);
+        Link(page, partial_[i]);
       } else {
         GiveBack(page);
       }

@@ -14,7 +14,6 @@
 
 #include <array>
 #include <cstddef>
-#include <cstdint>
 
 #include "engine/memory/page_source.h"
 
@@ -57,8 +56,8 @@ class SlabPages {
  private:
   static Page* PageOf(const void* slot);
   Page* NewPage(size_t size_class, size_t slot_bytes);
-  void Link(Page* page);    // as the first partial page
-  void Unlink(Page* page);  // from the list that it is on
+  static void Link(Page* page, Page*& first);  // as the first of that list
+  void Unlink(Page* page);                     // from the list that it is on
   void GiveBack(Page* page);
 
   PageSource* pool_;

@@ -88,9 +88,8 @@ inline std::string FlushKey(uint8_t physical) {
 // The physical database that a key of kOwnDatabase flushes, if any.
 inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
   if (own_key.size() != kFlushPrefix.size() + 1 ||
-      own_key.substr(0, kFlushPrefix.size()) != kFlushPrefix) {
+      !own_key.starts_with(kFlushPrefix))
     return std::nullopt;
-  }
   const auto physical = static_cast<uint8_t>(own_key.back());
   // Other databases, above all the engine's own, are never flushed.
   if (physical >= kDatabasesMax) return std::nullopt;

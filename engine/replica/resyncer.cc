@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/record/databases.h"
+#include "engine/snapshot/recovery.h"
 #include "engine/snapshot/rewind.h"
 #include "engine/snapshot/staged_rewind.h"
 #include "engine/snapshot/staging.h"
@@ -24,7 +26,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
                                      uint64_t keys_estimate,
                                      uint64_t hash_seed) {
   if (hash_seed == 0) hash_seed = data_.seed();
-  reloader_.Cancel();
+  CancelLoad();
   Reset();
   Storage* const storage = persistence_.storage();
   if (storage != nullptr) {
@@ -34,7 +36,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
       if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
       // A running checkpoint must not find keys missing.
       const auto pause = persistence_.PauseCheckpoints();
-      reloader_.Unload();
+      Unload();
     }
   }
   task_.emplace(tasks_, "full_sync", keys_estimate, 0);
@@ -136,7 +138,7 @@ void Resyncer::Drop() {
   Storage* const storage = persistence_.storage();
   if (storage == nullptr) return;
   if (absl::Status s = storage->DropStaging(); !s.ok()) log_.Fail(s);
-  reloader_.Reload(*storage);
+  Reload(*storage);
 }
 
 void Resyncer::Reset() {
@@ -144,6 +146,50 @@ void Resyncer::Reset() {
   if (std::exchange(full_sync_, false)) pool_.EndLoading();
   bytes_ = 0;
   task_.reset();
+}
+
+void Resyncer::Unload() {
+  if (data_.unloaded()) return;
+  ShardSet empty = data_.NewShardSet(pool_);
+  // Subscribers to changes may still ask for the numbers of the databases.
+  const std::string map = data_.MapBytes();
+  empty.Load({.type = RecordType::kSet,
+              .index = data_.MapVersion(),
+              .key = kMapKey,
+              .value = map,
+              .database = kOwnDatabase});
+  snapshots_.BeginDataSet();
+  data_.Replace(std::move(empty), /*unloaded=*/true);
+}
+
+void Resyncer::Reload(Storage& storage) {
+  if (!data_.unloaded()) return;
+  stop_load_ = std::stop_source();
+  const auto load = [this, &storage,
+                     limit = Limit{.stop = stop_load_.get_token()}] {
+    const absl::Status loaded = Load(storage, limit);
+    // Cancelled: by the next full sync, or because the engine ends.
+    if (!loaded.ok() && !absl::IsCancelled(loaded)) log_.Fail(loaded);
+  };
+  if (options_.background) {
+    loader_ = Thread("vigil-load", load);
+  } else {
+    load();
+  }
+}
+
+absl::Status Resyncer::Load(Storage& storage, const Limit& limit) {
+  pool_.BeginLoading();
+  absl::StatusOr<Recovered> loaded =
+      Recover(storage, data_.NewShardSet(pool_), options_.log_memory_bytes,
+              tasks_, limit);
+  pool_.EndLoading();
+  if (!loaded.ok()) return loaded.status();
+  if (loaded->ring.last_index() != log_.last_index())
+    return absl::DataLossError("the log on disk is not the one in memory");
+  snapshots_.BeginDataSet();
+  data_.Replace(std::move(loaded->shard_set));
+  return absl::OkStatus();
 }
 
 }  // namespace vigil::engine

@@ -4,13 +4,14 @@
 //   BeginFullSync ─┬─▶ AddEntries, AddLog, ... ─┬─▶ Commit
 //   BeginRewind ───┘                            └─▶ Drop, or another Begin
 //
-// Until the commit, reads see the old data set, or nothing if a full sync has
-// unloaded it (reloader.h).
+// Until the commit, reads see the old data set. But a full sync that must not hold
+// two of them (EngineOptions::serve_during_full_sync) *unloads* it: then reads find
+// nothing, and if the sync is dropped, it is loaded from the storage again.
 //
 // Thread-safety: one caller at a time; bytes() from any thread.
 // Lifetime: what the constructor gets outlives it.
 // Errors: those of the input are the sender's fault (resync.h); kInternal means
-// that the storage has failed.
+// that the storage has failed. A load that fails goes to Log::Fail().
 #ifndef VIGIL_ENGINE_REPLICA_RESYNCER_H_
 #define VIGIL_ENGINE_REPLICA_RESYNCER_H_
 
@@ -19,17 +20,19 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/limit.h"
+#include "engine/base/thread.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/options.h"
-#include "engine/replica/reloader.h"
 #include "engine/snapshot/persistence.h"
 #include "engine/snapshot/resync.h"
 #include "engine/snapshot/snapshot_cache.h"
@@ -49,8 +52,8 @@ class Resyncer {
         persistence_(persistence),
         pool_(pool),
         snapshots_(snapshots),
-        tasks_(tasks),
-        reloader_(options, data, log, pool, snapshots, tasks) {}
+        tasks_(tasks) {}
+  ~Resyncer() { CancelLoad(); }
 
   // Begins to build a second data set from a snapshot that began at
   // `begin_index`. `keys_estimate`: about how many entries will come; 0:
@@ -80,14 +83,23 @@ class Resyncer {
   // The old data set stays. If it was unloaded, it is loaded again.
   void Drop();
 
-  // For the shutdown: ends the load that Drop() may have begun.
-  void Stop() { reloader_.Cancel(); }
+  // Ends the load that Drop() may have begun; the data set may stay unloaded.
+  void CancelLoad() {
+    stop_load_.request_stop();
+    loader_.Join();
+  }
   size_t bytes() const { return bytes_; }  // of memory, for what is staged
 
  private:
   size_t RewindBytesMax() const;
   absl::Status AfterAdding(const absl::Status& added);
   void Reset();
+  // Frees all keys. REQUIRES: the whole log is persisted, checkpoints are
+  // paused, and no load is running.
+  void Unload();
+  // Loads an unloaded data set again, in the background if the options allow.
+  void Reload(Storage& storage);
+  absl::Status Load(Storage& storage, const Limit& limit);
 
   const EngineOptions& options_;
   DataSet& data_;
@@ -96,12 +108,13 @@ class Resyncer {
   PagePool& pool_;
   SnapshotCache& snapshots_;
   TaskRegistry& tasks_;
-  Reloader reloader_;
 
   std::unique_ptr<Resync> resync_;  // null: nothing is staged
   bool full_sync_ = false;
   std::optional<TaskRegistry::Task> task_;
   std::atomic<size_t> bytes_{0};
+  std::stop_source stop_load_;
+  Thread loader_;
 };
 
 }  // namespace vigil::engine

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -18,7 +19,7 @@ namespace vigil::engine {
 namespace {
 
 // More threads do not help: RocksDB's files come from one disk.
-constexpr int kLoadersMax = 8;
+constexpr size_t kLoadersMax = 8;
 
 // Entries, and their bytes, between two checks of the limit: some milliseconds.
 constexpr uint64_t kCheckEvery = 4096;
@@ -68,12 +69,9 @@ void LoadSlices(Storage& storage, ShardSet& shard_set, int begin, int end,
 
 // The number of threads that load: a power of two, so that they share the
 // slices evenly. Each has whole shards to itself.
-int LoadersFor(const ShardSet& shard_set) {
-  const int most = static_cast<int>(
-      std::min<size_t>({shard_set.size(), kLoadersMax, Thread::Cores()}));
-  int loaders = 1;
-  while (loaders * 2 <= most) loaders *= 2;
-  return loaders;
+size_t LoadersFor(const ShardSet& shard_set) {
+  return std::bit_floor(
+      std::min({shard_set.size(), kLoadersMax, Thread::Cores()}));
 }
 
 // One recovery under way.
@@ -88,8 +86,7 @@ class Loader {
   absl::Status LoadState(TaskRegistry& tasks, const Limit& limit) {
     const StorageSize size = storage_.size();
     TaskRegistry::Task task(tasks, "load", size.state_keys, size.state_bytes);
-    const int loaders = LoadersFor(shard_set_);
-    std::vector<Loaded> parts(static_cast<size_t>(loaders));
+    std::vector<Loaded> parts(LoadersFor(shard_set_));
     // A free thread takes the next slices: as many as share a shard.
     // With another seed, the keys of a slice are in all shards.
     const int together =
@@ -97,24 +94,22 @@ class Loader {
             ? std::max(1, kStateSlices / static_cast<int>(shard_set_.size()))
             : kStateSlices;
     std::atomic<int> next{0};
-    {
-      std::vector<Thread> threads;
-      for (Loaded& part : parts) {
-        threads.emplace_back("vigil-load", [&] {
-          while (part.status.ok()) {
-            const int begin = next.fetch_add(together);
-            if (begin >= kStateSlices) return;
-            part.status = CatchOutOfMemory([&] {
-              LoadSlices(storage_, shard_set_, begin, begin + together, task,
-                         limit, part);
-              return part.status;
-            });
-          }
-          next = kStateSlices;  // the others need not go on
-        });
-      }
-      for (Thread& thread : threads) thread.Join();
+    std::vector<Thread> threads;
+    for (Loaded& part : parts) {
+      threads.emplace_back("vigil-load", [&] {
+        while (part.status.ok()) {
+          const int begin = next.fetch_add(together);
+          if (begin >= kStateSlices) return;
+          part.status = CatchOutOfMemory([&] {
+            LoadSlices(storage_, shard_set_, begin, begin + together, task,
+                       limit, part);
+            return part.status;
+          });
+        }
+        next = kStateSlices;  // the others need not go on
+      });
     }
+    for (Thread& thread : threads) thread.Join();
     for (const Loaded& part : parts) {
       if (!part.status.ok()) return part.status;
       newest_version_ = std::max(newest_version_, part.newest_version);
@@ -126,8 +121,7 @@ class Loader {
 
   absl::Status LoadLog(TaskRegistry& tasks, const Limit& limit) {
     TaskRegistry::Task task(tasks, "replay", 0, storage_.size().log_bytes);
-    LogReplayer replayer(shard_set_,
-                         static_cast<size_t>(LoadersFor(shard_set_)));
+    LogReplayer replayer(shard_set_, LoadersFor(shard_set_));
     absl::Status read = storage_.LoadLog([&](const LogSlice& slice) {
       task.Add(slice.last - slice.first + 1, slice.records.size());
       const absl::Status within = limit.Check();

@@ -15,14 +15,13 @@
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CACHE_H_
 #define VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CACHE_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
-#include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "engine/base/mutex.h"
 #include "engine/snapshot/snapshot_cursor.h"
 
@@ -64,50 +63,34 @@ class SnapshotCache {
     head_ = {};
   }
 
-  // Returns the records from `from` on. They come from another iterator's
-  // chunk, if that was read when the log had reached `floor`, or else from
-  // encode(chunk), which fills in the chunk and returns whether other iterators
-  // may use it. Calls took(chunk) with the chunk that was used; its records
-  // must not be read there.
-  template <typename Encode, typename Took>
-  std::string Next(const Registration& iterator, const SnapshotCursor& from,
-                   uint64_t floor, Encode encode, Took took) {
+  // Returns the chunk that begins at `from`. It is another iterator's, if that was
+  // read when the log had reached `floor`. Or else encode(chunk) fills it in, and
+  // returns whether other iterators may use it.
+  Chunk Next(const Registration& iterator, SnapshotCursor from, uint64_t floor,
+             absl::FunctionRef<bool(Chunk&)> encode) {
+    Chunk chunk{.from = from};
     if (iterators_ == 1) {
-      Chunk chunk{.from = from};
       encode(chunk);
-      std::string records = std::move(chunk.records);
-      took(chunk);
       MutexLock lock(mu_);
       if (iterator.data_set == data_set_) head_ = chunk.to;
-      return records;
+      return chunk;
     }
     MutexLock lock(mu_);
     if (iterator.data_set != data_set_) {
-      Chunk chunk{.from = from};
       encode(chunk);
-      took(chunk);
-      return std::move(chunk.records);
+      return chunk;
     }
-    const auto found =
-        std::find_if(chunks_.begin(), chunks_.end(), [&](const Chunk& each) {
-          return each.from == from && each.floor >= floor;
-        });
-    if (found != chunks_.end()) {
+    for (const Chunk& kept : chunks_) {
+      if (kept.from != from || kept.floor < floor) continue;
       taken_.fetch_add(1, std::memory_order_relaxed);
-      std::string records = found->records;
-      took(Chunk{found->from, found->to, found->wraps, found->floor, {}});
-      return records;
+      return kept;
     }
-    Chunk chunk{.from = from};
-    const bool shared = encode(chunk);
-    std::string records = chunk.records;
-    head_ = chunk.to;
-    if (shared) {
+    if (encode(chunk)) {
       if (chunks_.size() == kChunksMax) chunks_.pop_front();
       chunks_.push_back(chunk);
     }
-    took(chunk);
-    return records;
+    head_ = chunk.to;
+    return chunk;
   }
 
   // The number of chunks that iterators took from each other.

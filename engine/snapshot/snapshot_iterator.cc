@@ -59,22 +59,19 @@ uint64_t SnapshotIterator::hash_seed() const { return data_.seed(); }
 std::string SnapshotIterator::Next(size_t bytes_max) {
   if (!large_.empty()) return NextLarge();
   if (done()) return {};
-  std::string records = cache_.Next(
-      registration_, next_, floor_,
-      [&](SnapshotCache::Chunk& chunk) {
+  SnapshotCache::Chunk used = cache_.Next(
+      registration_, next_, floor_, [&](SnapshotCache::Chunk& chunk) {
         // Taken before any entry is read.
         chunk.floor = log_.last_index();
         chunk.wraps = EncodeSome(bytes_max, chunk.records);
         chunk.to = next_;
         return large_.empty();
-      },
-      [&](const SnapshotCache::Chunk& chunk) {
-        floor_ = chunk.floor;
-        next_ = chunk.to;
-        wraps_ += chunk.wraps;
       });
+  floor_ = used.floor;
+  next_ = used.to;
+  wraps_ += used.wraps;
   if (large_.empty()) at_ = next_;
-  return records;
+  return std::move(used.records);
 }
 
 // Encodes segments from next_ on. Returns how often it has passed the

@@ -21,18 +21,28 @@ constexpr size_t kSurplusEvictionsMax = 1000;
 constexpr size_t kFewKeys = 32;
 constexpr size_t kCandidates = 64;
 
-ExemptKeys::Keys LocateKeys(absl::Span<const KeyName> names,
-                            const DataSet& data) {
-  ExemptKeys::Keys keys;
+}  // namespace
+
+ExemptKeys::ExemptKeys(absl::Span<const KeyName> names, const DataSet& data) {
   for (const KeyName& key : names) {
     const uint8_t database = data.Physical(key.database);
     const uint64_t hash = data.Hash(database, key.name);
-    keys.push_back({hash, ShardOf(hash, data.shards()), database, key.name});
+    keys_.push_back({hash, ShardOf(hash, data.shards()), database, key.name});
   }
-  return keys;
+  std::sort(keys_.begin(), keys_.end());
+  keys_.erase(std::unique(keys_.begin(), keys_.end()), keys_.end());
+  for (const Key& key : keys_) hashes_.push_back(key.hash);
 }
 
-}  // namespace
+size_t ExemptKeys::EvictableBytes(size_t shard_id, const Shard& shard) const {
+  size_t bytes = shard.evictable_bytes();
+  for (const Key& key : keys_) {
+    if (key.shard_id != shard_id) continue;
+    if (const Cell* cell = shard.FindStored(key.hash, key.database, key.name))
+      bytes -= shard.EvictableBytes(*cell);
+  }
+  return bytes;
+}
 
 bool MemoryLimit::CanFree(const MemoryNeed& need,
                           const ExemptKeys& exempt) const {
@@ -121,7 +131,7 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
   // Enough steps however little each eviction frees. Beyond them, other writers
   // take the memory as fast as it is freed.
   const size_t steps_max = kStepsMin + need.growth() / kBytesPerStep;
-  const ExemptKeys exempt(LocateKeys(keys, data_));
+  const ExemptKeys exempt(keys, data_);
   bool possible = false;
   size_t shard_id = 0;
   size_t misses = 0;

@@ -16,8 +16,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
@@ -25,12 +27,37 @@
 #include "engine/housekeeping/lazy_free.h"
 #include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
-#include "engine/keyspace/eviction.h"
-#include "engine/keyspace/exempt_keys.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"
+#include "vigil/policies.h"
 
 namespace vigil::engine {
+
+// The keys that a write names. They are not evicted to free memory for it, because it
+// must find what it changes. Immutable. Lifetime: the names outlive it.
+class ExemptKeys {
+ public:
+  ExemptKeys() = default;  // none
+  ExemptKeys(absl::Span<const KeyName> names, const DataSet& data);
+
+  // In ascending order.
+  absl::Span<const uint64_t> hashes() const { return hashes_; }
+  // The least memory that evicting all other keys of a shard frees.
+  size_t EvictableBytes(size_t shard_id, const Shard& shard) const;
+
+ private:
+  struct Key {
+    uint64_t hash;
+    size_t shard_id;
+    uint8_t database;  // physical
+    std::string_view name;
+
+    auto operator<=>(const Key&) const = default;
+  };
+
+  absl::InlinedVector<Key, 2> keys_;  // each once
+  absl::InlinedVector<uint64_t, 2> hashes_;
+};
 
 class MemoryLimit {
  public:
@@ -124,7 +151,7 @@ class MemoryLimit {
   }
   // Whether evicting other keys than `exempt` can free enough.
   bool CanFree(const MemoryNeed& need, const ExemptKeys& exempt) const;
-  // Counts a write as refused, and returns its error.
+  // The error of a write that does not fit.
   absl::Status Refuse(const MemoryNeed& need);
 
   std::atomic<size_t> max_memory_;

@@ -1,6 +1,7 @@
 #include "engine/transaction/read_path.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "engine/keyspace/data_set.h"
@@ -237,8 +238,7 @@ std::optional<Entry> ReadPath::ReadDedupEntry(std::string_view key) const {
   return data_.ReadHash(hash, [&](const Shard& shard) -> std::optional<Entry> {
     const Cell* const cell = shard.Find(hash, kOwnDatabase, key, now);
     if (cell == nullptr) return std::nullopt;
-    return Entry{std::string(cell->value()), cell->version(),
-                 cell->expires_at()};
+    return CopyOf(*cell);
   });
 }
 

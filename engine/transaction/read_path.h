@@ -14,14 +14,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/keyspace/cell_heap.h"
-#include "engine/keyspace/eviction.h"
 #include "engine/record/entry.h"
 #include "engine/stats/operation_timer.h"
 #include "vigil/operation.h"

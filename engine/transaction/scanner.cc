@@ -1,6 +1,7 @@
 #include "engine/transaction/scanner.h"
 
 #include <utility>
+#include <vector>
 
 #include "engine/base/random.h"
 #include "engine/keyspace/data_set.h"
@@ -44,35 +45,14 @@ class SegmentKeys {
   std::vector<CellPin> long_;
 };
 
-// Stands in for the DataSet, as `Data` below, and takes no lock.
-struct Held {
-  size_t shards() const { return locked.count; }
-  template <typename Use>
-  auto Read(size_t shard_id, Use use) const {
-    return use(locked.at(shard_id));
-  }
-  template <typename Use>
-  auto ReadLowPriority(size_t shard_id, Use use) const {
-    return Read(shard_id, use);
-  }
-
-  const LockedShards& locked;
-};
-
 // Visits one segment. Returns the cursor behind it, or 0 after the last one.
-// `low_priority`: lets waiting threads lock the shard after it; for callers
-// that visit all segments.
+// `Data`, here and below, is DataSet or LockedShards. REQUIRES: it has the cursor's shard.
 template <typename Data, typename Visit>
-uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit,
-                 bool low_priority = false) {
+uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   const size_t shard_id = cursor >> kShardShift;
-  if (shard_id >= data.shards()) return 0;  // not a cursor of this engine
   uint64_t position = cursor & (HashTable::kPositionEnd - 1);
-  const auto read = [&](const Shard& shard) {
-    shard.VisitSome(position, visit);
-  };
-  low_priority ? data.ReadLowPriority(shard_id, read)
-               : data.Read(shard_id, read);
+  data.Read(shard_id,
+            [&](const Shard& shard) { shard.VisitSome(position, visit); });
   if (position < HashTable::kPositionEnd)
     return uint64_t{shard_id} << kShardShift | position;
   return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift
@@ -179,12 +159,12 @@ KeyPattern::KeyPattern(const ScanOptions& options) : prefix_(options.prefix) {
 
 ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
                     uint8_t physical, WallTime now) {
-  return ScanOf(Held{shards}, options, physical, now);
+  return ScanOf(shards, options, physical, now);
 }
 
 std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
                                            uint8_t physical, WallTime now) {
-  return RandomKeyOf(Held{shards}, physical, now);
+  return RandomKeyOf(shards, physical, now);
 }
 
 ScanPage Scanner::Scan(const ScanOptions& options) const {
@@ -242,27 +222,28 @@ void Scanner::ForEach(
     int database) const {
   const uint8_t physical = data_.Physical(database);
   const WallTime now = clock_.Wall();
-  uint64_t cursor = 0;
-  do {
-    std::vector<std::pair<std::string, Entry>> copies;
-    std::vector<CellPin> large;
-    cursor = VisitAt(
-        data_, cursor,
-        [&](const Cell& cell) {
-          if (cell.database() != physical || cell.ExpiredAt(now)) return;
-          if (IsLarge(cell)) {
-            large.emplace_back(cell);
-          } else {
-            copies.emplace_back(cell.key(), CopyOf(cell));
-          }
-        },
-        /*low_priority=*/true);
-    for (const auto& [key, entry] : copies) visit(key, entry);
-    for (CellPin& pin : large) {
-      const CellPin freed_afterwards = std::move(pin);
-      visit(freed_afterwards.get()->key(), CopyOf(*freed_afterwards.get()));
+  std::vector<std::pair<std::string, Entry>> copies;
+  std::vector<CellPin> large;
+  const auto keep = [&](const Cell& cell) {
+    if (cell.database() != physical || cell.ExpiredAt(now)) return;
+    if (IsLarge(cell)) {
+      large.emplace_back(cell);
+    } else {
+      copies.emplace_back(cell.key(), CopyOf(cell));
     }
-  } while (cursor != 0);
+  };
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+      data_.ReadLowPriority(
+          shard_id, [&](const Shard& shard) { shard.VisitSome(at, keep); });
+      for (const auto& [key, entry] : std::exchange(copies, {}))
+        visit(key, entry);
+      for (CellPin& pin : std::exchange(large, {})) {
+        const CellPin freed_afterwards = std::move(pin);
+        visit(freed_afterwards.get()->key(), CopyOf(*freed_afterwards.get()));
+      }
+    }
+  }
 }
 
 }  // namespace vigil::engine

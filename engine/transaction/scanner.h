@@ -12,7 +12,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/clock.h"
@@ -40,11 +39,18 @@ class KeyPattern {
   std::optional<Glob> glob_;
 };
 
-// Scanner::Scan and RandomKey, for a caller that has locked all shards.
+// Stands in for the DataSet, for a caller that has locked all shards.
 struct LockedShards {
+  size_t shards() const { return count; }
+  template <typename Use>
+  auto Read(size_t shard_id, Use use) const {
+    return use(at(shard_id));
+  }
+
   size_t count;
   absl::FunctionRef<const Shard&(size_t)> at;
 };
+// Scanner::Scan and RandomKey, for such a caller.
 ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
                     uint8_t physical, WallTime now);
 std::optional<std::string> RandomKeyLocked(const LockedShards& shards,

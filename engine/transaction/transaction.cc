@@ -85,7 +85,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
   timer.Found(state.exists);
   if (!state.exists) return std::nullopt;
   return state.version == Draft::kVersionNotKnownYet
-             ? InfoOf(state, MemoryNeed::Of(key, state.value))
+             ? InfoOf(state, MemoryNeed::Of(key, state.value.size()))
              : InfoOf(*at.stored.shard, *at.stored.cell);
 }
 

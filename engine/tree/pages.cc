@@ -3,7 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/reason.h"
 #include "engine/record/page.h"
 
 namespace vigil::engine {

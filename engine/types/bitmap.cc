@@ -22,17 +22,19 @@ void SetBitAt(StringEditor& bytes, uint64_t bit, bool value) {
   bytes.Set(bit / 8, 0x80u >> bit % 8, value ? 0xFF : 0);
 }
 
+template <void (*rule)(Invocation&, const KeyState&)>
+void OnBitmap(Invocation& op) {
+  if (const auto key = op.FindString(op.key(0))) rule(op, *key);
+}
+
 // offset ─▶ the bit
-void BitmapGet(Invocation& op) {
-  if (const auto key = op.FindString(op.key(0)))
-    op.out.Add(BitAt(StringEditor(*key), op.in.Unsigned()));
+void BitmapGet(Invocation& op, const KeyState& key) {
+  op.out.Add(BitAt(StringEditor(key), op.in.Unsigned()));
 }
 
 // offset, bit ─▶ what it was
-void BitmapSet(Invocation& op) {
-  const auto key = op.FindString(op.key(0));
-  if (!key) return;
-  StringEditor bytes(*key);
+void BitmapSet(Invocation& op, const KeyState& key) {
+  StringEditor bytes(key);
   const uint64_t offset = op.in.Unsigned();
   op.out.Add(BitAt(bytes, offset));
   SetBitAt(bytes, offset, op.in.Bool());
@@ -68,10 +70,8 @@ struct BitSpan : StringRange {
 };
 
 // range ─▶ how many bits are set
-void BitmapCount(Invocation& op) {
-  const auto key = op.FindString(op.key(0));
-  if (!key) return;
-  const BitSpan span = BitSpan::Read(op.in, key->value);
+void BitmapCount(Invocation& op, const KeyState& key) {
+  const BitSpan span = BitSpan::Read(op.in, key.value);
   int64_t count = 0;
   for (int64_t bit = span.first; bit <= span.last;) {
     const auto word = span.WordAt(bit);
@@ -82,12 +82,10 @@ void BitmapCount(Invocation& op) {
 }
 
 // bit, range ─▶ optional offset
-void BitmapFind(Invocation& op) {
-  const auto key = op.FindString(op.key(0));
-  if (!key) return;
+void BitmapFind(Invocation& op, const KeyState& key) {
   const bool wanted = op.in.Bool();
-  if (!key->exists && !wanted) return op.out.Add(true, 0);
-  const BitSpan span = BitSpan::Read(op.in, key->value);
+  if (!key.exists && !wanted) return op.out.Add(true, 0);
+  const BitSpan span = BitSpan::Read(op.in, key.value);
   const uint64_t without = wanted ? 0 : ~uint64_t{0};
   int64_t bit = span.first;
   while (bit <= span.last && span[bit] != wanted)
@@ -195,10 +193,8 @@ struct BitmapField {
 // list of fields ─▶ if it `writes`: list of optional numbers, whether it has changed
 // anything; otherwise: list of numbers
 template <bool writes>
-void BitmapFields(Invocation& op) {
-  const auto key = op.FindString(op.key(0));
-  if (!key) return;
-  StringEditor bytes(*key);
+void BitmapFields(Invocation& op, const KeyState& key) {
+  StringEditor bytes(key);
   while (op.in.More()) {
     const BitmapField field = BitmapField::Read(op.in);
     if (!field.IsValid()) {
@@ -219,16 +215,16 @@ void BitmapFields(Invocation& op) {
 }
 
 constexpr Rule kBitmapRules[] = {
-    {"bitmap.get", Rule::kReads, BitmapGet},
-    {"bitmap.set", Rule::kWrites, BitmapSet},
-    {"bitmap.count", Rule::kReads, BitmapCount},
-    {"bitmap.find", Rule::kReads, BitmapFind},
+    {"bitmap.get", Rule::kReads, OnBitmap<BitmapGet>},
+    {"bitmap.set", Rule::kWrites, OnBitmap<BitmapSet>},
+    {"bitmap.count", Rule::kReads, OnBitmap<BitmapCount>},
+    {"bitmap.find", Rule::kReads, OnBitmap<BitmapFind>},
     {"bitmap.and", Rule::kWrites, BitmapCombine<std::bit_and<char>>},
     {"bitmap.or", Rule::kWrites, BitmapCombine<std::bit_or<char>>},
     {"bitmap.xor", Rule::kWrites, BitmapCombine<std::bit_xor<char>>},
     {"bitmap.not", Rule::kWrites, BitmapInvert},
-    {"bitmap.get_fields", Rule::kReads, BitmapFields<false>},
-    {"bitmap.update_fields", Rule::kWrites, BitmapFields<true>},
+    {"bitmap.get_fields", Rule::kReads, OnBitmap<BitmapFields<false>>},
+    {"bitmap.update_fields", Rule::kWrites, OnBitmap<BitmapFields<true>>},
 };
 
 }  // namespace

@@ -8,7 +8,6 @@
 #define VIGIL_ENGINE_TYPES_COLLECTION_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>

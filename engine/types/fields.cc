@@ -108,9 +108,7 @@ void Fields::DeleteSomeExpired() {
   if (at == WallTime{}) {
     expiries_.Erase(FieldExpiryKey(field));
   } else {
-    std::string time;
-    TupleWriter(time).Add(at.ms);
-    expiries_.Put(FieldExpiryKey(field), time);
+    expiries_.Put(FieldExpiryKey(field), TupleOf(at.ms));
     expiries_.Put(DeadlineKey(at, field));
   }
   hash_.set_due(TimeOfDeadline(expiries_.At(0).key));

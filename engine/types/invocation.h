@@ -131,6 +131,13 @@ class Invocation : public RuleRun {
   std::optional<Collection> first_;  // of key(0)
 };
 
+// For what a rule stores. A TupleReader reads it again.
+std::string TupleOf(const auto&... values) {
+  std::string bytes;
+  TupleWriter(bytes).Add(values...);
+  return bytes;
+}
+
 // The *condition* of a command: whether the key must exist, and its version.
 class Condition {
  public:

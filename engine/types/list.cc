@@ -89,30 +89,30 @@ class OpenList {
   Tree tree_;
 };
 
-// ─▶ size
-void ListSize(Invocation& op) {
-  if (const auto list = OpenList::Of(op)) op.out.Add(list->size());
+template <void (*rule)(Invocation&, OpenList&)>
+void OnList(Invocation& op) {
+  if (auto list = OpenList::Of(op)) rule(op, *list);
 }
 
+// ─▶ size
+void ListSize(Invocation& op, OpenList& list) { op.out.Add(list.size()); }
+
 // first index, last index ─▶ list of values
-void ListRange(Invocation& op) {
+void ListRange(Invocation& op, OpenList& list) {
   const int64_t first = op.in.Integer();
   const int64_t last = op.in.Integer();
-  if (const auto list = OpenList::Of(op))
-    list->CopyTo(op.out, list->Between(first, last), /*reverse=*/false);
+  list.CopyTo(op.out, list.Between(first, last), /*reverse=*/false);
 }
 
 // value, back, matches to skip, matches to return, elements to search ─▶ list of ranks
-void ListFind(Invocation& op) {
+void ListFind(Invocation& op, OpenList& list) {
   const std::string_view value = op.in.String();
   const bool back = op.in.Bool();
   const uint64_t skip = op.in.Unsigned();
   uint64_t count = op.in.Unsigned();
   const uint64_t within = count == 0 ? 0 : op.in.Unsigned();
-  const auto list = OpenList::Of(op);
-  if (!list) return;
   uint64_t matches = 0;
-  list->Find(value, back, within, [&](uint64_t rank) {
+  list.Find(value, back, within, [&](uint64_t rank) {
     if (++matches <= skip) return true;
     op.out.Item(rank);
     return --count > 0 && !op.out.full();
@@ -121,14 +121,12 @@ void ListFind(Invocation& op) {
 }
 
 // back, only if the list exists, list of values ─▶ size
-void ListPush(Invocation& op) {
+void ListPush(Invocation& op, OpenList& list) {
   const bool back = op.in.Bool();
   const bool only_if_exists = op.in.Bool();
-  auto list = OpenList::Of(op);
-  if (!list) return;
-  if (only_if_exists && list->empty()) return op.out.Add(0);
-  while (op.in.More()) list->Push(back, op.in.String());
-  op.out.Add(list->size());
+  if (only_if_exists && list.empty()) return op.out.Add(0);
+  while (op.in.More()) list.Push(back, op.in.String());
+  op.out.Add(list.size());
 }
 
 // From the first key that exists. back, count ─▶ list of values, that key, its size
@@ -160,43 +158,37 @@ void ListMove(Invocation& op) {
 }
 
 // after, pivot, value ─▶ the size, if the pivot was found
-void ListInsert(Invocation& op) {
+void ListInsert(Invocation& op, OpenList& list) {
   const bool after = op.in.Bool();
-  auto list = OpenList::Of(op);
-  if (!list) return;
   std::optional<uint64_t> pivot;
-  list->Find(op.in.String(), /*back=*/false, list->size(), [&](uint64_t rank) {
+  list.Find(op.in.String(), /*back=*/false, list.size(), [&](uint64_t rank) {
     pivot = rank;
     return false;
   });
   if (!pivot) return op.out.Add(false);
-  list->Insert(*pivot + after, op.in.String());
-  op.out.Item(list->size());
+  list.Insert(*pivot + after, op.in.String());
+  op.out.Item(list.size());
 }
 
 // index, value ─▶ size
-void ListSet(Invocation& op) {
-  auto list = OpenList::Of(op);
-  if (!list) return;
-  if (list->empty()) return op.Fail(absl::NotFoundError("no such key"));
+void ListSet(Invocation& op, OpenList& list) {
+  if (list.empty()) return op.Fail(absl::NotFoundError("no such key"));
   const int64_t index = op.in.Integer();
-  const ListRanks ranks = list->Between(index, index);
+  const ListRanks ranks = list.Between(index, index);
   if (ranks.begin == ranks.end)
     return op.Fail(absl::OutOfRangeError("index out of range"));
-  list->Assign(ranks.begin, op.in.String());
-  op.out.Add(list->size());
+  list.Assign(ranks.begin, op.in.String());
+  op.out.Add(list.size());
 }
 
 // value, back, at most how many ─▶ how many were removed
-void ListRemove(Invocation& op) {
+void ListRemove(Invocation& op, OpenList& list) {
   const std::string_view value = op.in.String();
   const bool back = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
-  auto list = OpenList::Of(op);
-  if (!list) return;
   std::vector<ListRanks> runs;
   uint64_t removed = 0;
-  list->Find(value, back, count == 0 ? 0 : list->size(), [&](uint64_t rank) {
+  list.Find(value, back, count == 0 ? 0 : list.size(), [&](uint64_t rank) {
     if (!runs.empty() && runs.back().end == rank) {
       ++runs.back().end;
     } else if (!runs.empty() && runs.back().begin == rank + 1) {
@@ -208,40 +200,38 @@ void ListRemove(Invocation& op) {
   });
   // From the back, so that the other ranks stay true.
   if (!back) std::reverse(runs.begin(), runs.end());
-  for (const ListRanks run : runs) list->Erase(run);
+  for (const ListRanks run : runs) list.Erase(run);
   op.out.Add(removed);
 }
 
 // first and last index to keep ─▶ how many were removed
-void ListTrim(Invocation& op) {
+void ListTrim(Invocation& op, OpenList& list) {
   const int64_t first = op.in.Integer();
   const int64_t last = op.in.Integer();
-  auto list = OpenList::Of(op);
-  if (!list) return;
-  const uint64_t size = list->size();
-  const ListRanks kept = list->Between(first, last);
+  const uint64_t size = list.size();
+  const ListRanks kept = list.Between(first, last);
   if (size > 0 && kept.begin == kept.end) {
     // Unlike Erase, this leaves the pages to the background.
     op.Delete(op.Locate());
   } else {
-    list->Erase({kept.end, size});
-    list->Erase({0, kept.begin});
+    list.Erase({kept.end, size});
+    list.Erase({0, kept.begin});
   }
   op.out.Add(size - (kept.end - kept.begin));
 }
 
 constexpr Rule kListRules[] = {
-    {"list.size", Rule::kReads, ListSize},
-    {"list.range", Rule::kReads, ListRange},
-    {"list.find", Rule::kReads, ListFind},
-    {"list.push", Rule::kWrites, ListPush},
+    {"list.size", Rule::kReads, OnList<ListSize>},
+    {"list.range", Rule::kReads, OnList<ListRange>},
+    {"list.find", Rule::kReads, OnList<ListFind>},
+    {"list.push", Rule::kWrites, OnList<ListPush>},
     {"list.pop", Rule::kPops, ListPop, OperationKind::kCollection, "list"},
     {"list.move", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove,
      OperationKind::kCollection, "list"},
-    {"list.insert", Rule::kWrites, ListInsert},
-    {"list.set", Rule::kWrites, ListSet},
-    {"list.remove", Rule::kWrites, ListRemove},
-    {"list.trim", Rule::kWrites, ListTrim},
+    {"list.insert", Rule::kWrites, OnList<ListInsert>},
+    {"list.set", Rule::kWrites, OnList<ListSet>},
+    {"list.remove", Rule::kWrites, OnList<ListRemove>},
+    {"list.trim", Rule::kWrites, OnList<ListTrim>},
 };
 
 }  // namespace

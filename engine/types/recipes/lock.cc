@@ -98,8 +98,7 @@ class OpenLock {
     for (size_t i = 0; i < line.size() && !held(); ++i)
       expires_at =
           std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
-    std::string bytes;
-    TupleWriter(bytes).Add(kLockFormat, state, line);
+    const std::string bytes = TupleOf(kLockFormat, state, line);
     if (bytes != stored.value) op_.Set(key_, bytes, expires_at);
   }
 
@@ -205,11 +204,9 @@ void RateTake(Invocation& op) {
   if (counter->expires_at != WallTime{})
     end = std::min(end, counter->expires_at);
   const bool allowed = count <= limit && cost <= limit - count;
-  if (allowed || (counter->exists && end != counter->expires_at)) {
-    std::string bytes;
-    TupleWriter(bytes).Add(count += allowed ? cost : 0);
-    op.Set(key, bytes, end);
-  }
+  if (allowed) count += cost;
+  if (allowed || (counter->exists && end != counter->expires_at))
+    op.Set(key, TupleOf(count), end);
   op.out.Add(true, allowed, count, end.ms - op.now().ms);
 }
 

@@ -147,11 +147,8 @@ class Jobs {
   void Move(JobState& job, const JobPlace& to) {
     index_.Erase(job.place.KeyOf(job.id));
     job.place = to;
-    std::string since, state;
-    if (to.stage == kReady) TupleWriter(since).Add(now());
-    TupleWriter(state).Add(job);
-    index_.Put(to.KeyOf(job.id), since);
-    index_.Put('j' + job.id, state);
+    index_.Put(to.KeyOf(job.id), to.stage == kReady ? TupleOf(now()) : "");
+    index_.Put('j' + job.id, TupleOf(job));
     // As for the pending entries of a stream. So a failover that drops this tells of it.
     hash_.Report({.kind = ElementChange::Kind::kGroup, .name = job.id});
   }
@@ -185,9 +182,7 @@ class Jobs {
  private:
   uint64_t NextSequence() {
     const uint64_t next = TupleReader(hash_.metadata()).Unsigned() + 1;
-    std::string bytes;
-    TupleWriter(bytes).Add(next);
-    hash_.set_metadata(bytes);
+    hash_.set_metadata(TupleOf(next));
     return next;
   }
 

@@ -32,8 +32,7 @@ ConsumerGroup::Pending DecodePending(EntryId id, std::string_view value) {
 
 template <typename... Values>
 void ConsumerGroup::Put(std::string_view key, const Values&... values) {
-  std::string tuple;
-  TupleWriter(tuple).Add(values...);
+  const std::string tuple = TupleOf(values...);
   if (tree_.Find(key) == tuple) return;
   tree_.Put(key, tuple);
   changed_ = true;

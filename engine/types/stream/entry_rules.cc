@@ -74,16 +74,14 @@ void StreamAdd(Invocation& op) {
 }
 
 // retention ─▶ how many were removed
-void StreamTrim(Invocation& op) {
-  if (auto stream = Stream::Open(op))
-    op.out.Add(TrimTo(Retention::Read(op.in), *stream));
+void StreamTrim(Invocation& op, Stream& stream) {
+  op.out.Add(TrimTo(Retention::Read(op.in), stream));
 }
 
 // list of ids ─▶ how many were removed
-void StreamRemove(Invocation& op) {
-  auto stream = Stream::Open(op);
+void StreamRemove(Invocation& op, Stream& stream) {
   uint64_t removed = 0;
-  while (stream && op.in.More()) removed += stream->Erase(EntryId::Read(op.in));
+  while (op.in.More()) removed += stream.Erase(EntryId::Read(op.in));
   op.out.Add(removed);
 }
 
@@ -113,17 +111,15 @@ void StreamSetLastId(Invocation& op) {
 }
 
 // first id, last id, count, reverse ─▶ list of entries
-void StreamRange(Invocation& op) {
-  const auto stream = Stream::Open(op);
-  if (!stream) return;
-  const Tree entries = stream->entries();
+void StreamRange(Invocation& op, Stream& stream) {
+  const Tree entries = stream.entries();
   const uint64_t begin = entries.LowerBound(EntryId::Read(op.in).Key());
   const uint64_t end = entries.LowerBound(EntryId::Read(op.in).KeyAfter());
   uint64_t count = op.in.Unsigned();
   entries.Visit(begin, end, op.in.Bool(), [&](const Element& entry) {
     if (count-- == 0) return false;
     op.out.Item();
-    return stream->WriteEntry(entry, op.out);
+    return stream.WriteEntry(entry, op.out);
   });
   op.out.End();
 }
@@ -145,31 +141,28 @@ void StreamRead(Invocation& op) {
 }
 
 // ─▶ how many entries
-void StreamSize(Invocation& op) {
-  if (const auto stream = Stream::Open(op))
-    op.out.Add(stream->entries().size());
+void StreamSize(Invocation& op, Stream& stream) {
+  op.out.Add(stream.entries().size());
 }
 
 // ─▶ exists, entries, entries added, groups, first id, last id, highest deleted id
-void StreamInfo(Invocation& op) {
-  const auto stream = Stream::Open(op);
-  if (!stream) return;
-  op.out.Add(stream->collection().existed(), stream->entries().size(),
-             stream->entries_added, ConsumerGroup::CountIn(*stream));
+void StreamInfo(Invocation& op, Stream& stream) {
+  op.out.Add(stream.collection().existed(), stream.entries().size(),
+             stream.entries_added, ConsumerGroup::CountIn(stream));
   for (const EntryId id :
-       {stream->IdAt(0), stream->last_id, stream->max_deleted_id})
+       {stream.IdAt(0), stream.last_id, stream.max_deleted_id})
     id.WriteTo(op.out);
 }
 
 constexpr Rule kStreamRules[] = {
     {"stream.add", Rule::kWrites, StreamAdd},
-    {"stream.trim", Rule::kWrites, StreamTrim},
-    {"stream.remove", Rule::kWrites, StreamRemove},
+    {"stream.trim", Rule::kWrites, OnStream<StreamTrim>},
+    {"stream.remove", Rule::kWrites, OnStream<StreamRemove>},
     {"stream.set_last_id", Rule::kWrites, StreamSetLastId},
-    {"stream.range", Rule::kReads, StreamRange},
+    {"stream.range", Rule::kReads, OnStream<StreamRange>},
     {"stream.read", Rule::kReads, StreamRead},
-    {"stream.size", Rule::kReads, StreamSize},
-    {"stream.info", Rule::kReads, StreamInfo},
+    {"stream.size", Rule::kReads, OnStream<StreamSize>},
+    {"stream.info", Rule::kReads, OnStream<StreamInfo>},
 };
 
 }  // namespace

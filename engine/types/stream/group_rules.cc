@@ -51,10 +51,8 @@ void GroupSeek(Invocation& op, ConsumerGroup& group) {
 }
 
 // as GroupSeek ─▶ whether it is new; if so, as GroupSeek
-void GroupCreate(Invocation& op) {
-  auto stream = Stream::Open(op);
-  if (!stream) return;
-  ConsumerGroup group(*stream, op.in.String());
+void GroupCreate(Invocation& op, Stream& stream) {
+  ConsumerGroup group(stream, op.in.String());
   op.out.Add(!group.exists());
   if (group.exists()) return;
   group.Create();
@@ -275,10 +273,8 @@ void GroupInfo(Invocation& op, ConsumerGroup& group) {
 }
 
 // ─▶ list of what GroupInfo returns
-void StreamGroups(Invocation& op) {
-  auto stream = Stream::Open(op);
-  if (!stream) return;
-  ConsumerGroup::ForEachIn(*stream, [&](ConsumerGroup group) {
+void StreamGroups(Invocation& op, Stream& stream) {
+  ConsumerGroup::ForEachIn(stream, [&](ConsumerGroup group) {
     op.out.Item();
     GroupInfo(op, group);
   });
@@ -320,7 +316,7 @@ void GroupPending(Invocation& op, ConsumerGroup& group) {
 }
 
 constexpr Rule kConsumerGroupRules[] = {
-    {"group.create", Rule::kWrites, GroupCreate},
+    {"group.create", Rule::kWrites, OnStream<GroupCreate>},
     {"group.seek", Rule::kWrites, OnGroup<GroupSeek>},
     {"group.destroy", Rule::kWrites,
      OnGroup<GroupDestroy, IfNoGroup::kReturnZero>},
@@ -341,7 +337,7 @@ constexpr Rule kConsumerGroupRules[] = {
     {"group.info", Rule::kReads, OnGroup<GroupInfo>},
     {"group.consumers", Rule::kReads, OnGroup<GroupConsumers>},
     {"group.pending", Rule::kReads, OnGroup<GroupPending>},
-    {"stream.groups", Rule::kReads, StreamGroups},
+    {"stream.groups", Rule::kReads, OnStream<StreamGroups>},
 };
 
 }  // namespace

@@ -69,6 +69,12 @@ class Stream {
   std::string_view shared_names_;
 };
 
+// Makes a rule of a function on the first key.
+template <void (*rule)(Invocation&, Stream&)>
+void OnStream(Invocation& op) {
+  if (auto stream = Stream::Open(op)) rule(op, *stream);
+}
+
 }  // namespace vigil::engine
 
 #endif  // VIGIL_ENGINE_TYPES_STREAM_STREAM_H_
