@@ -167,31 +167,12 @@ class ActionExecutor {
 
   // --- Links
 
-  void Execute(Dial& action) {
-    ports_.links.Dial(action.link, action.address, std::move(action.hello));
-  }
-
   void Execute(CloseLink& action) { ports_.links.Close(action.link); }
-
-  void Execute(Feed& action) { ports_.links.Feed(std::move(action)); }
-
-  void Execute(FeedKeys& action) {
-    ports_.links.FeedKeys(action.link, std::move(action.keys));
-  }
-
-  void Execute(SendKeys& action) {
-    ports_.links.SendKeys(action.link, std::move(action.keys));
-  }
-
-  void Execute(SendAck& action) {
-    ports_.links.SendAck(action.link, action.ack);
-  }
 
   void Execute(AskRound& action) { publisher_.PublishRound(action.round); }
 
-  void Execute(TellRead& action) {
-    ports_.links.TellRead(action.link, action.read, action.index);
-  }
+  // An action without an overload here is one that Links takes as it is.
+  void Execute(auto& action) { ports_.links.Execute(std::move(action)); }
 
   // --- Answers
 

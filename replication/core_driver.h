@@ -14,7 +14,6 @@
 #include <cstdint>
 
 #include "engine/base/clock.h"
-#include "engine/base/logger.h"
 #include "engine/engine.h"
 #include "replication/action_executor.h"
 #include "replication/core/replication_core.h"

@@ -109,18 +109,16 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
       .chained = replica.chained(),
       .dropped = dropped,
       .refusal = core.is_master() ? "" : replica.refusal(),
-      .replicas = ReplicasOf(core)};
-  if (core.is_master()) {
-    // To the sentinels its disk has failed, so they promote another member.
-    if (disk_hangs_) status.view.healthy = false;
-    status.change_waits_for = core.change_waits_for();
-  }
-  status.replicas_needed = core.options().min_replicas_to_write;
-  status.strict = core.is_strict();
+      .replicas = ReplicasOf(core),
+      .change_waits_for = core.change_waits_for(),
+      .replicas_needed = core.options().min_replicas_to_write,
+      .lacks_replicas = core.lacks_replicas(),
+      .strict = core.is_strict()};
+  // To the sentinels its disk has failed, so they promote another member.
+  if (core.is_master() && disk_hangs_) status.view.healthy = false;
   reported_settled_ = status.settled_master;
-  const StatusSnapshot::Changes changes =
-      snapshot_.SetStatus(std::move(status), role_reason_, core.state().history,
-                          core.lacks_replicas());
+  const StatusSnapshot::Changes changes = snapshot_.SetStatus(
+      std::move(status), role_reason_, core.state().history);
   if (changes.log) NotifyLog();
   return changes.role;
 }

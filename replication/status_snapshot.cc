@@ -64,7 +64,7 @@ void StatusSnapshot::StoreTerms() {
        .good_replicas = status_.good_replicas,
        .replicas_needed = replicas_needed_,
        .lacks_replicas = status_.replicas_needed == replicas_needed_
-                             ? lacks_replicas_
+                             ? status_.lacks_replicas
                              : status_.good_replicas < replicas_needed_,
        .strict = status_.strict});
 }
@@ -112,8 +112,7 @@ void StatusSnapshot::SetHistory(const History& history) {
 
 StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
                                                   const std::string& reason,
-                                                  const History& history,
-                                                  bool lacks_replicas) {
+                                                  const History& history) {
   isolated_ = status.isolated;
   MutexLock lock(mu_);
   const Changes changes{.role = Noticeable(status) != Noticeable(status_),
@@ -121,7 +120,6 @@ StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
   status.reason = changes.role ? reason : std::move(status_.reason);
   status_ = std::move(status);
   history_ = history;
-  lacks_replicas_ = lacks_replicas;
   StoreTerms();
   return changes;
 }

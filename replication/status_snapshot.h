@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +45,7 @@ struct ReplicatorStatus {
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   std::string change_waits_for;  // why a change of members has not begun yet
   int replicas_needed = 0;       // the min_replicas_to_write that the core has
+  bool lacks_replicas = false;   // by that number
   bool strict = true;            // see ReplicationCore::is_strict
 };
 
@@ -115,7 +115,7 @@ class StatusSnapshot {
   // `reason` is kept until the role changes again. Without a change of role it
   // is ignored.
   Changes SetStatus(ReplicatorStatus status, const std::string& reason,
-                    const History& history, bool lacks_replicas);
+                    const History& history);
 
  private:
   void AwaitTerms(WriteTerms& terms) const;
@@ -131,7 +131,6 @@ class StatusSnapshot {
   UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
   uint64_t durable_as_master_ ABSL_GUARDED_BY(mu_) = 0;
   EndedEpoch ended_ ABSL_GUARDED_BY(mu_);
-  bool lacks_replicas_ ABSL_GUARDED_BY(mu_) = false;
   std::atomic<bool> isolated_{false};
   std::atomic<bool> interim_{false};
   std::atomic<bool> application_healthy_{true};

@@ -24,7 +24,6 @@
 #ifndef VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 #define VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 
-#include <string>
 #include <variant>
 
 #include "replication/protocol/member_state.h"

@@ -9,11 +9,14 @@
 namespace vigil::replication {
 
 MasterRole::MasterRole(const Options& options, MemberState& state,
+                       const PromoteRequest& promotion,
                        const LogProgressed& log, MonoTime now)
     : options_(options),
       core_(state.configurations.newest(), state.id, state.history.last_epoch(),
             log.last + 1, now, log.bytes),
-      membership_(options, state, core_, links_) {
+      membership_(options, state, core_, links_),
+      interim_(promotion.interim),
+      witnessed_(promotion.witnessed) {
   if (options.autopilot && options.autopilot->await_witness)
     core_.CountReadReplicasAsGood();
 }

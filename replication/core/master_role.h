@@ -25,7 +25,8 @@ class MasterRole {
   // The epoch is the last one in the history of `state`; its record will follow
   // `log`. `options` and `state` must outlive this object.
   MasterRole(const Options& options, MemberState& state,
-             const LogProgressed& log, MonoTime now);
+             const PromoteRequest& promotion, const LogProgressed& log,
+             MonoTime now);
   MasterRole(const MasterRole&) = delete;
   MasterRole& operator=(const MasterRole&) = delete;
 
@@ -59,15 +60,12 @@ class MasterRole {
   void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
                         Actions& actions);
   void OnDrain(const DrainRequest& request, Actions& actions);
-  // See PromoteRequest::interim.
-  void BeginInterim() { interim_ = true; }
-  // See PromoteRequest::witnessed.
-  void SetWitnessed() { witnessed_ = true; }
 
   const MasterCore& core() const { return core_; }
   ReadIndex& read_index() { return core_.reads(); }
   MembershipChange& membership() { return membership_; }
   Drain& drain() { return drain_; }
+  // See PromoteRequest for these two.
   bool interim() const { return interim_; }
   bool witnessed() const { return witnessed_; }
   // The replica on each stream, member or not.
@@ -82,8 +80,8 @@ class MasterRole {
   std::map<LinkId, Follower> links_;
   MembershipChange membership_;
   Drain drain_{core_};
-  bool interim_ = false;
-  bool witnessed_ = false;
+  bool interim_;
+  const bool witnessed_;
   bool isolated_ = false;
   int good_replicas_ = 0;
   bool lacks_replicas_ = false;

@@ -28,6 +28,7 @@
 #ifndef VIGIL_REPLICATION_CORE_REPLICA_CORE_H_
 #define VIGIL_REPLICATION_CORE_REPLICA_CORE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -35,8 +36,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "engine/base/clock.h"
-#include "replication/core/queueing_delay.h"
 #include "replication/core/resync_progress.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
@@ -44,6 +45,33 @@
 #include "vigil/status.h"
 
 namespace vigil::replication {
+
+// QueueingDelay: how long the last message of a stream has waited on its way, by the times at
+// which messages were sent and have arrived (Lindley's recursion). The two clocks need no common
+// origin, and their rates may differ by a tenth.
+//
+// A master announces the end of its log when it sends a message, and the message may then wait
+// in a socket's buffer. So a replica behind a slow link sees no lag but this.
+//
+// Pure. Thread-compatible.
+class QueueingDelay {
+ public:
+  absl::Duration OnMessage(MonoTime sent, MonoTime arrived) {
+    if (arrived_) {
+      const absl::Duration apart = sent - sent_;
+      delay_ = std::max(absl::ZeroDuration(),
+                        delay_ + (arrived - *arrived_) - apart - apart / 10);
+    }
+    sent_ = sent;
+    arrived_ = arrived;
+    return delay_;
+  }
+
+ private:
+  MonoTime sent_;
+  std::optional<MonoTime> arrived_;
+  absl::Duration delay_;
+};
 
 class ReplicaCore {
  public:

@@ -340,10 +340,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
   state_.history.Append(request.epoch, first, request.leap);
-  master_ = std::make_unique<MasterRole>(options_, state_, log_, now);
+  master_ = std::make_unique<MasterRole>(options_, state_, request, log_, now);
   actions_.push_back(Persist{state_});
-  if (request.interim) master_->BeginInterim();
-  if (request.witnessed) master_->SetWitnessed();
   // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
   actions_.push_back(

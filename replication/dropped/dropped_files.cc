@@ -10,10 +10,10 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/durable_file.h"
-#include "engine/record/databases.h"
 #include "engine/record/element_effect.h"
 #include "engine/record/patch.h"
 #include "engine/record/record.h"
+#include "replication/protocol/text.h"
 
 namespace vigil::replication {
 namespace {
@@ -27,10 +27,7 @@ constexpr char kPending[] = ".pending";
 // The number in "7.pending"; 0: the name has another form.
 uint64_t NumberOf(const std::string& name) {
   const size_t end = name.rfind(kPending);
-  if (end == std::string::npos || end == 0) return 0;
-  const bool digits = std::all_of(name.begin(), name.begin() + end,
-                                  [](char c) { return c >= '0' && c <= '9'; });
-  return digits && end < 19 ? std::stoull(name) : 0;
+  return end < 19 ? ParseNumber(name.substr(0, end)).value_or(0) : 0;
 }
 
 }  // namespace

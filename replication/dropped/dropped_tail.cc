@@ -6,7 +6,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
 #include "replication/protocol/text.h"

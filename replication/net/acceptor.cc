@@ -1,6 +1,5 @@
 #include "replication/net/acceptor.h"
 
-#include <netdb.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -14,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/fork.h"
+#include "replication/dns/address.h"
 
 namespace vigil::replication {
 namespace {
@@ -23,16 +23,9 @@ constexpr int kPauseMs = 20;
 // A stranger can exceed its bytes by what gRPC reads in this time.
 constexpr int kSweepMs = 10;
 
-std::string PeerIn(const sockaddr_storage& peer, socklen_t bytes) {
-  char host[NI_MAXHOST];
-  char port[NI_MAXSERV];
-  if (peer.ss_family == AF_UNIX ||
-      getnameinfo(reinterpret_cast<const sockaddr*>(&peer), bytes, host,
-                  sizeof(host), port, sizeof(port),
-                  NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-    return {};
-  }
-  return absl::StrCat(host, ":", port);
+std::string PeerIn(const sockaddr_storage& peer) {
+  const auto* const name = reinterpret_cast<const sockaddr*>(&peer);
+  return peer.ss_family == AF_UNIX ? "" : EndpointOf(*name);
 }
 
 }  // namespace
@@ -94,7 +87,7 @@ bool Acceptor::Accept(int socket) {
            std::generic_category().message(error));
       return false;
     }
-    Admit(socket, descriptor, PeerIn(peer, bytes));
+    Admit(socket, descriptor, PeerIn(peer));
   }
   return true;
 }
@@ -110,7 +103,7 @@ void Acceptor::AcceptFromSource() {
       continue;
     }
     SetTcpOptions(descriptor);
-    Admit(/*listener=*/-1, descriptor, PeerIn(peer, bytes));
+    Admit(/*listener=*/-1, descriptor, PeerIn(peer));
   }
 }
 

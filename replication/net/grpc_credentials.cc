@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/mutex.h"
 #include "replication/auth/openssl_certificate.h"
@@ -180,10 +181,6 @@ class ReloadedServerCredentials {
 constexpr int kUnacknowledgedMsMax = 3000;
 constexpr int kDayMs = 24 * 60 * 60 * 1000;
 
-bool Holds(const std::string& text, std::string_view words) {
-  return text.find(words) != std::string::npos;
-}
-
 }  // namespace
 
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
@@ -243,15 +240,16 @@ absl::Status FailureInWords(const grpc::Status& status,
         absl::StrCat("this node refused ", address, ": ",
                      message.substr(verdict + sizeof(kVerdict) - 1)));
   }
-  if (tls && Holds(message, "wrong version number")) {
+  if (tls && absl::StrContains(message, "wrong version number")) {
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": it does not speak TLS"));
   }
   // A read meets the end or a reset, a write a reset or a broken pipe: whichever
   // comes first.
-  const bool cut = Holds(message, "failed to connect") &&
-                   (Holds(message, "Socket closed") ||
-                    Holds(message, "reset") || Holds(message, "Broken pipe"));
+  const bool cut = absl::StrContains(message, "failed to connect") &&
+                   (absl::StrContains(message, "Socket closed") ||
+                    absl::StrContains(message, "reset") ||
+                    absl::StrContains(message, "Broken pipe"));
   if (cut) {
     return absl::UnavailableError(absl::StrCat(
         address, " closed the connection before it answered: either it ",

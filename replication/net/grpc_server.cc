@@ -2,13 +2,11 @@
 
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/resource_quota.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "replication/net/acceptor.h"
+#include "replication/dns/address.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 
@@ -23,18 +21,8 @@ constexpr size_t kMessagesAtOnce = 16;
 // sentinel has about four pings and a request under way.
 constexpr int kCallsMax = 32;
 
-bool IsReachableFromOtherMachines(int socket) {
-  sockaddr_storage name{};
-  socklen_t bytes = sizeof(name);
-  getsockname(socket, reinterpret_cast<sockaddr*>(&name), &bytes);
-  if (name.ss_family == AF_INET) {
-    const in_addr ip = reinterpret_cast<const sockaddr_in*>(&name)->sin_addr;
-    return ntohl(ip.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET;
-  }
-  if (name.ss_family != AF_INET6) return false;
-  const in6_addr& ip = reinterpret_cast<const sockaddr_in6*>(&name)->sin6_addr;
-  if (IN6_IS_ADDR_V4MAPPED(&ip)) return ip.s6_addr[12] != IN_LOOPBACKNET;
-  return !IN6_IS_ADDR_LOOPBACK(&ip);
+bool IsReachableFromOtherMachines(const std::string& endpoint) {
+  return !IsLocalOnly(endpoint) && !endpoint.starts_with("[::ffff:127.");
 }
 
 // How the server gets the connections that the Acceptor has accepted. gRPC has
@@ -101,8 +89,8 @@ absl::Status GrpcServer::Listen(const std::string& address,
   Acceptor::Take take = AddIntake(builder, credentials_);
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
-  if (sockets_ && !credentials.now()->security.requires_authentication() &&
-      absl::c_any_of(sockets_->descriptors(), IsReachableFromOtherMachines)) {
+  if (!credentials.now()->security.requires_authentication() &&
+      absl::c_any_of(endpoints_, IsReachableFromOtherMachines)) {
     LogMessage(
         logger, LogSeverity::kWarning,
         "listens on " + address +

@@ -21,7 +21,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "replication/net/grpc_connection.h"

@@ -63,7 +63,7 @@ struct MemberView {
   std::vector<Member> listed = {};  // see Options::listed
   Epoch leap = {};                  // History::last_leap
   // The furthest end of the log that a master has told it of; one further if records are queued
-  // on the way (core/queueing_delay.h).
+  // on the way (QueueingDelay in core/replica_core.h).
   Position announced = {};
 
   // Only its own sentinel learns these.

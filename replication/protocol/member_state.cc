@@ -57,36 +57,6 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
   return true;
 }
 
-}  // namespace
-
-std::string EncodeMemberState(const MemberState& state) {
-  std::string text(kFormat);
-  absl::StrAppend(&text, "group ", state.group, "\nname ", state.name);
-  absl::StrAppend(&text, "\nid ", ToString(state.id));
-  absl::StrAppend(&text, "\nlineage ", ToString(state.lineage));
-  absl::StrAppend(&text, "\npromise ", ToString(state.promise));
-  absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
-  if (state.old_copy)
-    absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
-  absl::StrAppend(&text, "\nboot ", state.boot, "\n");
-  for (const History::Entry& entry : state.history.entries()) {
-    absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",
-                    ToString(entry.epoch), " ", entry.first_index, "\n");
-  }
-  // Last, because each configuration is a text of several lines.
-  for (const auto& [index, configuration] : state.configurations.entries()) {
-    absl::StrAppend(&text, "configuration ", index, "\n",
-                    EncodeConfiguration(configuration));
-  }
-  if (state.appending.has_value()) {
-    absl::StrAppend(&text, "appending ", state.appending->after, "\n",
-                    EncodeConfiguration(state.appending->configuration));
-  }
-  return text;
-}
-
-namespace {
-
 // Reads the texts after "configuration <index>" and "appending <after>", in
 // their order.
 absl::Status ReadConfigurations(std::string_view text, MemberState& state) {
@@ -122,6 +92,32 @@ absl::Status ReadConfigurations(std::string_view text, MemberState& state) {
 }
 
 }  // namespace
+
+std::string EncodeMemberState(const MemberState& state) {
+  std::string text(kFormat);
+  absl::StrAppend(&text, "group ", state.group, "\nname ", state.name);
+  absl::StrAppend(&text, "\nid ", ToString(state.id));
+  absl::StrAppend(&text, "\nlineage ", ToString(state.lineage));
+  absl::StrAppend(&text, "\npromise ", ToString(state.promise));
+  absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
+  if (state.old_copy)
+    absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
+  absl::StrAppend(&text, "\nboot ", state.boot, "\n");
+  for (const History::Entry& entry : state.history.entries()) {
+    absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",
+                    ToString(entry.epoch), " ", entry.first_index, "\n");
+  }
+  // Last, because each configuration is a text of several lines.
+  for (const auto& [index, configuration] : state.configurations.entries()) {
+    absl::StrAppend(&text, "configuration ", index, "\n",
+                    EncodeConfiguration(configuration));
+  }
+  if (state.appending.has_value()) {
+    absl::StrAppend(&text, "appending ", state.appending->after, "\n",
+                    EncodeConfiguration(state.appending->configuration));
+  }
+  return text;
+}
 
 absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes) {
   constexpr std::string_view kTail = "\nconfiguration";

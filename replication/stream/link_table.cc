@@ -16,24 +16,24 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   return accepted_;
 }
 
-void LinkTable::Dial(LinkId link, const std::string& address, Hello hello) {
-  outbound_[link] =
-      std::make_unique<AckSender>(transport_.Dial(address, link, handler_),
-                                  std::move(hello), options_.tick());
+void LinkTable::Execute(Dial action) {
+  outbound_[action.link] = std::make_unique<AckSender>(
+      transport_.Dial(action.address, action.link, handler_),
+      std::move(action.hello), options_.tick());
 }
 
-void LinkTable::Feed(replication::Feed feed) {
+void LinkTable::Execute(Feed action) {
   MutexLock lock(mu_);
-  const auto it = inbound_.find(feed.link);
+  const auto it = inbound_.find(action.link);
   if (it == inbound_.end() || it->second.feeder) return;
   // A replica that is refused closes the stream itself. If this end did, the
   // cancellation could overtake the refusal.
   it->second.welcome_by =
-      std::holds_alternative<Welcome>(feed.answer)
+      std::holds_alternative<Welcome>(action.answer)
           ? MonoTime::InfiniteFuture()
           : clock_.Mono() + options_.first_message_timeout();
   it->second.feeder =
-      std::make_shared<Feeder>(it->second.link, std::move(feed),
+      std::make_shared<Feeder>(it->second.link, std::move(action),
                                options_.message_bytes, engine_, clock_, marks_);
   engine_.progress().Notify();  // the replicator's thread must set the pace now
 }
@@ -55,12 +55,14 @@ std::shared_ptr<Feeder> LinkTable::FeederOf(LinkId link) {
   return it == inbound_.end() ? nullptr : it->second.feeder;
 }
 
-void LinkTable::FeedKeys(LinkId link, RewindKeys keys) {
-  if (const auto feeder = FeederOf(link)) feeder->Put(std::move(keys));
+void LinkTable::Execute(FeedKeys action) {
+  if (const auto feeder = FeederOf(action.link))
+    feeder->Put(std::move(action.keys));
 }
 
-void LinkTable::TellRead(LinkId link, uint64_t read, uint64_t index) {
-  if (const auto feeder = FeederOf(link)) feeder->TellRead({read, index});
+void LinkTable::Execute(TellRead action) {
+  if (const auto feeder = FeederOf(action.link))
+    feeder->TellRead({action.read, action.index});
 }
 
 void LinkTable::Acknowledged(LinkId link, const ReplicaAck& ack) {
@@ -86,14 +88,14 @@ void LinkTable::SetQuick(const std::vector<LinkId>& quick) {
   quick_ = quick;
 }
 
-void LinkTable::SendKeys(LinkId link, RewindKeys keys) {
-  const auto it = outbound_.find(link);
-  if (it != outbound_.end()) it->second->Send(std::move(keys));
+void LinkTable::Execute(SendKeys action) {
+  const auto it = outbound_.find(action.link);
+  if (it != outbound_.end()) it->second->Send(std::move(action.keys));
 }
 
-void LinkTable::SendAck(LinkId link, const ReplicaAck& ack) {
-  const auto it = outbound_.find(link);
-  if (it != outbound_.end()) it->second->Send(ack);
+void LinkTable::Execute(SendAck action) {
+  const auto it = outbound_.find(action.link);
+  if (it != outbound_.end()) it->second->Send(action.ack);
 }
 
 void LinkTable::Close(LinkId link) {

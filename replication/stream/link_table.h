@@ -12,10 +12,8 @@
 #ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 #define VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 
-#include <cstdint>
 #include <map>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -45,12 +43,12 @@ class LinkTable final : public Links {
         marks_(marks) {}
 
   // --- Links
-  void Dial(LinkId link, const std::string& address, Hello hello) override;
-  void SendAck(LinkId link, const ReplicaAck& ack) override;
-  void SendKeys(LinkId link, RewindKeys keys) override;
-  void Feed(replication::Feed feed) override;
-  void FeedKeys(LinkId link, RewindKeys keys) override;
-  void TellRead(LinkId link, uint64_t read, uint64_t index) override;
+  void Execute(Dial action) override;
+  void Execute(SendAck action) override;
+  void Execute(SendKeys action) override;
+  void Execute(Feed action) override;
+  void Execute(FeedKeys action) override;
+  void Execute(TellRead action) override;
   void SendLogNow() override;
   void SetQuick(const std::vector<LinkId>& quick) override;
   void Close(LinkId link) override;

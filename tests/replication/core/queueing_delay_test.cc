@@ -1,6 +1,6 @@
-#include "replication/core/queueing_delay.h"
-
 #include <gtest/gtest.h>
+
+#include "replication/core/replica_core.h"
 
 namespace vigil::replication {
 namespace {

@@ -322,7 +322,8 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   const auto feed = [&](const std::shared_ptr<Replica>& replica,
                         uint64_t from) {
     const LinkId link = links.Accept(replica);
-    links.Feed({link, Welcome{.epoch = {1, NodeId{9}}, .from = from}, {}});
+    links.Execute(
+        Feed{link, Welcome{.epoch = {1, NodeId{9}}, .from = from}, {}});
     return link;
   };
   const auto returned = std::make_shared<Replica>();
@@ -357,9 +358,9 @@ TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   const auto mute = std::make_shared<Replica>();
   const auto fed = std::make_shared<Replica>();
   const auto refused = std::make_shared<Replica>();
-  links.Feed({links.Accept(refused), Refused{}, {}});
+  links.Execute(Feed{links.Accept(refused), Refused{}, {}});
   links.Accept(mute);
-  links.Feed({links.Accept(fed), Welcome{.epoch = {1, NodeId{9}}}, {}});
+  links.Execute(Feed{links.Accept(fed), Welcome{.epoch = {1, NodeId{9}}}, {}});
   clock.Advance(options.dial_timeout);
   links.Reap();
   EXPECT_FALSE(mute->closed());

@@ -67,35 +67,37 @@ VirtualLinks::VirtualLinks(Surroundings surroundings,
 
 VirtualLinks::~VirtualLinks() = default;
 
-void VirtualLinks::Dial(LinkId link, const std::string& address,
-                        replication::Hello hello) {
-  in_.streams.Dial(in_.end, link, in_.machine_at(address), std::move(hello));
+void VirtualLinks::Execute(replication::Dial action) {
+  in_.streams.Dial(in_.end, action.link, in_.machine_at(action.address),
+                   std::move(action.hello));
 }
 
-void VirtualLinks::SendAck(LinkId link, const replication::ReplicaAck& ack) {
-  in_.streams.Send(in_.end, link, ack);
+void VirtualLinks::Execute(replication::SendAck action) {
+  in_.streams.Send(in_.end, action.link, action.ack);
 }
 
-void VirtualLinks::SendKeys(LinkId link, RewindKeys keys) {
-  in_.streams.Send(in_.end, link, std::move(keys));
+void VirtualLinks::Execute(replication::SendKeys action) {
+  in_.streams.Send(in_.end, action.link, std::move(action.keys));
 }
 
-void VirtualLinks::Feed(replication::Feed feed) {
-  const LinkId link = feed.link;
-  feeders_.try_emplace(link, std::make_unique<Feeder>(options_, std::move(feed),
-                                                      in_.engine, marks_));
+void VirtualLinks::Execute(replication::Feed action) {
+  const LinkId link = action.link;
+  feeders_.try_emplace(
+      link, std::make_unique<Feeder>(options_, std::move(action), in_.engine,
+                                     marks_));
   Wake(link);
 }
 
-void VirtualLinks::FeedKeys(LinkId link, RewindKeys keys) {
-  Feeder* const feeder = Find(link);
-  if (feeder != nullptr && !feeder->Put(keys)) Close(link);
-  Wake(link);
+void VirtualLinks::Execute(replication::FeedKeys action) {
+  Feeder* const feeder = Find(action.link);
+  if (feeder != nullptr && !feeder->Put(action.keys)) Close(action.link);
+  Wake(action.link);
 }
 
-void VirtualLinks::TellRead(LinkId link, uint64_t read, uint64_t index) {
-  if (Feeder* const feeder = Find(link)) feeder->read = {read, index};
-  Wake(link);
+void VirtualLinks::Execute(replication::TellRead action) {
+  if (Feeder* const feeder = Find(action.link))
+    feeder->read = {action.read, action.index};
+  Wake(action.link);
 }
 
 void VirtualLinks::SendLogNow() {

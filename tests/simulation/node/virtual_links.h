@@ -35,13 +35,12 @@ class VirtualLinks final : public replication::Links {
   ~VirtualLinks() override;
 
   // --- Links
-  void Dial(LinkId link, const std::string& address,
-            replication::Hello hello) override;
-  void SendAck(LinkId link, const replication::ReplicaAck& ack) override;
-  void SendKeys(LinkId link, replication::RewindKeys keys) override;
-  void Feed(replication::Feed feed) override;
-  void FeedKeys(LinkId link, replication::RewindKeys keys) override;
-  void TellRead(LinkId link, uint64_t read, uint64_t index) override;
+  void Execute(replication::Dial action) override;
+  void Execute(replication::SendAck action) override;
+  void Execute(replication::SendKeys action) override;
+  void Execute(replication::Feed action) override;
+  void Execute(replication::FeedKeys action) override;
+  void Execute(replication::TellRead action) override;
   void SendLogNow() override;
   void SetQuick(const std::vector<LinkId>&) override {}  // all send at once
   void Close(LinkId link) override;
