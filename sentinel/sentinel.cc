@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/unavailability.h"
 
@@ -114,35 +113,24 @@ void Sentinel::Handle(const QuestionAsked& asked, MonoTime now) {
 }
 
 void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
-  const Question& ping = asked.question;
-  const bool doubts = filter_.Doubts(ping);
+  const Question& question = asked.question;
+  const Ping& ping = std::get<Ping>(question.body);
+  const bool doubts = filter_.Doubts(question);
   if (!doubts) {
-    gossip_.OnPing(ping, now);
-    HearHandoverRequest(ping, now);
-    HearWitness(ping, now);
+    gossip_.OnPing(question, now);
+    // Anybody may ping, but only the nodes of the group may move its master.
+    if (ping.handover && topology_.configuration().Names(question.id))
+      handover_.Request(*ping.handover, "asked by " + question.from, now);
+    arbitration_.OnPing(question, now);
+    // Of two members that took over in turn, the later one must have the higher epoch.
+    if (ping.witness_vote && ping.witness_vote->addressee == options_.id)
+      election_.Saw(ping.epoch);
   }
   outbox_.Add(SendReply{
       asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),
                                health_.opinion(topology_), options_.profile,
-                               gossip_.FailoverAfter(
-                                   std::get<Ping>(ping.body).reported, now),
+                               gossip_.FailoverAfter(ping.reported, now),
                                arbitration_.LinkDown(now), doubts})});
-}
-
-void Sentinel::HearWitness(const Question& ping, MonoTime now) {
-  const Ping& body = std::get<Ping>(ping.body);
-  arbitration_.OnPing(ping, now);
-  if (!body.witness_vote || body.witness_vote->addressee != options_.id) return;
-  // Of two members that took over in turn, the later one must have the higher epoch.
-  election_.Saw(body.epoch);
-}
-
-// Anybody may ping, but only the nodes of the group may move its master.
-void Sentinel::HearHandoverRequest(const Question& ping, MonoTime now) {
-  const std::optional<HandoverRequest>& request =
-      std::get<Ping>(ping.body).handover;
-  if (request.has_value() && topology_.configuration().Names(ping.id))
-    handover_.Request(*request, absl::StrCat("asked by ", ping.from), now);
 }
 
 void Sentinel::Handle(const Answered& answered, MonoTime now) {
@@ -230,9 +218,7 @@ void Sentinel::EvaluateMaster(MonoTime now) {
         topology_.Describe(*last) + " has records that this node lacks");
   }
   if (health_.odown() != was_odown) {
-    const std::string& name = topology_.newest_master();
-    const std::string master = absl::StrCat(
-        "master ", name.empty() ? "-" : name, " ", topology_.HostAndPort(name));
+    const std::string master = topology_.DescribeMaster();
     if (health_.odown()) {
       outbox_.Announce(
           event_names::kOdown,
@@ -456,12 +442,12 @@ Status Sentinel::status(MonoTime now) const {
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
-    status.peers.push_back({peer.name, peer.address, peer.sdown,
-                            now - peer.detector.quiet_since(),
-                            gossip_.RefusalOf(peer),
-                            peer.sdown ? peer.down_reason : "", peer.profile});
-    if (!peer.refusal.empty())
-      status.peers.back().refusal_reason = peer.refusal_reason;
+    status.peers.push_back(
+        {{peer.name, peer.address, peer.sdown,
+          now - peer.detector.quiet_since(), gossip_.RefusalOf(peer),
+          peer.sdown ? peer.down_reason : "",
+          peer.refusal.empty() ? Reason::kNone : peer.refusal_reason},
+         peer.profile});
   }
   return status;
 }

@@ -86,8 +86,6 @@ class Sentinel {
     calls_.Add(asked, now);
   }
   void AnswerPing(const QuestionAsked& asked, MonoTime now);
-  void HearWitness(const Question& ping, MonoTime now);
-  void HearHandoverRequest(const Question& ping, MonoTime now);
 
   void Evaluate(MonoTime now);
   void EvaluatePeers(MonoTime now);

@@ -30,19 +30,18 @@ void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now,
     absent_since_ = now;
   }
   const Instance* const last = topology.Find(topology.newest_master());
-  awaits_return_ = absent_since_ && !down_ && !ousted && last != nullptr &&
+  awaits_return_ = absent_since_ && !down() && !ousted && last != nullptr &&
                    last->sdown && now < last->detector.deadline() &&
                    last->detector.refused_twice() &&
                    HasMoreOnDisk(*last, topology);
   if (awaits_return_) deadline_ = last->detector.deadline();
   if (!absent_since_.has_value() || !trusted || awaits_return_) {
     why_.clear();
-  } else if (!down_ || !same) {
+  } else if (!down() || !same) {
     why_ = WhyDown(topology, now);
   }  // else it stays down until there is a master, or a newer epoch had one
-  down_ = !why_.empty();
   agreeing_ = CountAgreeing(topology, now);
-  odown_ = down_ && agreeing_ >= topology.quorum();
+  odown_ = down() && agreeing_ >= topology.quorum();
 }
 
 std::string MasterHealth::WhyDown(const Topology& topology, MonoTime now) {
@@ -63,7 +62,7 @@ std::string MasterHealth::WhyDown(const Topology& topology, MonoTime now) {
 }
 
 int MasterHealth::CountAgreeing(const Topology& topology, MonoTime now) {
-  if (!down_) return 0;
+  if (!down()) return 0;
   int agreeing = 1;
   for (const Instance& peer : topology.instances()) {
     if (peer.own || !peer.opinion.has_value() || !topology.Counts(peer))

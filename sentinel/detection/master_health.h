@@ -39,7 +39,7 @@ class MasterHealth {
   void Update(const Topology& topology, bool trusted, MonoTime now,
               bool ousted = false);
 
-  bool down() const { return down_; }
+  bool down() const { return !why_.empty(); }
   bool odown() const { return odown_; }
   // The last master is dead, and has the time to return.
   bool awaits_return() const { return awaits_return_; }
@@ -48,7 +48,7 @@ class MasterHealth {
   // Why the master is down, in words; empty if it is not.
   const std::string& why() const { return why_; }
   Opinion opinion(const Topology& topology) const {
-    return {down_, topology.newest_epoch(), topology.newest_master()};
+    return {down(), topology.newest_epoch(), topology.newest_master()};
   }
   MonoTime deadline() const { return deadline_; }
 
@@ -59,7 +59,6 @@ class MasterHealth {
   Options options_;
   Epoch about_;  // the epoch that is evaluated: the newest that had a master
   std::optional<MonoTime> absent_since_;
-  bool down_ = false;
   bool odown_ = false;
   bool awaits_return_ = false;
   int agreeing_ = 0;

@@ -498,6 +498,11 @@ std::string Topology::Describe(const Instance& instance) const {
                       HostAndPort(newest_master_));
 }
 
+std::string Topology::DescribeMaster() const {
+  return absl::StrCat("master ", newest_master_.empty() ? "-" : newest_master_,
+                      " ", HostAndPort(newest_master_));
+}
+
 std::string Topology::HostAndPort(std::string_view name) const {
   const Instance* instance = Find(name);
   return instance == nullptr ? "- 0" : SplitAddress(instance->address);

@@ -241,6 +241,7 @@ class Topology {
 
   // "master a 127.0.0.1 7001", "replica b 127.0.0.1 7002 @ a 127.0.0.1 7001"
   std::string Describe(const Instance& instance) const;
+  std::string DescribeMaster() const;  // the newest; "master - - 0": none
   // "127.0.0.1 7001"; "- 0" for a name that is not known.
   std::string HostAndPort(std::string_view name) const;
 

@@ -191,12 +191,7 @@ void Election::BeginVote(MonoTime now) {
   const uint64_t number = voter_.VoteForSelf();
   outbox_.Save(Encode(voter_.state()));
   outbox_.Announce(event_names::kNewEpoch, absl::StrCat(number));
-  outbox_.Announce(
-      event_names::kTryFailover,
-      absl::StrCat(
-          "master ",
-          topology_.newest_master().empty() ? "-" : topology_.newest_master(),
-          " ", topology_.HostAndPort(topology_.newest_master())));
+  outbox_.Announce(event_names::kTryFailover, topology_.DescribeMaster());
   outbox_.Announce(event_names::kVoteForLeader,
                    absl::StrCat(options_.name, " ", number));
   AskAll(false, number, now);

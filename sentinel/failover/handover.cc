@@ -1,7 +1,6 @@
 #include "sentinel/failover/handover.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sentinel/failover/successor.h"

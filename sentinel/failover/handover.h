@@ -20,8 +20,6 @@
 #ifndef VIGIL_SENTINEL_FAILOVER_HANDOVER_H_
 #define VIGIL_SENTINEL_FAILOVER_HANDOVER_H_
 
-#include <cstdint>
-#include <optional>
 #include <string>
 
 #include "engine/base/clock.h"

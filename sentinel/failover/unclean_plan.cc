@@ -38,6 +38,14 @@ class Attendance {
     return fits ? &*view : nullptr;
   }
 
+  // A test whether a member answers, with a view that meets `condition`.
+  auto Where(bool (*condition)(const MemberView& view, bool wiped)) const {
+    return [this, condition](const Member& member) {
+      const MemberView* view = Of(member);
+      return view != nullptr && condition(*view, view->id != member.id);
+    };
+  }
+
   bool IsAll() const { return recorded_.IsAll(Where(Answers)); }
   bool IsMajority() const { return recorded_.IsCommitQuorum(Where(Answers)); }
   bool MajorityLostDirectories() const {
@@ -82,18 +90,7 @@ class Attendance {
   }
 
  private:
-  using Condition = bool (*)(const MemberView& view, bool wiped);
   static bool Answers(const MemberView&, bool) { return true; }
-
-  struct Test {
-    const Attendance& attendance;
-    Condition condition;
-    bool operator()(const Member& member) const {
-      const MemberView* view = attendance.Of(member);
-      return view != nullptr && condition(*view, view->id != member.id);
-    }
-  };
-  Test Where(Condition condition) const { return {*this, condition}; }
 
   bool Lists(const MemberView& view) const {
     const Configuration listed{.members = view.listed};

@@ -11,7 +11,6 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/reason.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/position.h"
 #include "vigil/status.h"
@@ -40,16 +39,8 @@ struct RecoveryPlan {
   Epoch previous;  // of the recovery before; {}: none
 };
 
-struct PeerReport {
-  std::string name;
-  std::string address;
-  bool sdown = false;
-  // Time since its last valid answer, or since the start if there was none.
-  absl::Duration last_seen;
-  std::string refusal;  // why one node rejects the other; empty: neither does
-  std::string down_reason = {};  // empty unless sdown
-  Profile profile = {};          // of its last answer
-  Reason refusal_reason = {};
+struct PeerReport : PeerStatus {
+  Profile profile = {};  // of its last answer
 };
 
 struct Status {

@@ -82,58 +82,38 @@ absl::Status CheckView(const v1::MemberView& view) {
                                view.history_epoch().number()}));
 }
 
+// In both, an absent part reads as an empty one, which is valid.
 absl::Status Check(const v1::Question& from) {
-  if (absl::Status s = CheckName("group", from.group()); !s.ok()) return s;
-  if (absl::Status s = CheckName("from", from.from()); !s.ok()) return s;
-  if (!from.to().empty()) {
-    if (absl::Status s = CheckName("to", from.to()); !s.ok()) return s;
-  }
-  switch (from.body_case()) {
-    case v1::Question::kPing:
-      // An absent view reads as an empty one, which is valid.
-      if (absl::Status s = CheckView(from.ping().introduction()); !s.ok())
-        return s;
-      if (absl::Status s = CheckView(from.ping().witness_vote().master());
-          !s.ok())
-        return s;
-      return CheckNumber(
-          "epoch", std::max({from.ping().epoch(),
-                             from.ping().witness_vote().recovery().number(),
-                             from.ping().opinion().epoch().number(),
-                             from.ping().awaited().number()}));
-    case v1::Question::kVote:
-      return CheckNumber("number", from.vote().number());
-    case v1::Question::kFence:
-      return CheckNumber("epoch", from.fence().epoch().number());
-    case v1::Question::kPromote:
-      return CheckNumber("epoch", from.promote().epoch().number());
-    case v1::Question::kReplicaOf:
-      return CheckNumber("epoch", from.replica_of().epoch().number());
-    case v1::Question::BODY_NOT_SET:
-      break;
-  }
-  return absl::InvalidArgumentError("a question of an unknown kind");
+  absl::Status status = CheckName("group", from.group());
+  status.Update(CheckName("from", from.from()));
+  if (!from.to().empty()) status.Update(CheckName("to", from.to()));
+  if (from.body_case() == v1::Question::BODY_NOT_SET)
+    status.Update(absl::InvalidArgumentError("a question of an unknown kind"));
+  const v1::Ping& ping = from.ping();
+  status.Update(CheckView(ping.introduction()));
+  status.Update(CheckView(ping.witness_vote().master()));
+  status.Update(CheckNumber("number", from.vote().number()));
+  const uint64_t epoch =
+      std::max({ping.epoch(), ping.witness_vote().recovery().number(),
+                ping.opinion().epoch().number(), ping.awaited().number(),
+                from.fence().epoch().number(), from.promote().epoch().number(),
+                from.replica_of().epoch().number()});
+  status.Update(CheckNumber("epoch", epoch));
+  return status;
 }
 
 absl::Status Check(const v1::Answer& from) {
-  switch (from.body_case()) {
-    case v1::Answer::kPong:
-      if (absl::Status s = CheckView(from.pong().view()); !s.ok()) return s;
-      return CheckNumber("epoch",
-                         std::max(from.pong().epoch(),
-                                  from.pong().opinion().epoch().number()));
-    case v1::Answer::kVote:
-      return CheckNumber("epoch", from.vote().epoch());
-    case v1::Answer::kFence:
-      return CheckView(from.fence().view());
-    case v1::Answer::kPromote:
-      return CheckView(from.promote().view());
-    case v1::Answer::kReplicaOf:
-      return CheckView(from.replica_of().view());
-    case v1::Answer::BODY_NOT_SET:
-      break;
+  if (from.body_case() == v1::Answer::BODY_NOT_SET)
+    return absl::InvalidArgumentError("an answer of an unknown kind");
+  const v1::Pong& pong = from.pong();
+  for (const v1::MemberView* view :
+       {&pong.view(), &from.fence().view(), &from.promote().view(),
+        &from.replica_of().view()}) {
+    if (absl::Status s = CheckView(*view); !s.ok()) return s;
   }
-  return absl::InvalidArgumentError("an answer of an unknown kind");
+  return CheckNumber("epoch",
+                     std::max({pong.epoch(), pong.opinion().epoch().number(),
+                               from.vote().epoch()}));
 }
 
 std::string ReadMasterName(const std::string& from) {

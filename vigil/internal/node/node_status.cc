@@ -71,15 +71,8 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   to.failover = from.failover;
   to.unavailable_reason = from.unavailable_reason;
   to.possible_loss = from.possible_loss;
-  for (const sentinel::PeerReport& peer : from.peers) {
-    to.peers.push_back(
-        {.name = peer.name,
-         .address = peer.address,
-         .sdown = peer.sdown,
-         .last_seen = peer.last_seen,
-         .refusal = peer.refusal,
-         .down_reason = peer.down_reason,
-         .refusal_reason = static_cast<Reason>(peer.refusal_reason)});
+  for (const PeerStatus& peer : from.peers) {
+    to.peers.push_back(peer);
     if (to.refusal.empty() && to.role.master.empty()) to.refusal = peer.refusal;
   }
 }
