@@ -44,11 +44,10 @@ void TryOne(std::string_view bytes) {
   for (const std::string& source : sources.value_or(std::vector<std::string>()))
     Require(LibraryName(source).size() <= source.size(), "a name is a part");
   for (std::string file : {"REDIS0014", "VALKEY080"}) {
-    StringSource source(file.append(bytes));
-    redis::rdb::Input in(source);
+    redis::rdb::Input in(file.append(bytes));
     PieceChecker checker;
     const absl::Status status = ReadFile(in, kRdbLimits, checker);
-    Require(status.ok() ? in.offset() + source.rest().size() == file.size()
+    Require(status.ok() ? in.offset() + in.rest().size() == file.size()
                         : status.message().find("offset") != file.npos,
             "it knows where it has stopped");
   }

@@ -69,7 +69,6 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   };
   CommandTable& table = service->commands();
   AddConnectionCommands(table);
-  AddClientCommands(table);
   table.Add("connection", {{"ping", -1, kFast, refuse},
                            {"hello", -1, kNoAuth | kSensitive, refuse}});
   table.Add(

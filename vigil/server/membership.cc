@@ -6,7 +6,6 @@
 
 #include "sentinel/protocol/event_names.h"
 #include "vigil/redis/config/deployment.h"
-#include "vigil/server/process/system.h"
 #include "vigil/server/snapshot.h"
 
 namespace vigil::redis {

@@ -119,7 +119,7 @@ absl::Status LoadDump(Node& store, const std::string& file,
   if (!options.ok()) return options.status();
   rdb::LoadPlan plan{rdb::LimitsOf(store.admin().GetOptions()), *options};
   plan.options.skip_unsupported = true;  // so that the log lists them all
-  rdb::FileSource source(input.get());
+  rdb::Input source(input.get());
   absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
   if (loaded.ok() && loaded->unsupported_keys > 0) {
     loaded = absl::FailedPreconditionError(absl::StrCat(

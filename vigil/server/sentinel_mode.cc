@@ -52,14 +52,9 @@ class Sentinel {
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
-        owner_{host.config,
-               addresses_,
-               process,
-               host.run_id,
-               config.announce,
-               [this](MasterView& view, const auto& events) {
-                 for (const PublishedEvent& each : events) OnEvent(view, each);
-               }} {}
+        owner_{host.config,     addresses_,
+               process,         host.run_id,
+               config.announce, std::bind_front(&Sentinel::OnEvent, this)} {}
 
   void AddCommands(CommandTable& table);
   // Null: the port is closing.
@@ -405,7 +400,6 @@ absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
   CommandTable& table = service->commands();
   Channels& channels = service->channels();
   AddConnectionCommands(table);
-  AddClientCommands(table);
   AddIntrospectionCommands(table);
   AddSubscribeCommands(table);
   AddServerCommands(table, host);

@@ -210,7 +210,7 @@ TEST_F(Rdb, AnImportThatIsCutOffAtAnyWriteCanBeRunAgain) {
       return --left < 0 ? absl::UnavailableError("cut off")
                         : node_->Update(keys, body).status();
     };
-    redis::rdb::StringSource source(bytes);
+    redis::rdb::Input source(bytes);
     const bool loaded = redis::rdb::Load(source, *node_, plan).ok();
     EXPECT_EQ(loaded, left >= 0);
     ASSERT_TRUE(ImportRdb(*node_, path_).ok());
@@ -220,7 +220,7 @@ TEST_F(Rdb, AnImportThatIsCutOffAtAnyWriteCanBeRunAgain) {
 
 TEST_F(Rdb, TheLoaderStopsAfterTheChecksum) {
   const std::string bytes = ReadWholeFile(FileOf("redis-6.2")).value() + "more";
-  redis::rdb::StringSource source(bytes);
+  redis::rdb::Input source(bytes);
   EXPECT_TRUE(redis::rdb::Load(source, *node_, {}).ok());
   EXPECT_EQ(source.rest(), "more");
 }

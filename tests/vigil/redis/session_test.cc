@@ -491,7 +491,6 @@ TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
 TEST(RedisWithoutANode, RunsItsOwnTableAndCommandsThatWait) {
   Service service(nullptr, {});
   AddConnectionCommands(service.commands());
-  AddClientCommands(service.commands());
   std::function<void(WriteReply)> answer;
   const auto say = [](int number) {
     return [number](Reply& reply) { reply.Integer(number); };

@@ -362,9 +362,6 @@ void AddConnectionCommands(CommandTable& table) {
                 {"quit", -1, kAlways | kNotQueued | kSubscribed, Quit},
                 {"reset", 1, kAlways | kNotQueued | kSubscribed, Reset},
             });
-}
-
-void AddClientCommands(CommandTable& table) {
   constexpr uint32_t kOwn = kNoScript | kLoading | kStale;
   table.Add(
       "connection",

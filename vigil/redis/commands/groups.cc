@@ -8,7 +8,6 @@ namespace vigil::redis {
 
 void AddAllCommands(CommandTable& table) {
   AddConnectionCommands(table);
-  AddClientCommands(table);
   AddIntrospectionCommands(table);
   AddSubscribeCommands(table);
   AddStringCommands(table);

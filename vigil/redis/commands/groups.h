@@ -10,9 +10,7 @@ namespace vigil::redis {
 void AddAllCommands(CommandTable& table);
 
 // These need no node.
-void AddConnectionCommands(
-    CommandTable& table);                     // AUTH HELLO PING QUIT RESET ...
-void AddClientCommands(CommandTable& table);  // CLIENT
+void AddConnectionCommands(CommandTable& table);     // AUTH, HELLO, CLIENT, ...
 void AddIntrospectionCommands(CommandTable& table);  // COMMAND
 void AddSubscribeCommands(CommandTable& table);      // (P)(UN)SUBSCRIBE, PUBSUB
 

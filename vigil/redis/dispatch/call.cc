@@ -8,12 +8,6 @@
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
-namespace {
-
-constexpr std::string_view kReadOnlyScriptError =
-    "ERR Write commands are not allowed from read-only scripts.";
-
-}  // namespace
 
 std::string ErrorOf(const absl::Status& status) {
   const std::string message(status.message());
@@ -199,9 +193,7 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   }
   const size_t begin = out.size();
   Stopwatch stopwatch;
-  Call call(context_, nested, words, out);
-  call.from_script_ = true;
-  call.RunAdmitted();
+  Call(context_, nested, words, out).RunAdmitted();
   service().statistics().AddCall(nested, stopwatch.Lap(),
                                  out.Since(begin).starts_with('-'));
   // More would disconnect the monitors anyway.

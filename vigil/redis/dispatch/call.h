@@ -47,6 +47,8 @@ inline constexpr std::string_view kWrongTypeError =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 inline constexpr std::string_view kReadOnlyError =
     "READONLY You can't write against a read only replica.";
+inline constexpr std::string_view kReadOnlyScriptError =
+    "ERR Write commands are not allowed from read-only scripts.";
 inline constexpr std::string_view kOutOfMemoryError =
     "OOM command not allowed when used memory > 'maxmemory'.";
 inline constexpr std::string_view kMasterDownError =
@@ -132,11 +134,8 @@ class Call {
 
   // Never within a transaction.
   bool from_subscriber() const;
-  bool from_script() const { return from_script_; }
-  // Null, unless a script has called a command that is kShowsNode.
-  const ShownNode* shown() const {
-    return from_script_ ? context_.shown : nullptr;
-  }
+  // For a command that is kShowsNode: null, unless a script has called it.
+  const ShownNode* shown() const { return context_.shown; }
 
   // Aborts the transaction if it lacks shown(), and can run again with that. Says whether it did.
   bool AbortToShowNode();
@@ -220,7 +219,6 @@ class Call {
                               std::string_view message);
 
   Context& context_;
-  bool from_script_ = false;
   std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
 };
 

@@ -32,7 +32,7 @@ absl::Status RedisServerOptions::Validate() const {
     require(time >= absl::Milliseconds(1) && time <= absl::Hours(1), name,
             absl::FormatDuration(time), "1 ms to 1 h");
   }
-  require(redis::NormalizeEventLetters(notify_keyspace_events).has_value(),
+  require(redis::AreEventLetters(notify_keyspace_events),
           "notify_keyspace_events", notify_keyspace_events,
           "letters of Ag$lshzxeKEtmdn");
   require(clients_max >= 1, "clients_max", clients_max, "at least 1");

@@ -198,6 +198,12 @@ void PushError(lua_State* L, std::string_view text) {
   PushTagged(L, "err");
 }
 
+void Expect(lua_State* L, bool holds, std::string_view error) {
+  if (holds) return;
+  PushError(L, Concat({"ERR ", error}));
+  lua_error(L);
+}
+
 void PushTagged(lua_State* L, const char* name) {
   lua_createtable(L, 0, 1);
   lua_insert(L, -2);

@@ -15,6 +15,9 @@ void PushReply(lua_State* L, std::string_view encoded);
 
 // Pushes {err = text}. A text of one word gets the code ERR.
 void PushError(lua_State* L, std::string_view text);
+// Unless `holds`, it raises `error` as such a table, with the code ERR.
+void Expect(lua_State* L, bool holds, std::string_view error);
+
 // Pops a value, and pushes {name = value}.
 void PushTagged(lua_State* L, const char* name);
 

@@ -20,12 +20,6 @@ struct Registration {
   size_t bytes = 0;                  // that those take, beside Lua's heap
 };
 
-void Expect(lua_State* L, bool holds, std::string_view error) {
-  if (holds) return;
-  PushError(L, Concat({"ERR ", error}));
-  lua_error(L);
-}
-
 // Of the table on top of the stack.
 uint32_t ReadFunctionFlags(lua_State* L) {
   uint32_t flags = 0;

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "vigil/redis/lua/conversions.h"
 #include "vigil/redis/lua/openssl_sha1.h"
 #include "vigil/redis/lua/sandbox/budget.h"
@@ -24,13 +23,8 @@ RedisContext& ContextOf(lua_State* L) {
 }
 
 int ReturnError(lua_State* L, std::string_view message) {
-  PushError(L, absl::StrCat("ERR ", std::string(message)));
+  PushError(L, Concat({"ERR ", message}));
   return 1;
-}
-
-int RaiseError(lua_State* L, std::string_view message) {
-  ReturnError(L, message);
-  return lua_error(L);
 }
 
 // The arguments as a command. If they are none, it pushes the error.
@@ -88,17 +82,15 @@ int AclCheckCmd(lua_State* L) {
   const std::vector<std::string_view> command = CommandOfArguments(L);
   if (command.empty()) return lua_error(L);
   const std::optional<bool> may = ContextOf(L).host->MayCall(command);
-  if (!may) {
-    return RaiseError(L, "Invalid command passed to redis.acl_check_cmd()");
-  }
+  Expect(L, may.has_value(), "Invalid command passed to redis.acl_check_cmd()");
   lua_pushboolean(L, *may);
   return 1;
 }
 
 int RedisSha1Hex(lua_State* L) {
-  if (lua_gettop(L) != 1) return RaiseError(L, "wrong number of arguments");
+  Expect(L, lua_gettop(L) == 1, "wrong number of arguments");
   const std::string sha = Sha1Hex(ToString(L, 1));
-  if (sha.empty()) return RaiseError(L, kNoSha1);
+  Expect(L, !sha.empty(), kNoSha1);
   Push(L, sha);
   return 1;
 }
@@ -125,16 +117,11 @@ int StatusReply(lua_State* L) {
 }
 
 int RedisLog(lua_State* L) {
-  if (lua_gettop(L) < 2) {
-    return RaiseError(L, "redis.log() requires two arguments or more.");
-  }
-  if (!lua_isnumber(L, 1)) {
-    return RaiseError(L, "First argument must be a number (log level).");
-  }
+  Expect(L, lua_gettop(L) >= 2, "redis.log() requires two arguments or more.");
+  Expect(L, lua_isnumber(L, 1), "First argument must be a number (log level).");
   const lua_Integer level = lua_tointeger(L, 1);
-  if (level < 0 || level > static_cast<int>(Host::LogLevel::kWarning)) {
-    return RaiseError(L, "Invalid log level.");
-  }
+  Expect(L, level >= 0 && level <= static_cast<int>(Host::LogLevel::kWarning),
+         "Invalid log level.");
   std::string message;
   for (int i = 2; i <= lua_gettop(L) && message.size() < kMaxLogBytes; ++i) {
     if (!lua_isstring(L, i)) continue;
@@ -146,32 +133,22 @@ int RedisLog(lua_State* L) {
 }
 
 int SetResp(lua_State* L) {
-  if (lua_gettop(L) != 1) {
-    return RaiseError(L, "redis.setresp() requires one argument.");
-  }
+  Expect(L, lua_gettop(L) == 1, "redis.setresp() requires one argument.");
   const lua_Integer protocol = lua_tointeger(L, 1);
-  if (protocol != 2 && protocol != 3) {
-    return RaiseError(L, "RESP version must be 2 or 3.");
-  }
+  Expect(L, protocol == 2 || protocol == 3, "RESP version must be 2 or 3.");
   ContextOf(L).protocol = static_cast<int>(protocol);
   return 0;
 }
 
 int SetRepl(lua_State* L) {
-  if (lua_gettop(L) != 1) {
-    return RaiseError(L, "redis.set_repl() requires one argument.");
-  }
+  Expect(L, lua_gettop(L) == 1, "redis.set_repl() requires one argument.");
   const lua_Integer flags = lua_tointeger(L, 1);
-  if ((flags & ~kReplicateAll) != 0) {
-    return RaiseError(L,
-                      "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, "
-                      "REPL_ALL or REPL_NONE.");
-  }
-  if (flags != kReplicateAll) {
-    return RaiseError(L,
-                      "Vigil logs and replicates every write: "
-                      "redis.set_repl() takes only REPL_ALL.");
-  }
+  Expect(L, (flags & ~kReplicateAll) == 0,
+         "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, "
+         "REPL_ALL or REPL_NONE.");
+  Expect(L, flags == kReplicateAll,
+         "Vigil logs and replicates every write: "
+         "redis.set_repl() takes only REPL_ALL.");
   return 0;
 }
 

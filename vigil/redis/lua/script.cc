@@ -1,7 +1,6 @@
 #include "vigil/redis/lua/script.h"
 
 #include <span>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_split.h"

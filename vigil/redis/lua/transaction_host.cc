@@ -32,7 +32,7 @@ void TransactionHost::Run(
     absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)>
         script) {
   if (!Admit(flags)) return;
-  const lua::Words words(eval_.arguments.data() + 3, eval_.size() - 3);
+  const Arguments words = eval_.arguments.subspan(3);
   const size_t begin = eval_.reply.size();
   if (script(words.first(keys), words.subspan(keys)) ==
       lua::Interpreter::Writes::kUndo) {
@@ -61,7 +61,7 @@ bool TransactionHost::Admit(std::optional<uint32_t> flags) {
 
 void TransactionHost::Call(lua::Words words, Reply& reply) {
   const size_t begin = reply.size();
-  Dispatch({words.data(), words.size()}, reply);
+  Dispatch(words, reply);
   const std::string_view written = reply.Since(begin);
   if (!written.starts_with('-')) return;
   CountLastError();
@@ -74,10 +74,8 @@ void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
       eval_.service().commands().Resolve(arguments, error);
   if (command == nullptr) return reply.Error(InScriptWords(error));
   if (read_only_ && command->has(kWrite | kMayWrite) &&
-      !command->has(kNoScript)) {
-    return reply.Error(
-        "ERR Write commands are not allowed from read-only scripts.");
-  }
+      !command->has(kNoScript))
+    return reply.Error(kReadOnlyScriptError);
   if (eval_.stale() && !command->has(kStale))
     return reply.Error("ERR Can not execute the command on a stale replica");
   if (deny_oom_ && command->has(kDenyOom))

@@ -76,18 +76,8 @@ std::string DefaultEvent(const Change& change, bool record_has_events) {
 
 }  // namespace
 
-std::optional<std::string> NormalizeEventLetters(std::string_view letters) {
-  if (letters.find_first_not_of("Ag$lshzxetdnKEm") != std::string_view::npos)
-    return std::nullopt;
-  const auto has = [letters](char letter) {
-    return HasLetter(letters, letter);
-  };
-  const bool all = std::all_of(kAllClasses.begin(), kAllClasses.end(), has);
-  std::string normal = all ? "A" : "";
-  for (const char letter : std::string_view(all ? "KEm" : "g$lshzxetdnKEm")) {
-    if (has(letter)) normal += letter;
-  }
-  return normal;
+bool AreEventLetters(std::string_view letters) {
+  return letters.find_first_not_of("Ag$lshzxetdnKEm") == std::string_view::npos;
 }
 
 bool WantsEvents(std::string_view letters) {

@@ -9,7 +9,6 @@
 #define VIGIL_REDIS_PUBSUB_NOTIFICATIONS_H_
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -42,8 +41,8 @@ inline bool IsOfDataType(EventClass type) {
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
 
-// The letters as CONFIG GET shows them; nullopt if one is unknown.
-std::optional<std::string> NormalizeEventLetters(std::string_view letters);
+// Whether notify-keyspace-events knows each of them.
+bool AreEventLetters(std::string_view letters);
 // Whether these letters ask for any message.
 bool WantsEvents(std::string_view letters);
 bool WantsEvents(std::string_view letters, EventClass type);

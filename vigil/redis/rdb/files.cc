@@ -47,10 +47,13 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
   if (file == nullptr)
     return absl::NotFoundError(path + ": " +
                                std::generic_category().message(errno));
-  rdb::FileSource source(file.get());
   rdb::LoadPlan plan{*limits, options};
+  const auto load = [&] {
+    rdb::Input in(file.get());
+    return rdb::Load(in, store, plan);
+  };
   plan.options.dry_run = true;
-  absl::StatusOr<RdbProgress> checked = rdb::Load(source, store, plan);
+  absl::StatusOr<RdbProgress> checked = load();
   if (!checked.ok() || options.dry_run) return checked;
   if (std::fseek(file.get(), 0, SEEK_SET) != 0)
     return absl::InvalidArgumentError(path + " cannot be read twice");
@@ -58,7 +61,7 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
   plan.options.on_unsupported = nullptr;
   const absl::StatusOr<NodeStatus> before = ask();
   if (!before.ok()) return before.status();
-  const absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
+  const absl::StatusOr<RdbProgress> loaded = load();
   if (!loaded.ok()) return loaded;
   const absl::StatusOr<NodeStatus> after = ask();
   if (!after.ok()) return after.status();

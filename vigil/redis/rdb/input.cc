@@ -14,14 +14,25 @@ constexpr uint64_t kInputStepBytes = 64 << 10;
 
 }  // namespace
 
+size_t Input::Read(char* out, size_t size) {
+  if (file_ == nullptr) {
+    size = rest_.copy(out, size);
+    rest_.remove_prefix(size);
+    return size;
+  }
+  const size_t got = std::fread(out, 1, size, file_);
+  if (got < size && std::ferror(file_))
+    Fail(absl::InternalError("the file cannot be read"));
+  return got;
+}
+
 std::string Input::Bytes(uint64_t size) {
   std::string bytes;
   while (ok() && bytes.size() < size) {
     const size_t have = bytes.size();
     bytes.resize(std::min(size, have + kInputStepBytes));
-    const absl::Status read = source_.Read(&bytes[have], bytes.size() - have);
-    Require(!absl::IsOutOfRange(read), "they end too early");
-    Fail(read);
+    const size_t wanted = bytes.size() - have;
+    Require(Read(&bytes[have], wanted) == wanted, "they end too early");
   }
   if (!ok()) return {};
   offset_ += size;

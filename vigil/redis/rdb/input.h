@@ -1,7 +1,9 @@
-// Input: the numbers and strings of the RDB format, read from a Source.
+// Input: the numbers and strings of the RDB format, read from a file or from memory.
+// It reads no byte ahead, so something else may follow the RDB data.
 //
 // Errors: the first one stays in status(), and from then on all reads yield zeros.
 // Memory: a string grows as its bytes arrive, whatever length it claims.
+// Lifetime: the file, or the bytes, outlive it.
 #ifndef VIGIL_REDIS_RDB_INPUT_H_
 #define VIGIL_REDIS_RDB_INPUT_H_
 
@@ -15,52 +17,13 @@
 
 namespace vigil::redis::rdb {
 
-// Where a reader gets its bytes. It is asked for a few at a time, and never for one
-// beyond the checksum, so something else may follow the RDB data.
-class Source {
- public:
-  virtual ~Source() = default;
-  // Reads exactly `size` bytes. kOutOfRange: there are fewer. A reader passes any other
-  // error on to its caller.
-  virtual absl::Status Read(char* out, size_t size) = 0;
-};
-
-class StringSource final : public Source {
- public:
-  explicit StringSource(std::string_view bytes) : rest_(bytes) {}
-
-  absl::Status Read(char* out, size_t size) override {
-    if (size > rest_.size()) return absl::OutOfRangeError("");
-    rest_.remove_prefix(rest_.copy(out, size));
-    return absl::OkStatus();
-  }
-  std::string_view rest() const { return rest_; }
-
- private:
-  std::string_view rest_;
-};
-
-// Lifetime: the file outlives it.
-class FileSource final : public Source {
- public:
-  explicit FileSource(std::FILE* file) : file_(file) {}
-
-  absl::Status Read(char* out, size_t size) override {
-    if (std::fread(out, 1, size, file_) == size) return absl::OkStatus();
-    return std::ferror(file_) ? absl::InternalError("the file cannot be read")
-                              : absl::OutOfRangeError("");
-  }
-
- private:
-  std::FILE* const file_;
-};
-
 class Input {
  public:
   // No store takes a longer value.
   static constexpr size_t kStringBytesMax = 128 << 20;
 
-  explicit Input(Source& source) : source_(source) {}
+  explicit Input(std::FILE* file) : file_(file) {}
+  explicit Input(std::string_view bytes) : rest_(bytes) {}
 
   std::string Bytes(uint64_t size);
   uint8_t Byte() { return static_cast<uint8_t>(LittleEndian(1)); }
@@ -87,11 +50,16 @@ class Input {
   const absl::Status& status() const { return status_; }
   uint64_t offset() const { return offset_; }
   uint64_t checksum() const { return checksum_; }
+  // Of bytes in memory: those that were not read.
+  std::string_view rest() const { return rest_; }
 
  private:
+  // Returns how many bytes there were.
+  size_t Read(char* out, size_t size);
   uint64_t LengthAfter(uint8_t head);
 
-  Source& source_;
+  std::FILE* const file_ = nullptr;
+  std::string_view rest_;
   absl::Status status_;
   uint64_t offset_ = 0;
   uint64_t checksum_ = 0;

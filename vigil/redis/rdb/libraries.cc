@@ -29,10 +29,9 @@ absl::StatusOr<std::vector<std::string>> ReadLibraries(
     std::string_view payload) {
   const absl::StatusOr<Payload> opened = OpenPayload(payload);
   if (!opened.ok()) return opened.status();
-  StringSource source(opened->contents);
-  Input in(source);
+  Input in(opened->contents);
   std::vector<std::string> sources;
-  while (!source.rest().empty()) {
+  while (!in.rest().empty()) {
     if (Opcode{in.Byte()} != Opcode::kFunctions)
       return absl::DataLossError("given type is not a function");
     sources.push_back(in.String());

@@ -14,8 +14,8 @@ namespace {
 
 class FileLoader final : public Visitor {
  public:
-  FileLoader(Source& source, Store& store, const LoadPlan& plan)
-      : in_(source),
+  FileLoader(Input& in, Store& store, const LoadPlan& plan)
+      : in_(in),
         store_(store),
         plan_(plan),
         each_write_(plan.transact
@@ -145,7 +145,7 @@ class FileLoader final : public Visitor {
     return plan_.options.on_progress(progress_);
   }
 
-  Input in_;
+  Input& in_;
   Store& store_;
   const LoadPlan& plan_;
   const AckOptions each_write_;
@@ -160,9 +160,9 @@ class FileLoader final : public Visitor {
 
 }  // namespace
 
-absl::StatusOr<RdbProgress> Load(Source& source, Store& store,
+absl::StatusOr<RdbProgress> Load(Input& in, Store& store,
                                  const LoadPlan& plan) {
-  return FileLoader(source, store, plan).Load();
+  return FileLoader(in, store, plan).Load();
 }
 
 }  // namespace vigil::redis::rdb

@@ -1,12 +1,11 @@
 // Loads an RDB file into a Store, in one pass.
 //
-//   Source ─▶ Input ─▶ ReadFile ─ pieces ─┬─ strings ─▶ Batch ────────┬─▶ Store
-//                                         └─ the rest ─▶ KeyBuilder ──┘
+//   Input ─▶ ReadFile ─ pieces ─┬─ strings ─▶ Batch ────────┬─▶ Store
+//                               └─ the rest ─▶ KeyBuilder ──┘
 #ifndef VIGIL_REDIS_RDB_LOADER_H_
 #define VIGIL_REDIS_RDB_LOADER_H_
 
 #include <functional>
-#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -34,10 +33,9 @@ struct LoadPlan {
       on_auxiliary = {};
 };
 
-// Stops exactly after the checksum. The errors are those of ImportRdb, and of the source;
+// Stops exactly after the checksum. The errors are those of ImportRdb, and of the input;
 // but after one the store has a part of the keys, and they may be damaged.
-absl::StatusOr<RdbProgress> Load(Source& source, Store& store,
-                                 const LoadPlan& plan);
+absl::StatusOr<RdbProgress> Load(Input& in, Store& store, const LoadPlan& plan);
 
 }  // namespace vigil::redis::rdb
 

@@ -121,8 +121,7 @@ absl::Status ReadPayload(std::string_view payload, const Key& key,
   const absl::StatusOr<Payload> opened = OpenPayload(payload);
   if (!opened.ok()) return opened.status();
   const auto read = [&](Visitor& with) {
-    StringSource source(opened->contents);
-    Input in(source);
+    Input in(opened->contents);
     const Encoding encoding{in.Byte()};
     in.Require(ValueReader(in, key, {}, with).Read(encoding, opened->version),
                "there is no value");

@@ -13,7 +13,7 @@ namespace vigil::redis::rdb {
 // Stops exactly after the checksum. Only then is it known whether the pieces were right.
 //   kDataLoss       truncated or damaged; the message has the offset
 //   kUnimplemented  a newer version or encoding
-//   others          the source's and the visitor's
+//   others          the input's and the visitor's
 absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor);
 
 struct Payload {

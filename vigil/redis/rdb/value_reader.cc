@@ -32,13 +32,7 @@ bool ValueReader::Read(Encoding encoding, int version) {
   const bool foreign = version == kValkeyVersion
                            ? encoding > Encoding::kValkeyExpiringHash
                            : encoding == Encoding::kValkeyExpiringHash;
-  if (foreign || !ReadKnown(encoding)) {
-    // Nothing tells where it ends.
-    const std::string reason =
-        absl::StrCat("unknown encoding ", static_cast<int>(encoding),
-                     " at offset ", in_.offset());
-    in_.Fail(Naming(key_, absl::UnimplementedError(reason)));
-  }
+  foreign ? FailAsUnknown(encoding) : ReadValue(encoding);
   EmitElements();
   if (!in_.ok()) return false;
   if (!Admit(0)) {
@@ -49,66 +43,62 @@ bool ValueReader::Read(Encoding encoding, int version) {
   return emitted_;
 }
 
-bool ValueReader::ReadKnown(Encoding encoding) {
+void ValueReader::ReadValue(Encoding encoding) {
   using enum Encoding;
   using enum Packing;
-  const auto plain = [&](ValueType type) {
-    ReadPlain(type, encoding);
-    return true;
-  };
-  const auto packed = [&](ValueType type, Packing packing) {
-    ReadPacked(type, packing);
-    return true;
-  };
   switch (encoding) {
       // clang-format off
-    case kList:               return plain(ValueType::kList);
-    case kListZiplist:        return packed(ValueType::kList, kZiplist);
-    case kSet:                return plain(ValueType::kSet);
-    case kSetIntset:          return packed(ValueType::kSet, kIntset);
-    case kSetListpack:        return packed(ValueType::kSet, kListpack);
+    case kList:               return ReadPlain(ValueType::kList, encoding);
+    case kListZiplist:        return ReadPacked(ValueType::kList, kZiplist);
+    case kSet:                return ReadPlain(ValueType::kSet, encoding);
+    case kSetIntset:          return ReadPacked(ValueType::kSet, kIntset);
+    case kSetListpack:        return ReadPacked(ValueType::kSet, kListpack);
     case kSortedSet:
-    case kSortedSetOfText:    return plain(ValueType::kSortedSet);
-    case kSortedSetZiplist:   return packed(ValueType::kSortedSet, kZiplist);
-    case kSortedSetListpack:  return packed(ValueType::kSortedSet, kListpack);
+    case kSortedSetOfText:    return ReadPlain(ValueType::kSortedSet, encoding);
+    case kSortedSetZiplist:   return ReadPacked(ValueType::kSortedSet, kZiplist);
+    case kSortedSetListpack:  return ReadPacked(ValueType::kSortedSet, kListpack);
     case kHash:
     case kExpiringHash:
-    case kValkeyExpiringHash: return plain(ValueType::kHash);
-    case kHashZipmap:         return packed(ValueType::kHash, kZipmap);
-    case kHashZiplist:        return packed(ValueType::kHash, kZiplist);
-    case kHashListpack:       return packed(ValueType::kHash, kListpack);
+    case kValkeyExpiringHash: return ReadPlain(ValueType::kHash, encoding);
+    case kHashZipmap:         return ReadPacked(ValueType::kHash, kZipmap);
+    case kHashZiplist:        return ReadPacked(ValueType::kHash, kZiplist);
+    case kHashListpack:       return ReadPacked(ValueType::kHash, kListpack);
       // clang-format on
     case kExpiringHashListpack:
       in_.Bytes(8);  // the earliest expiry
-      ReadPacked(ValueType::kHash, kListpack, /*with_expiries=*/true);
-      return true;
+      return ReadPacked(ValueType::kHash, kListpack, /*with_expiries=*/true);
     case kListOfZiplists:
-      in_.Repeat([&] { ReadPacked(ValueType::kList, kZiplist); });
-      return true;
+      return in_.Repeat([&] { ReadPacked(ValueType::kList, kZiplist); });
     case kListOfListpacks:
-      in_.Repeat([&] { ReadListNode(); });
-      return true;
+      return in_.Repeat([&] { ReadListNode(); });
     case kString:
       if (std::string value = in_.String(); Admit(value.size()))
         Emit(std::move(value));
-      return true;
+      return;
     case kStream:
     case kStreamWithCounters:
     case kStreamWithActiveTimes:
     case kStreamWithProducers:
     case kStreamWithReleased:
       key_.type = ValueType::kStream;
-      ReadStream(in_, encoding, *this);
-      return true;
+      return ReadStream(in_, encoding, *this);
     case kModule:
       unsupported_ = "it has the type " + in_.SkipModule() + " of a module";
-      return true;
+      return;
     case kArray:
       SkipArray();
       unsupported_ = "it is an array";
-      return true;
+      return;
   }
-  return false;
+  FailAsUnknown(encoding);
+}
+
+// Nothing tells where such a value ends.
+void ValueReader::FailAsUnknown(Encoding encoding) {
+  const std::string reason =
+      absl::StrCat("unknown encoding ", static_cast<int>(encoding),
+                   " at offset ", in_.offset());
+  in_.Fail(Naming(key_, absl::UnimplementedError(reason)));
 }
 
 void ValueReader::ReadPlain(ValueType type, Encoding encoding) {

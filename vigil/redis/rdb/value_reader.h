@@ -48,7 +48,8 @@ class ValueReader {
   }
 
  private:
-  bool ReadKnown(Encoding encoding);
+  void ReadValue(Encoding encoding);
+  void FailAsUnknown(Encoding encoding);
   void ReadPlain(ValueType type, Encoding encoding);
   void ReadPacked(ValueType type, Packing packing, bool with_expiries = false);
   void ReadListNode();

@@ -105,8 +105,8 @@ absl::Status ExternalReplica::LoadRdb(std::FILE& file, ImportOptions options) {
     if (name == "redis-ver") from_redis_6 = value.starts_with("6.");
   };
   std::rewind(&file);
-  rdb::FileSource source(&file);
-  const absl::Status loaded = rdb::Load(source, node_, plan).status();
+  rdb::Input in(&file);
+  const absl::Status loaded = rdb::Load(in, node_, plan).status();
   if (!loaded.ok() || options.dry_run) return loaded;
   SourceOffset next = source_offset_;
   next.database = static_cast<int>(database);

@@ -9,7 +9,6 @@
 #define VIGIL_REDIS_RESP_REQUEST_PARSER_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>

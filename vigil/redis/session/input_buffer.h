@@ -13,7 +13,6 @@
 #include <new>
 #include <span>
 #include <string_view>
-#include <utility>
 
 namespace vigil::redis {
 

@@ -5,7 +5,6 @@
 #include <sys/un.h>
 #include <syslog.h>
 
-#include <algorithm>
 #include <csignal>
 #include <cstddef>
 #include <cstdlib>

@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "vigil/redis/client/socket.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"

@@ -53,8 +53,8 @@ absl::Status MasterMonitor::Start() {
 void MasterMonitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
   const MutexLock lock(mutex_);
   use(view_);
-  const std::vector<PublishedEvent> events = view_.TakeEvents();
-  if (!events.empty()) owner_.on_events(view_, events);
+  for (const PublishedEvent& event : view_.TakeEvents())
+    owner_.on_event(view_, event);
 }
 
 MasterView MasterMonitor::Snapshot() {

@@ -4,7 +4,7 @@
 // secret on a Redis port. Once a second it asks each server for INFO, greets the other sentinels
 // there, and passes on the times of sentinel.conf. No failover waits for that thread.
 //
-// Thread-safety: thread-safe. `on_events` is called under its lock.
+// Thread-safety: thread-safe. `on_event` is called under its lock.
 // Lifetime: the destructor waits for the thread, for seconds if servers hang.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 #define VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
@@ -13,7 +13,6 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "engine/base/mutex.h"
@@ -37,8 +36,7 @@ class MasterMonitor {
     const Process& process;
     std::string id;
     Endpoint announce;
-    std::function<void(MasterView&, const std::vector<PublishedEvent>&)>
-        on_events;
+    std::function<void(MasterView&, const PublishedEvent&)> on_event;
   };
 
   MasterMonitor(const MonitorConfig& config, const Owner& owner);
