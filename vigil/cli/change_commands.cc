@@ -119,24 +119,22 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
   const Topology before = client.topology();
   const TopologyNode* const node = before.Find(name);
+  std::string warning;
   if (node != nullptr && node->kind == MemberKind::kMember &&
       std::ranges::count(before.nodes, MemberKind::kMember,
                          &TopologyNode::kind) == 2) {
-    const absl::Status agreed = Confirm(
-        absl::StrCat(
-            "A group of two takes no writes, and no other move, until '", name,
-            "' runs at ", arguments.other, "."),
-        arguments.yes);
-    if (!agreed.ok()) return agreed;
+    warning = absl::StrCat(
+        "A group of two takes no writes, and no other move, until '", name,
+        "' runs at ", arguments.other, ".");
   } else if (name != before.master && client.Status(name).ok()) {
-    const absl::Status agreed = Confirm(
-        absl::StrCat(
-            "'", name,
-            "' is running, and will count as down until you restart it at ",
-            arguments.other, "."),
-        arguments.yes);
-    if (!agreed.ok()) return agreed;
+    warning = absl::StrCat(
+        "'", name,
+        "' is running, and will count as down until you restart it at ",
+        arguments.other, ".");
   }
+  const absl::Status agreed =
+      Confirm(warning, arguments.yes || warning.empty());
+  if (!agreed.ok()) return agreed;
   return Done(client.admin().MoveMember(name, arguments.other,
                                         MembersTimeout(arguments)),
               absl::StrCat(name, " has the address ", arguments.other,

@@ -112,8 +112,7 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
   if (!chosen.ok()) return chosen.status();
   const std::string& node = chosen->server.node_id;
   std::packaged_task<absl::Status()> backup([&] {
-    return client.admin(node).Backup(arguments.path,
-                                     {.timeout = WorkOf(arguments).timeout});
+    return client.admin(node).Backup(arguments.path, WorkOf(arguments));
   });
   std::future<absl::Status> made = backup.get_future();
   const auto thread = Thread::Start("vigil-backup", std::ref(backup));

@@ -1,17 +1,16 @@
 // vigil-cli: its command line, and how it ends. The commands are in commands.h.
 #include <CLI/CLI.hpp>
 #include <cstdlib>
-#include <fstream>
 #include <functional>
 #include <iostream>
 #include <map>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "engine/base/input_file.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 
@@ -68,12 +67,10 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
         "give --address HOST:PORT of any node, or set VIGIL_ADDRESS");
   if (const char* secret = std::getenv("VIGIL_SECRET")) options.secret = secret;
   if (!arguments.secret_file.empty()) {
-    std::ostringstream text;
-    if (!(text
-          << std::ifstream(arguments.secret_file, std::ios::binary).rdbuf()))
+    options.secret = ReadWholeFile(arguments.secret_file).value_or("");
+    if (options.secret.empty())
       return absl::InvalidArgumentError(absl::StrCat(
           "--secret-file '", arguments.secret_file, "' cannot be read"));
-    options.secret = text.str();
     if (options.secret.ends_with('\n')) options.secret.pop_back();
   }
   if (!arguments.tls.authority_file.empty()) options.tls = arguments.tls;

@@ -1,5 +1,6 @@
 #include "vigil/testing/in_process_transport.h"
 
+#include <algorithm>
 #include <atomic>
 #include <deque>
 #include <optional>
@@ -93,10 +94,9 @@ class Stream {
     down.Delay(delay);
   }
 
-  void StartDialler(LinkId link, LinkHandler& handler, const char* refusal) {
-    if (refusal != nullptr) Cut();
-    dialling_ = Thread("vigil-link", [this, link, &handler, refusal] {
-      Deliver(down, link, handler, refusal != nullptr ? refusal : "cut");
+  void StartDialler(LinkId link, LinkHandler& handler, const char* why_closed) {
+    dialling_ = Thread("vigil-link", [this, link, &handler, why_closed] {
+      Deliver(down, link, handler, why_closed);
     });
   }
   void StartAcceptor(LinkId link, LinkHandler& handler) {
@@ -110,6 +110,9 @@ class Stream {
     dialling_done_ = true;
   }
   void JoinAcceptor() { accepting_.Join(); }
+  bool Connects(const std::string& a, const std::string& b) const {
+    return std::minmax(dialler_address, acceptor_address) == std::minmax(a, b);
+  }
   bool done() const { return dialling_done_ && accepting_done_; }
 
   const std::string dialler_address;
@@ -175,9 +178,9 @@ class AcceptorsEnd final : public Link {
 
 }  // namespace
 
-class InProcessPort final : public Transport {
+class InProcessNetwork::Port final : public Transport {
  public:
-  InProcessPort(InProcessNetwork& network, std::string address)
+  Port(InProcessNetwork& network, std::string address)
       : network_(network), address_(std::move(address)) {}
   std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                              LinkHandler& handler) override {
@@ -189,10 +192,8 @@ class InProcessPort final : public Transport {
   const std::string address_;
 };
 
-InProcessNetwork::~InProcessNetwork() = default;
-
 std::unique_ptr<Transport> InProcessNetwork::From(const std::string& address) {
-  return std::make_unique<InProcessPort>(*this, address);
+  return std::make_unique<Port>(*this, address);
 }
 
 void InProcessNetwork::Listen(const std::string& address,
@@ -222,66 +223,53 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
                                              const std::string& to, LinkId link,
                                              LinkHandler& handler) {
   auto stream = std::make_shared<Stream>(from, to);
-  {
-    // Hold the lock during the call to the acceptor, so that Unlisten() waits
-    // for it.
-    MutexLock lock(mu_);
-    // The threads of finished streams have ended, so joining them is quick.
-    streams_.remove_if([](const auto& each) { return each->done(); });
-    const auto acceptor = acceptors_.find(to);
-    if (acceptor != acceptors_.end() &&
-        !refused_.contains(Unordered(from, to))) {
-      stream->Delay(delays_[Unordered(from, to)]);
-      stream->down.Freeze(frozen_.contains(from));
-      stream->up.Freeze(frozen_.contains(to));
-      const LinkId accepted =
-          acceptor->second->OnAccepted(std::make_shared<AcceptorsEnd>(stream));
-      stream->StartAcceptor(accepted, *acceptor->second);
-      stream->StartDialler(link, handler, nullptr);
-      streams_.push_back(stream);
-      return std::make_unique<DiallersEnd>(std::move(stream));
-    }
+  // Hold the lock during the call to the acceptor, so that Unlisten() waits
+  // for it.
+  MutexLock lock(mu_);
+  // The threads of finished streams have ended, so joining them is quick.
+  streams_.remove_if([](const auto& each) { return each->done(); });
+  if (!acceptors_.contains(to) || refused_[std::minmax(from, to)]) {
+    stream->Cut();
+    stream->StartDialler(link, handler, "connection refused");
+  } else {
+    stream->Delay(delays_[std::minmax(from, to)]);
+    stream->down.Freeze(frozen_[from]);
+    stream->up.Freeze(frozen_[to]);
+    LinkAcceptor& acceptor = *acceptors_.at(to);
+    const LinkId accepted =
+        acceptor.OnAccepted(std::make_shared<AcceptorsEnd>(stream));
+    stream->StartAcceptor(accepted, acceptor);
+    stream->StartDialler(link, handler, "cut");
+    streams_.push_back(stream);
   }
-  stream->StartDialler(link, handler, "connection refused");
   return std::make_unique<DiallersEnd>(std::move(stream));
 }
 
 void InProcessNetwork::Cut(const std::string& a, const std::string& b) {
   MutexLock lock(mu_);
   for (const auto& stream : streams_) {
-    if (Unordered(stream->dialler_address, stream->acceptor_address) ==
-        Unordered(a, b)) {
-      stream->Cut();
-    }
+    if (stream->Connects(a, b)) stream->Cut();
   }
 }
 
 void InProcessNetwork::Refuse(const std::string& a, const std::string& b,
                               bool refused) {
   MutexLock lock(mu_);
-  if (refused) {
-    refused_.insert(Unordered(a, b));
-  } else {
-    refused_.erase(Unordered(a, b));
-  }
+  refused_[std::minmax(a, b)] = refused;
 }
 
 void InProcessNetwork::Delay(const std::string& a, const std::string& b,
                              absl::Duration delay) {
   MutexLock lock(mu_);
-  delays_[Unordered(a, b)] = delay;
-  for (const auto& stream : streams_)
-    stream->Delay(
-        delays_[Unordered(stream->dialler_address, stream->acceptor_address)]);
+  delays_[std::minmax(a, b)] = delay;
+  for (const auto& stream : streams_) {
+    if (stream->Connects(a, b)) stream->Delay(delay);
+  }
 }
 
 void InProcessNetwork::Freeze(const std::string& address, bool frozen) {
   MutexLock lock(mu_);
-  if (frozen) {
-    frozen_.insert(address);
-  } else {
-    frozen_.erase(address);
-  }
+  frozen_[address] = frozen;
   for (const auto& stream : streams_) {
     if (stream->dialler_address == address) stream->down.Freeze(frozen);
     if (stream->acceptor_address == address) stream->up.Freeze(frozen);

@@ -17,7 +17,6 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -30,9 +29,6 @@ class Stream;
 
 class InProcessNetwork {
  public:
-  InProcessNetwork() = default;
-  ~InProcessNetwork();
-
   void Listen(const std::string& address, LinkAcceptor& acceptor);
   // Cuts all links to the acceptor. Returns when the acceptor is not running
   // and will not be called again.
@@ -53,20 +49,17 @@ class InProcessNetwork {
   void Delay(const std::string& a, const std::string& b, absl::Duration delay);
 
  private:
-  friend class InProcessPort;
-  using Pair = std::pair<std::string, std::string>;
+  class Port;
+  using Ends = std::pair<std::string, std::string>;  // the lower first
 
-  static Pair Unordered(const std::string& a, const std::string& b) {
-    return a < b ? Pair{a, b} : Pair{b, a};
-  }
   std::unique_ptr<Link> Dial(const std::string& from, const std::string& to,
                              LinkId link, LinkHandler& handler);
 
   Mutex mu_;
   std::map<std::string, LinkAcceptor*> acceptors_ ABSL_GUARDED_BY(mu_);
-  std::set<Pair> refused_ ABSL_GUARDED_BY(mu_);
-  std::map<Pair, absl::Duration> delays_ ABSL_GUARDED_BY(mu_);
-  std::set<std::string> frozen_ ABSL_GUARDED_BY(mu_);
+  std::map<Ends, bool> refused_ ABSL_GUARDED_BY(mu_);
+  std::map<Ends, absl::Duration> delays_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, bool> frozen_ ABSL_GUARDED_BY(mu_);
   std::list<std::shared_ptr<Stream>> streams_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -12,7 +12,7 @@ uint64_t Switchboard::Caller::Call(const std::string& to,
   const uint64_t call = ++board_.last_call_;
   board_.calls_.emplace(call, OpenCall{*this, to, std::move(failed)});
   ++unended_;
-  if (board_.IsCut(address_, to)) {
+  if (board_.ways_[std::minmax(address_, to)].cut) {
     board_.Fail(call, Fault::kUnreachable);
   } else if (!board_.listeners_.contains(to)) {
     board_.Fail(call, Fault::kRefused);
@@ -29,7 +29,7 @@ uint64_t Switchboard::Caller::Call(const std::string& to,
 
 bool Switchboard::Caller::IsConnected(const std::string& to) const {
   MutexLock lock(board_.mu_);
-  return untold_faults_ == 0 && !board_.IsCut(address_, to) &&
+  return untold_faults_ == 0 && !board_.ways_[std::minmax(address_, to)].cut &&
          board_.listeners_.contains(to);
 }
 
@@ -78,24 +78,16 @@ void Switchboard::SetFaults(const std::string& a, const std::string& b,
                             bool cut, absl::Duration delay) {
   const auto ends = std::minmax(a, b);
   MutexLock lock(mu_);
-  delays_[ends] = delay;
-  if (cut) {
-    cuts_.insert(ends);
-    Lose([&](const OpenCall& call) {
-      return std::minmax(call.caller.address_, call.to) == ends;
-    });
-  } else {
-    cuts_.erase(ends);
-  }
-}
-
-bool Switchboard::IsCut(const std::string& a, const std::string& b) const {
-  return cuts_.contains(std::minmax(a, b));
+  ways_[ends] = {cut, delay};
+  if (!cut) return;
+  Lose([&](const OpenCall& call) {
+    return std::minmax(call.caller.address_, call.to) == ends;
+  });
 }
 
 void Switchboard::Carry(const std::string& from, const std::string& to,
                         Executor& thread, std::function<void()> task) {
-  const absl::Duration delay = delays_[std::minmax(from, to)];
+  const absl::Duration delay = ways_[std::minmax(from, to)].delay;
   delay > absl::ZeroDuration() ? thread.PostAfter(delay, std::move(task))
                                : thread.Post(std::move(task));
 }

@@ -14,7 +14,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -85,9 +84,11 @@ class Switchboard {
     std::string to;
     std::function<void(Fault)> failed;
   };
+  struct Way {
+    bool cut = false;
+    absl::Duration delay;
+  };
 
-  bool IsCut(const std::string& a, const std::string& b) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Has `thread` run `task` when it has travelled from one address to the other.
   void Carry(const std::string& from, const std::string& to, Executor& thread,
              std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -102,9 +103,8 @@ class Switchboard {
   CondVar ended_;
   std::map<std::string, std::unique_ptr<Listener>> listeners_
       ABSL_GUARDED_BY(mu_);
-  std::set<std::pair<std::string, std::string>> cuts_ ABSL_GUARDED_BY(mu_);
-  std::map<std::pair<std::string, std::string>, absl::Duration> delays_
-      ABSL_GUARDED_BY(mu_);
+  // By its two ends, the lower first.
+  std::map<std::pair<std::string, std::string>, Way> ways_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);
   uint64_t last_call_ ABSL_GUARDED_BY(mu_) = 0;
 };

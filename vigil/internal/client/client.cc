@@ -1,5 +1,7 @@
 #include "vigil/client.h"
 
+#include <algorithm>
+#include <atomic>
 #include <map>
 #include <utility>
 #include <variant>
@@ -146,17 +148,41 @@ class ClientImpl final : public Client {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->Update(keys, body, options);
   }
+  // A poll that does not wait checks the options, and says when "now" is.
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
       std::function<void(const ChangeBatch&)> callback) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->Watch(options, std::move(callback));
+    const auto reply =
+        Call({}, admin::ChangesRequest{.watches = {options}},
+             std::max<absl::Duration>(options.timeout, timeout_));
+    if (!reply.ok()) return reply.status();
+    if (reply->batches.empty())
+      return absl::InternalError("the master named no position");
+    return parts_->watches().Add(options, reply->batches[0].position,
+                                 std::move(callback));
   }
   absl::StatusOr<Subscription> Subscribe(
       std::string_view channel,
       std::function<void(std::string_view)> callback) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->Subscribe(channel, std::move(callback));
+    const std::string name(channel);
+    // The callback may end its subscription in the middle of a batch.
+    const auto ended = std::make_shared<std::atomic<bool>>(false);
+    absl::StatusOr<Subscription> watch = Watch(
+        {.prefix = name,
+         .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+        [parts = parts_, name, ended,
+         call = std::move(callback)](const ChangeBatch& batch) {
+          for (const Change& message : batch.changes) {
+            if (message.key == name && !*ended)
+              parts->callbacks().Run("Subscribe", [&] { call(message.value); });
+          }
+        });
+    if (!watch.ok()) return watch;
+    return Subscription(
+        [ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
+          *ended = true;
+          inner->Cancel();
+        });
   }
   Subscription OnClose(std::function<void()> listener) override {
     if (guard_.refuses()) return {};

@@ -1,7 +1,6 @@
 #include "vigil/internal/client/client_parts.h"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 
@@ -16,7 +15,6 @@
 #include "vigil/internal/rpc/grpc_admin.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/one_shot.h"
-#include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
 namespace {
@@ -180,40 +178,6 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
         return confirmed ? Outcome{} : Write(batch);
       },
       clock_, deadline);
-}
-
-// A poll that does not wait checks the options, and says when "now" is.
-absl::StatusOr<Subscription> ClientParts::Watch(
-    const WatchOptions& options, ClientWatches::Callback callback) {
-  const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
-                          std::max<absl::Duration>(options.timeout, timeout_));
-  if (!reply.ok()) return reply.status();
-  const auto& batches = std::get<admin::ChangesReply>(*reply).batches;
-  if (batches.empty())
-    return absl::InternalError("the master named no position");
-  return watches_.Add(options, batches[0].position, std::move(callback));
-}
-
-absl::StatusOr<Subscription> ClientParts::Subscribe(
-    std::string_view channel, std::function<void(std::string_view)> callback) {
-  const std::string name(channel);
-  // The callback may end its subscription in the middle of a batch.
-  const auto ended = std::make_shared<std::atomic<bool>>(false);
-  absl::StatusOr<Subscription> watch = Watch(
-      {.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
-      [this, name, ended,
-       call = std::move(callback)](const ChangeBatch& batch) {
-        for (const Change& message : batch.changes) {
-          if (message.key == name && !*ended)
-            callbacks_.Run("Subscribe", [&] { call(message.value); });
-        }
-      });
-  if (!watch.ok()) return watch;
-  return Subscription(
-      [ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
-        *ended = true;
-        inner->Cancel();
-      });
 }
 
 absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,

@@ -12,9 +12,8 @@
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_
 
-#include <functional>
 #include <memory>
-#include <string_view>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -52,10 +51,6 @@ class ClientParts final : private ForwardHandler {
   AsyncOperation BeginWrite(Command command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  TransactOptions options);
-  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
-                                     ClientWatches::Callback callback);
-  absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel, std::function<void(std::string_view)> callback);
   // Sends the request again while that is safe and may help: a change only if it is
   // certain that nothing was changed.
   absl::StatusOr<admin::Reply> Call(const CallTarget& target,
@@ -64,6 +59,7 @@ class ClientParts final : private ForwardHandler {
 
   ClientAsync& async() { return async_; }
   const std::shared_ptr<ClientWaits>& waits() { return waits_; }
+  ClientWatches& watches() { return watches_; }
   GroupPoller& poller() { return poller_; }
   ClientCallbacks& callbacks() { return callbacks_; }
 

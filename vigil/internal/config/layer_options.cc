@@ -7,7 +7,6 @@
 #include "engine/draft/limits.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/snapshot_iterator.h"
-#include "vigil/internal/option_table.h"
 
 namespace vigil {
 

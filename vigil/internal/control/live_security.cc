@@ -19,21 +19,17 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given,
     if (security.ok()) *read = *std::move(security);
     return security.status();
   });
-  return done.ok() ? Take(options, std::move(*read)) : done;
-}
-
-absl::Status LiveSecurity::Take(const SecurityOptions& options,
-                                Security security) {
+  if (!done.ok()) return done;
   MutexLock lock(mu_);
   const Security& now = credentials_.now()->security;
-  if (now.tls != security.tls ||
-      (now.tls && now.client_certificates != security.client_certificates)) {
+  if (now.tls != read->tls ||
+      (now.tls && now.client_certificates != read->client_certificates)) {
     return absl::FailedPreconditionError(
         "TLS and client certificates cannot be switched on or off while the "
         "node runs");
   }
   options_ = options;
-  credentials_.Replace(std::move(security));
+  credentials_.Replace(std::move(*read));
   return absl::OkStatus();
 }
 

@@ -48,8 +48,6 @@ class LiveSecurity {
   const replication::Credentials& credentials() const { return credentials_; }
 
  private:
-  absl::Status Take(const SecurityOptions& options,
-                    replication::Security security);
   // The files to read again; nullopt if it is not time for that.
   std::optional<TlsOptions> DueReload();
   MonoTime ReloadIfDue();

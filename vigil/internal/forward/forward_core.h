@@ -169,7 +169,6 @@ class ForwardCore {
       return pops && may_be_applied() && !decided && !done;
     }
   };
-  using Writes = std::map<uint64_t, Write>;
 
   void TakeAnswer(uint64_t number, Write& write,
                   absl::StatusOr<ForwardReply> answer, MonoTime now);
@@ -191,7 +190,7 @@ class ForwardCore {
   std::optional<ForwardRoute> route_;
   std::vector<uint64_t> sequences_;  // the last sequence of each slot
   std::vector<uint32_t> free_slots_;
-  Writes writes_;
+  std::map<uint64_t, Write> writes_;
   std::set<uint64_t> waiting_;  // for a slot, in the order of Begin()
   std::set<uint64_t> idle_;     // have a slot, but no copy under way
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;

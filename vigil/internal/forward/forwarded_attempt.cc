@@ -3,9 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/types/span.h"
 #include "engine/base/reason.h"
-#include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/write_errors.h"
 
@@ -79,8 +77,11 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(
   absl::StatusOr<Written> written =
       writer.Apply(command, {.dedup = &dedup, .gate = gate}, outcome);
   if (written.ok()) return *std::move(written);
-  const uint64_t decided =
-      FindDecision(request.sequence, written.status(), dedup.index);
+  if (!found_ && dedup.index == 0) return Refuse(written.status());
+  // A record has the decision. Even an error waits for the Ack of that record, because a
+  // failover could promote a node that has applied another copy.
+  if (!found_) verdict_ = written.status();
+  const uint64_t decided = found_ ? Recall(request.sequence) : dedup.index;
   if (decided == 0) return std::nullopt;
   if (command.kind == Command::Kind::kCall && verdict_.ok())
     command.ack = ProcedureAnswer::Decode(reply.outcome).ack;
@@ -168,22 +169,8 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request,
       .index = 0};
 }
 
-// For a write that has failed with `error`. Returns the record that has the
-// decision; 0: there is none, and the reply is complete. Even an error waits for
-// the Ack of that record, because a failover could promote a node that has
-// applied another copy.
-uint64_t ForwardedAttempt::FindDecision(uint64_t sequence, absl::Status error,
-                                        uint64_t recorded_at) {
-  if (found_) return Recall(sequence);
-  if (recorded_at == 0) {
-    Refuse(std::move(error));
-  } else {
-    verdict_ = std::move(error);
-  }
-  return recorded_at;
-}
-
-// The write was decided before, and that decision counts.
+// The write was decided before, and that decision counts. Returns the record that has it;
+// 0: there is none, and the reply is complete.
 uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   const SessionEntry& entry = *found_;
   if (entry.sequence != sequence) {

@@ -56,8 +56,6 @@ class ForwardedAttempt {
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
   void Prepare(const ForwardRequest& request, const Outcome& outcome,
                WallTime now, engine::DedupEntry& dedup);
-  uint64_t FindDecision(uint64_t sequence, absl::Status error,
-                        uint64_t recorded_at);
   uint64_t Recall(uint64_t sequence);
   // Completes the reply: this copy did nothing, because of `why`.
   std::nullopt_t Refuse(absl::Status why);

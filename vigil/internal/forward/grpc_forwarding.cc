@@ -211,14 +211,11 @@ class GrpcForwardTransport final : public ForwardTransport {
     // the stream breaks meanwhile, the request must not go to the next one: it
     // would overtake what was lost.
     const auto stream = StreamTo(address);
-    v1::ForwardRequest out;
-    ToProto(request, &out);
-    if (stream != nullptr &&
-        stream->Call(std::move(out), answered, unanswered_bytes_max_)) {
-      return;
-    }
     if (stream == nullptr)
       return answered(NotSentError("this node is closing"));
+    v1::ForwardRequest out;
+    ToProto(request, &out);
+    if (stream->Call(std::move(out), answered, unanswered_bytes_max_)) return;
     stream->CloseIfOutdated();
     answered(NotSentError(stream->failure()));
   }

@@ -4,9 +4,6 @@
 #ifndef VIGIL_INTERNAL_FORWARD_WIRE_H_
 #define VIGIL_INTERNAL_FORWARD_WIRE_H_
 
-#include <memory>
-#include <string>
-
 #include "absl/status/statusor.h"
 #include "proto/forwarding.pb.h"
 #include "vigil/internal/forward/forward_transport.h"

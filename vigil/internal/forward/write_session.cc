@@ -13,11 +13,6 @@ enum Flags : uint8_t { kKept = 1, kUnchanged = 2, kDoneAgain = 4, kPopped = 8 };
 // The reason of an error is stored above the bits of its code.
 constexpr int kReasonShift = 5;
 
-void AppendFixed(uint64_t value, int bytes, std::string& out) {
-  for (int i = 0; i < bytes; ++i)
-    out.push_back(static_cast<char>(value >> (8 * i)));
-}
-
 bool TakeSequences(std::string_view& bytes, std::vector<uint64_t>& sequences) {
   uint64_t count = 0;
   if (!engine::TakeVarint(bytes, count) || count == 0 ||
@@ -35,9 +30,11 @@ bool TakeSequences(std::string_view& bytes, std::vector<uint64_t>& sequences) {
 
 std::string SessionKey(const SessionId& session, uint32_t slot) {
   std::string key = "once/";
-  AppendFixed(session.high, 8, key);
-  AppendFixed(session.low, 8, key);
-  AppendFixed(slot, 2, key);
+  engine::AppendFixed64(session.high, key);
+  engine::AppendFixed64(session.low, key);
+  char slot_bytes[2];
+  engine::StoreLittleEndian<2>(slot, slot_bytes);
+  key.append(slot_bytes, sizeof slot_bytes);
   return key;
 }
 

@@ -16,7 +16,6 @@
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
-#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
 namespace {

@@ -19,7 +19,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_admin.h"

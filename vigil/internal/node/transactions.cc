@@ -9,7 +9,6 @@
 #include "engine/base/random.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/transaction_impl.h"
-#include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
 
@@ -251,9 +250,9 @@ class Transactions::AsyncUpdate final
     : public Cancellable,
       public std::enable_shared_from_this<AsyncUpdate> {
  public:
-  AsyncUpdate(Transactions& owner, Async& async, absl::Span<const KeyName> keys,
-              Async::Body body, const TransactOptions& options,
-              Async::Done<Receipt> done)
+  AsyncUpdate(Transactions& owner, HookedAsync& async,
+              absl::Span<const KeyName> keys, Async::Body body,
+              const TransactOptions& options, Async::Done<Receipt> done)
       : commands_(owner.ports_.commands),
         clock_(owner.ports_.clock),
         async_(async),
@@ -307,17 +306,12 @@ class Transactions::AsyncUpdate final
   }
   // It is too short to need cancelling.
   void BackOff() {
-    if (absl::Status s = commands_.acks()->AcquirePermit(); !s.ok())
-      return Finish(s);
-    const WaitStep pause{
-        .until = clock_.Mono() + loop_.Pause(RandomFromSystem()),
-        .is_pause = true};
-    commands_.turns()->Begin(
-        {}, pause, [self = shared_from_this()](auto ended) {
-          self->commands_.acks()->AnswerWith(
-              Async::Done<bool>(std::bind_front(&AsyncUpdate::OnPause, self)),
-              ended);
-        });
+    const AsyncOperation pause =
+        async_.Await({.kind = CallStep::kPause,
+                      .until = clock_.Mono() + loop_.Pause(RandomFromSystem())},
+                     std::bind_front(&AsyncUpdate::OnPause, shared_from_this()),
+                     AckDelivery::kPosted);
+    if (!pause.accepted()) Finish(pause.status());
   }
   void OnPause(const absl::StatusOr<bool>& ended) {
     ended.ok() ? Attempt() : Finish(ended.status());
@@ -333,7 +327,7 @@ class Transactions::AsyncUpdate final
 
   CommandExecutor& commands_;
   const Clock& clock_;
-  Async& async_;
+  HookedAsync& async_;
   Async::Body body_;
   const std::function<absl::Status(Transaction&)> guarded_ =
       [this](Transaction& t) { return RunCatching(body_, t); };
@@ -349,7 +343,8 @@ class Transactions::AsyncUpdate final
   std::atomic<bool> cancelled_{false};
 };
 
-AsyncOperation Transactions::Begin(Async& async, absl::Span<const KeyName> keys,
+AsyncOperation Transactions::Begin(HookedAsync& async,
+                                   absl::Span<const KeyName> keys,
                                    Async::Body body,
                                    const TransactOptions& options,
                                    Async::Done<Receipt> done) {

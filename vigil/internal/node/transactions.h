@@ -46,7 +46,7 @@ class Transactions {
                                  bool from_source = false);
 
   // As Async::Update. `async` is that of the same node.
-  AsyncOperation Begin(Async& async, absl::Span<const KeyName> keys,
+  AsyncOperation Begin(HookedAsync& async, absl::Span<const KeyName> keys,
                        Async::Body body, const TransactOptions& options,
                        Async::Done<Receipt> done);
 

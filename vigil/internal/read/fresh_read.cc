@@ -64,16 +64,15 @@ void FreshRead::Cancel(const absl::Status& why) {
   });
 }
 
-// Asks the replicator. Its answer is passed to `then`, unless the read has
+// For a question to the replicator. Its answer is passed to `then`, unless the read has
 // ended meanwhile.
-template <typename Ask>
-void FreshRead::Wait(Ask ask, void (FreshRead::*then)(const ReadAnswer&)) {
-  waits_for_ = ask([self = shared_from_this(), then](const ReadAnswer& answer) {
+replication::Replicator::ReadAnswered FreshRead::Then(Step then) {
+  return [self = shared_from_this(), then](const ReadAnswer& answer) {
     self->request_.run([self, then, answer] {
       self->waits_for_ = 0;
       if (!self->ended_) ((*self).*then)(answer);
     });
-  });
+  };
 }
 
 void FreshRead::Start() {
@@ -91,24 +90,18 @@ void FreshRead::Start() {
                  : CatchUp();
     case Freshness::kAtLeast:
       if (freshness.index == 0) return ReadNow();
-      return Wait(
-          [&](auto answered) {
-            return node_.replicator.AskRecord(freshness.epoch, freshness.index,
+      waits_for_ = node_.replicator.AskRecord(freshness.epoch, freshness.index,
                                               request_.deadline,
-                                              std::move(answered));
-          },
-          &FreshRead::OnRecord);
+                                              Then(&FreshRead::OnRecord));
+      return;
     case Freshness::kLinearizable:
       return CatchUp();
   }
 }
 
 void FreshRead::CatchUp() {
-  Wait(
-      [this](auto answered) {
-        return node_.replicator.AskRead(request_.deadline, std::move(answered));
-      },
-      &FreshRead::OnCaughtUp);
+  waits_for_ =
+      node_.replicator.AskRead(request_.deadline, Then(&FreshRead::OnCaughtUp));
 }
 
 void FreshRead::OnCaughtUp(const ReadAnswer& answer) {
@@ -136,18 +129,13 @@ bool FreshRead::CallRead() {
   return false;
 }
 
-void FreshRead::AwaitSwitch() {
-  Wait(
-      [this](auto answered) {
-        return node_.replicator.AskSwitched(request_.deadline,
-                                            std::move(answered));
-      },
-      &FreshRead::OnRecord);
-}
-
 void FreshRead::ReadNow() {
   const uint64_t switches = node_.replicator.switches();
-  if (switches % 2 == 1) return AwaitSwitch();
+  if (switches % 2 == 1) {
+    waits_for_ = node_.replicator.AskSwitched(request_.deadline,
+                                              Then(&FreshRead::OnRecord));
+    return;
+  }
   if (!CallRead()) return;
   const uint64_t seen = node_.engine.visible_index();
   const History history = node_.replicator.log_facts().history;
@@ -170,12 +158,8 @@ void FreshRead::AwaitCommit(const Epoch& epoch) {
   // The commit needs the acknowledgements of this node and of others.
   node_.engine.PersistNow();
   node_.replicator.ReplicateNow();
-  Wait(
-      [&](auto answered) {
-        return node_.replicator.AskCommit(epoch, seen_.index, request_.deadline,
-                                          std::move(answered));
-      },
-      &FreshRead::OnCommitted);
+  waits_for_ = node_.replicator.AskCommit(epoch, seen_.index, request_.deadline,
+                                          Then(&FreshRead::OnCommitted));
 }
 
 void FreshRead::OnCommitted(const ReadAnswer& answer) {

@@ -18,7 +18,6 @@
 #ifndef VIGIL_INTERNAL_READ_FRESH_READ_H_
 #define VIGIL_INTERNAL_READ_FRESH_READ_H_
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -67,14 +66,14 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
   void Cancel(const absl::Status& why);
 
  private:
-  template <typename Ask>
-  void Wait(Ask ask, void (FreshRead::*then)(const replication::ReadAnswer&));
+  using Step = void (FreshRead::*)(const replication::ReadAnswer&);
+
+  replication::Replicator::ReadAnswered Then(Step then);
   void Start();
   void CatchUp();
   void OnCaughtUp(const replication::ReadAnswer& answer);
   void OnRecord(const replication::ReadAnswer& answer);
   bool CallRead();
-  void AwaitSwitch();
   void ReadNow();
   void AwaitCommit(const Epoch& epoch);
   void OnCommitted(const replication::ReadAnswer& answer);

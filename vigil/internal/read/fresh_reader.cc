@@ -3,7 +3,6 @@
 #include <deque>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 
@@ -146,14 +145,9 @@ void FreshReader::Forget(uint64_t number) {
 }
 
 void FreshReader::Stop() {
-  std::vector<std::shared_ptr<FreshRead>> waiting;
-  {
-    MutexLock lock(mu_);
-    stopped_ = true;
-    for (const auto& [number, read] : reads_) waiting.push_back(read);
-  }
-  for (const auto& read : waiting) read->Cancel(Closing());
   MutexLock lock(mu_);
+  stopped_ = true;
+  for (const auto& [number, read] : reads_) read->Cancel(Closing());
   while (!reads_.empty()) ended_.Wait(mu_);
 }
 

@@ -1,6 +1,5 @@
 #include "vigil/internal/rpc/dry_run.h"
 
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"

@@ -17,7 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/status/status.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 #include "engine/base/worker.h"

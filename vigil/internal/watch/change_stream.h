@@ -17,8 +17,6 @@
 #ifndef VIGIL_INTERNAL_WATCH_CHANGE_STREAM_H_
 #define VIGIL_INTERNAL_WATCH_CHANGE_STREAM_H_
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <vector>

@@ -4,7 +4,6 @@
 #include <deque>
 #include <filesystem>
 #include <memory>
-#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -31,6 +30,7 @@ using engine::RecordView;
 using replication::DroppedReader;
 using replication::DroppedSource;
 using replication::DroppedTail;
+
 DroppedWrite::Kind KindOf(const RecordView& effect) {
   if (effect.database == engine::kOwnDatabase)
     return engine::FlushedBy(effect.key) ? DroppedWrite::Kind::kFlushed
@@ -87,27 +87,27 @@ bool IsDedupEntry(const RecordView& effect) {
          !effect.key.starts_with(engine::kExternalReplicaKey);
 }
 
-// The writes of one tail, in their order.
+// The writes of one tail, in their order. The first error ends them.
 class WriteReader {
  public:
-  explicit WriteReader(const DroppedSource& source) : reader_(source) {}
-
-  // Call this first, once. Returns the number of records that cannot be
-  // reported.
-  absl::StatusOr<uint64_t> Begin() {
-    absl::StatusOr<DroppedTail> tail = reader_.ReadHead();
-    if (!tail.ok()) return tail.status();
-    tail_ = *std::move(tail);
-    numbers_.emplace(tail_.databases);
-    return tail_.unread;
+  explicit WriteReader(const DroppedSource& source) : reader_(source) {
+    absl::StatusOr<DroppedTail> head = reader_.ReadHead();
+    error_ = head.status();
+    if (head.ok()) tail_ = *std::move(head);
+    numbers_.Set(tail_.databases);
   }
 
+  // The number of records that cannot be reported.
+  uint64_t unread() const { return tail_.unread; }
+  const absl::Status& error() const { return error_; }
+
   // Whether there is another write, which Take() then returns.
-  absl::StatusOr<bool> HasNext() {
+  bool HasNext() {
     while (read_.empty()) {
+      if (!error_.ok()) return false;
       const auto next = reader_.Next();
-      if (!next.ok()) return next.status();
-      if (!next->has_value()) return false;
+      error_ = next.status();
+      if (!next.ok() || !next->has_value()) return false;
       bool forwarded = false;
       ForEachEffect((*next)->record, [&](const RecordView& effect) {
         forwarded = forwarded || IsDedupEntry(effect);
@@ -125,7 +125,7 @@ class WriteReader {
 
  private:
   void Add(const RecordView& effect) {
-    DroppedWrite write = ToDroppedWrite(effect, tail_, *numbers_);
+    DroppedWrite write = ToDroppedWrite(effect, tail_, numbers_);
     if (write.kind != DroppedWrite::Kind::kPatched)
       return read_.push_back(std::move(write));
     engine::Patch(effect.value)
@@ -138,7 +138,8 @@ class WriteReader {
 
   DroppedReader reader_;
   DroppedTail tail_;
-  std::optional<engine::DatabaseNumbers> numbers_;
+  engine::DatabaseNumbers numbers_;
+  absl::Status error_;
   std::deque<DroppedWrite> read_;  // of the last record
 };
 
@@ -153,72 +154,58 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
         report_(std::move(report)),
         writes_(report_.source) {}
 
-  void Begin() {
-    const absl::StatusOr<uint64_t> unread = writes_.Begin();
-    error_ = unread.status();
-    Deliver(unread.value_or(0));
-  }
+  void Begin() { Deliver(writes_.unread()); }
 
  private:
   void Deliver(uint64_t unread) {
     DroppedWrites piece{.file = report_.source.path, .unread_records = unread};
     size_t bytes = 0;
     while (piece.writes.size() < kDroppedWritesMax &&
-           bytes < kDroppedBytesMax && HasNext()) {
+           bytes < kDroppedBytesMax && writes_.HasNext()) {
       const DroppedWrite& write = piece.writes.emplace_back(writes_.Take());
       bytes += SizeOf(write);
     }
-    piece.more = HasNext();
-    piece.error = error_;
-    if (!piece.writes.empty() || unread > 0 || !error_.ok()) {
+    piece.more = writes_.HasNext();
+    piece.error = writes_.error();
+    if (!piece.writes.empty() || unread > 0 || !piece.error.ok()) {
       threw_ |= !executor_.exceptions().Run("on_dropped_writes",
                                             [&] { listener_(piece); });
     }
     if (piece.more) {
       executor_.Post([self = shared_from_this()] { self->Deliver(0); });
-    } else if (!threw_ && (error_.ok() || absl::IsDataLoss(error_))) {
+    } else if (!threw_ && (piece.error.ok() || absl::IsDataLoss(piece.error))) {
       report_.mark_delivered();  // the next start would find the same damage
     }
-  }
-  bool HasNext() {
-    if (!error_.ok()) return false;
-    const absl::StatusOr<bool> more = writes_.HasNext();
-    error_ = more.status();
-    return more.value_or(false);
   }
 
   Executor& executor_;
   const DroppedListener listener_;
   const replication::DroppedReport report_;
   WriteReader writes_;
-  absl::Status error_;  // of writes_
   bool threw_ = false;  // so the application may not know of some writes
 };
 
-// REQUIRES: `writes` has begun.
 absl::Status VisitAll(WriteReader& writes,
                       const std::function<void(const DroppedWrite&)>& visit,
                       const Limit& limit) {
   const ExceptionBarrier exceptions = ExceptionsWithoutNode();
-  for (;;) {
+  while (writes.error().ok()) {
     if (absl::Status s = limit.Check(); !s.ok()) return s;
-    const absl::StatusOr<bool> more = writes.HasNext();
-    if (!more.ok()) return more.status();
-    if (!*more) return absl::OkStatus();
+    if (!writes.HasNext()) break;
     if (!exceptions.Run("ReadDroppedWrites", [&] { visit(writes.Take()); }))
       return absl::UnknownError("`visit` threw an exception");
   }
+  return writes.error();
 }
 
 DroppedFile CountWritesIn(const std::string& path, const Limit& limit) {
   WriteReader writes({.path = path, .bytes = nullptr});
-  const absl::StatusOr<uint64_t> unread = writes.Begin();
-  DroppedFile file{.path = path, .unread_records = unread.value_or(0)};
+  DroppedFile file{.path = path, .unread_records = writes.unread()};
   const auto count = [&](const DroppedWrite& write) {
     ++file.writes;
     file.bytes += SizeOf(write);
   };
-  file.error = unread.ok() ? VisitAll(writes, count, limit) : unread.status();
+  file.error = VisitAll(writes, count, limit);
   return file;
 }
 
@@ -255,8 +242,7 @@ absl::Status ReadDroppedWrites(
       Limit::In(options.timeout, options.cancel),
       [path = AbsolutePath(file), guarded](const Limit& limit) {
         WriteReader writes({.path = path, .bytes = nullptr});
-        const absl::Status begun = writes.Begin().status();
-        return begun.ok() ? VisitAll(writes, guarded, limit) : begun;
+        return VisitAll(writes, guarded, limit);
       });
   absl::Status read = blocking->Await();
   gate->Close();
@@ -294,9 +280,10 @@ std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(
   if (!listener) return {};
   return [&executor, listener = std::move(listener)](
              const replication::DroppedReport& report) {
-    const auto delivery =
-        std::make_shared<Delivery>(executor, listener, report);
-    executor.Post([delivery] { delivery->Begin(); });
+    // A Delivery reads the disk when it is made, so the task makes it.
+    executor.Post([&executor, listener, report] {
+      std::make_shared<Delivery>(executor, listener, report)->Begin();
+    });
   };
 }
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "vigil/internal/write/write_errors.h"
 #include "vigil/operation.h"
 
@@ -19,11 +18,11 @@ absl::Status Unreached(absl::Status why, const PendingAck& ack) {
 }
 
 // Not kDeadlineExceeded, which would say that the write may have been applied.
-absl::Status Unconfirmed(std::string_view why) {
+absl::Status Unconfirmed(const char* why) {
   return absl::UnavailableError(absl::StrCat(
       "nothing was applied, because of what the write found, but that was not "
       "confirmed: ",
-      absl::string_view(why.data(), why.size())));
+      why));
 }
 
 }  // namespace
@@ -142,14 +141,13 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
 }
 
 absl::Status TimedOut(const PendingAck& ack) {
-  const std::string_view why = ack.to_disk ? "the disk did not sync it in time"
-                               : ack.to_group.level == Ack::kReplicas
-                                   ? "too few replicas acknowledged in time"
-                                   : "the quorum did not acknowledge in time";
+  const char* const why = ack.to_disk ? "the disk did not sync it in time"
+                          : ack.to_group.level == Ack::kReplicas
+                              ? "too few replicas acknowledged in time"
+                              : "the quorum did not acknowledge in time";
   if (!ack.applied) return Unconfirmed(why);
-  return WithReceipt(absl::DeadlineExceededError(
-                         absl::StrCat(absl::string_view(why.data(), why.size()),
-                                      ": the outcome of the write is unknown")),
+  return WithReceipt(absl::DeadlineExceededError(absl::StrCat(
+                         why, ": the outcome of the write is unknown")),
                      ack.receipt);
 }
 

@@ -6,9 +6,7 @@
 #define VIGIL_INTERNAL_WRITE_COMMAND_H_
 
 #include <cstddef>
-#include <memory>
 #include <string>
-#include <string_view>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"

@@ -1,6 +1,5 @@
 #include "vigil/internal/steps.h"
 
-#include <functional>
 #include <optional>
 #include <utility>
 

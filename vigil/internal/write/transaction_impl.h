@@ -11,8 +11,6 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "engine/base/clock.h"
 #include "engine/base/fork.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"

@@ -1,6 +1,5 @@
 #include "vigil/internal/write/turn_waiter.h"
 
-#include <string>
 #include <vector>
 
 #include "engine/base/out_of_memory.h"
