@@ -174,7 +174,7 @@ TEST(Simulation, MastersHandOver) {
 class WithRogueLeaders : public testing::TestWithParam<const char*> {};
 
 TEST_P(WithRogueLeaders, KeepsTheInvariantsAndHeals) {
-  constexpr uint64_t kRuns = kSlow ? 10 : 40;
+  constexpr uint64_t kRuns = 40;  // also with sanitizers: promotions are rare
   uint64_t promotions = 0;
   RunSeeds(kRuns, {"rogue_leaders", "damaged_messages", "kills", GetParam()},
            [&](const Outcome& outcome) {
