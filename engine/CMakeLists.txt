@@ -5,9 +5,9 @@ list(TRANSFORM absl_parts PREPEND absl::)
 # What the Redis port and the programs may use, too. A shared libvigil hides it, so they link a
 # copy. Therefore it has no state that must be unique in a process: that is in `unique`, and
 # whoever else uses it does not link.
-set(unique "/engine/base/(fork|thread_slot)\\.cc$")
+set(unique "/engine/concurrency/(fork|thread_slot)\\.cc$")
 vigil_layer(vigil_base
-  SOURCES base/*.cc record/glob.cc EXCEPT ${unique}
+  SOURCES base/*.cc concurrency/*.cc record/glob.cc EXCEPT ${unique} TOGETHER base concurrency
   PUBLIC ${absl_parts} absl::str_format Threads::Threads)
 
 # Every write passes through these folders. Inlining among them saves a twentieth of it.
@@ -16,10 +16,10 @@ set(VIGIL_WRITE_PATH record keyspace log draft tree types transaction CACHE INTE
 # Core and shell: no RocksDB.
 vigil_layer(vigil_engine
   SOURCES *.cc */*.cc types/*/*.cc
-  EXCEPT "/engine/(rocksdb|base)/[^/]+$|/engine/record/glob\\.cc$"
+  EXCEPT "/engine/(rocksdb|base|concurrency)/[^/]+$|/engine/record/glob\\.cc$"
   TOGETHER ${VIGIL_WRITE_PATH}
   PUBLIC vigil_base)
-vigil_sources(vigil_engine SOURCES base/*.cc ONLY ${unique})
+vigil_sources(vigil_engine SOURCES concurrency/*.cc ONLY ${unique})
 
 # Edge: RocksDB.
 vigil_layer(vigil_engine_rocksdb

@@ -34,9 +34,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/limit.h"
 #include "engine/base/logger.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/limit.h"
 #include "engine/keyspace/shard.h"
 #include "engine/log/log.h"
 #include "engine/options.h"

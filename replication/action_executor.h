@@ -9,8 +9,8 @@
 
 #include <vector>
 
-#include "engine/base/clock.h"
 #include "engine/base/logger.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "replication/core/replication_core.h"
 #include "replication/dropped/dropped_files.h"

@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "engine/base/index_signal.h"
+#include "engine/concurrency/index_signal.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/stream/feed_source.h"
 

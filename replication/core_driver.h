@@ -13,7 +13,7 @@
 
 #include <cstdint>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "replication/action_executor.h"
 #include "replication/core/replication_core.h"

@@ -24,9 +24,9 @@
 #include <functional>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "engine/engine.h"
 #include "replication/core_driver.h"
 #include "replication/inbox.h"

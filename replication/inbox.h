@@ -13,8 +13,8 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
 #include "replication/protocol/action.h"
 
 namespace vigil::replication {

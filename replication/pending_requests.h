@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/inbox.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/member_messages.h"

@@ -27,10 +27,10 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/index_signal.h"
 #include "engine/base/logger.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/index_signal.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/core_driver.h"
 #include "replication/core_loop.h"

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/seq_lock.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/seq_lock.h"
 #include "replication/core/master_core.h"
 #include "replication/core/unreplicated.h"
 #include "replication/protocol/commit_point.h"

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/lock_holder.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/lock_holder.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil::replication {
 

@@ -18,7 +18,7 @@
 #include <set>
 #include <string>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/protocol/options.h"

@@ -14,8 +14,8 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutex.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/mutex.h"
 #include "sentinel/protocol/step.h"
 #include "sentinel/protocol/transport.h"
 

@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/discovery.h"

@@ -19,10 +19,10 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/pending_calls.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/pending_calls.h"
+#include "engine/concurrency/thread.h"
 #include "replication/protocol/member.h"
 #include "sentinel/event_queue.h"
 #include "sentinel/protocol/options.h"

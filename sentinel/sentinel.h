@@ -28,7 +28,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/master_health.h"
 #include "sentinel/detection/tilt.h"

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "sentinel/event_queue.h"
 #include "sentinel/protocol/transport.h"
 #include "sentinel/witness/witness_core.h"

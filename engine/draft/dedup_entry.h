@@ -21,7 +21,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/record/entry.h"
 #include "vigil/internal/command.h"
 

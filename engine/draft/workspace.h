@@ -20,7 +20,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/draft/draft.h"
 #include "engine/draft/transaction_scope.h"
 #include "engine/stats/operation_timer.h"

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/record/databases.h"
 #include "engine/stats/big_keys.h"

@@ -9,7 +9,7 @@ namespace vigil::engine {
 namespace {
 
 // How many keys are deleted without releasing a shard's lock: this takes less
-// than 10 microseconds, so waiting threads need not sleep (base/mutex.h).
+// than 10 microseconds, so waiting threads need not sleep (concurrency/mutex.h).
 constexpr size_t kExpiredPerLock = 16;
 // How many segments are skipped without releasing the lock, because their
 // summaries say that nothing has expired.

@@ -16,7 +16,7 @@
 #include <functional>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/housekeeping/lazy_free.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"

@@ -22,9 +22,9 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "engine/housekeeping/big_key_scanner.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_task.h"

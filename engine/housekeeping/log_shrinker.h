@@ -14,7 +14,7 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::engine {
 

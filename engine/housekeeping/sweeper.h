@@ -14,7 +14,7 @@
 #include <numeric>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/keyspace/compactor.h"
 #include "engine/keyspace/data_set.h"
 

@@ -25,7 +25,7 @@
 #include <cstring>
 #include <string_view>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/operation.h"
 
 namespace vigil::engine {

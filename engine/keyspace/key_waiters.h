@@ -18,7 +18,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/wait_queues.h"
 #include "engine/record/databases.h"

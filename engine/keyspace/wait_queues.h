@@ -25,7 +25,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/operation.h"
 
 namespace vigil::engine {

@@ -11,7 +11,7 @@
 #include <cstddef>
 
 #include "absl/status/statusor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/log/log.h"
 #include "engine/storage/storage.h"
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/record/databases.h"
 #include "engine/storage/storage.h"
 #include "vigil/change.h"

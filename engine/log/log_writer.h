@@ -19,7 +19,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "engine/base/worker.h"
+#include "engine/concurrency/worker.h"
 #include "engine/log/blob_writer.h"
 #include "engine/log/log.h"
 #include "engine/log/syncer.h"

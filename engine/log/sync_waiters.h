@@ -16,8 +16,8 @@
 #include <atomic>
 #include <cstdint>
 
-#include "engine/base/clock.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/signal.h"
 
 namespace vigil::engine {
 

@@ -1,7 +1,7 @@
 #include "engine/log/syncer.h"
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::engine {
 namespace {

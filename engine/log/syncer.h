@@ -18,8 +18,8 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/worker.h"
 #include "engine/log/blob_writer.h"
 #include "engine/log/log.h"
 #include "engine/storage/storage.h"

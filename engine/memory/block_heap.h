@@ -22,7 +22,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/memory/free_extents.h"
 
 namespace vigil::engine {

@@ -27,8 +27,8 @@
 #include <deque>
 #include <vector>
 
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
 #include "engine/memory/page_source.h"
 
 namespace vigil::engine {

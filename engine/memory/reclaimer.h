@@ -19,10 +19,10 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/wait_meter.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
+#include "engine/concurrency/wait_meter.h"
 #include "engine/memory/block_heap.h"
 #include "engine/memory/large_memory.h"
 

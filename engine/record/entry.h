@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/operation.h"
 
 namespace vigil::engine {

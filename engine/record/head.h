@@ -19,8 +19,8 @@
 #include <string>
 #include <string_view>
 
-#include "engine/base/clock.h"
 #include "engine/base/coding.h"
+#include "engine/concurrency/clock.h"
 #include "engine/record/databases.h"
 
 namespace vigil::engine {

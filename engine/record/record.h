@@ -31,8 +31,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
 #include "engine/base/coding.h"
+#include "engine/concurrency/clock.h"
 #include "engine/record/databases.h"
 #include "vigil/operation.h"
 

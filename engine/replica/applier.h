@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"

@@ -27,8 +27,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/limit.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/limit.h"
+#include "engine/concurrency/thread.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/limit.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/backup_manifest.h"
 #include "engine/storage/storage.h"

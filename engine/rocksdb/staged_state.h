@@ -30,7 +30,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/writer.h"
 #include "rocksdb/options.h"

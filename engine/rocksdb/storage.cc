@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/descriptor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
 #include "engine/rocksdb/files/ballast.h"

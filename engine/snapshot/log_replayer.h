@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "engine/keyspace/shard_set.h"
 #include "engine/record/record.h"
 

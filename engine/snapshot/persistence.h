@@ -19,8 +19,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/limit.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/blob_writer.h"
 #include "engine/log/log.h"

@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/out_of_memory.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/log_replayer.h"
 

@@ -15,7 +15,7 @@
 #include <cstddef>
 
 #include "absl/status/statusor.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/limit.h"
 #include "engine/keyspace/shard_set.h"
 #include "engine/log/log_ring.h"
 #include "engine/stats/task_registry.h"

@@ -22,7 +22,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/snapshot/snapshot_cursor.h"
 
 namespace vigil::engine {

@@ -4,7 +4,7 @@
 #include <bit>
 #include <cmath>
 
-#include "engine/base/thread_slot.h"
+#include "engine/concurrency/thread_slot.h"
 
 namespace vigil::engine {
 

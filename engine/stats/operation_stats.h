@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/striped_counters.h"
+#include "engine/concurrency/striped_counters.h"
 #include "engine/stats/histogram.h"
 #include "vigil/status.h"
 

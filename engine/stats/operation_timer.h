@@ -20,10 +20,10 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/fork.h"
 #include "engine/base/sampling.h"
-#include "engine/base/slow_log.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/slow_log.h"
 #include "engine/stats/hot_keys.h"
 #include "engine/stats/operation_stats.h"
 #include "vigil/status.h"

@@ -40,7 +40,7 @@
 #include "engine/record/record.h"
 
 namespace vigil {
-struct Limit;  // engine/base/limit.h
+struct Limit;  // engine/concurrency/limit.h
 }
 
 namespace vigil::engine {

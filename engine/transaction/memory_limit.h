@@ -22,7 +22,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/draft/memory_need.h"
 #include "engine/housekeeping/lazy_free.h"
 #include "engine/keyspace/compactor.h"

@@ -18,7 +18,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/record/entry.h"
 #include "engine/stats/operation_timer.h"

@@ -16,7 +16,7 @@
 
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "engine/base/lock_holder.h"
+#include "engine/concurrency/lock_holder.h"
 
 namespace vigil::engine {
 

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/record/entry.h"
 #include "engine/record/glob.h"
 #include "engine/stats/operation_timer.h"

@@ -29,7 +29,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/draft/dedup_entry.h"
 #include "engine/draft/limits.h"
 #include "engine/draft/transaction_scope.h"

@@ -9,7 +9,7 @@
 #include <memory>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/auth/security.h"
 
 namespace vigil::replication {

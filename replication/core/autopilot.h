@@ -23,7 +23,7 @@
 #include <optional>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/change_request.h"

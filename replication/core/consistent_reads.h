@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/relay.h"
 #include "replication/protocol/action.h"
 

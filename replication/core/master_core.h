@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/read_index.h"
 #include "replication/core/unreplicated.h"
 #include "replication/protocol/commit_point.h"

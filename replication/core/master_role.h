@@ -11,7 +11,7 @@
 #include <map>
 #include <string_view>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/drain.h"
 #include "replication/core/master_core.h"
 #include "replication/core/membership_change.h"

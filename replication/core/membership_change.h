@@ -18,7 +18,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/autopilot.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"

@@ -22,7 +22,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
 

@@ -37,7 +37,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/resync_progress.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"

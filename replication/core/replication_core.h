@@ -36,8 +36,8 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "replication/core/consistent_reads.h"
 #include "replication/core/master_core.h"
 #include "replication/core/master_role.h"

@@ -17,7 +17,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::replication {
 

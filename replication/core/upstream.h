@@ -17,8 +17,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
 

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "replication/dns/address.h"
 
 namespace vigil::replication {

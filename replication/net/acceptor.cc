@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
-#include "engine/base/fork.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/fork.h"
 #include "replication/dns/address.h"
 
 namespace vigil::replication {

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "engine/base/logger.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "replication/net/connection_table.h"
 #include "replication/net/listening_sockets.h"
 #include "replication/net/log_rate_limiter.h"

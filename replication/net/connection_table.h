@@ -30,8 +30,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/auth/credentials.h"
 
 namespace vigil::replication {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/mutex.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/mutex.h"
 #include "proto/admission.pb.h"
 #include "replication/auth/authentication.h"
 #include "replication/auth/openssl_certificate.h"

@@ -10,8 +10,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
 #include "engine/base/logger.h"
+#include "engine/concurrency/clock.h"
 #include "replication/auth/credentials.h"
 #include "replication/net/connection_table.h"
 #include "replication/net/grpc_service.h"

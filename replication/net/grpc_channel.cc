@@ -3,7 +3,7 @@
 #include <atomic>
 #include <utility>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/net/grpc_authentication.h"
 
 namespace vigil::replication {

@@ -25,7 +25,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/auth/credentials.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_loop.h"

@@ -23,7 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_loop.h"

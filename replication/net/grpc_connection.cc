@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "engine/base/clock.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "replication/dns/address.h"
 #include "replication/net/grpc_credentials.h"
 

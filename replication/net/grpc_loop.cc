@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/net/grpc_service.h"
 
 namespace vigil::replication {

@@ -31,8 +31,8 @@
 #include <thread>
 #include <vector>
 
-#include "engine/base/mutex.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "replication/dns/resolver.h"
 #include "replication/net/loop_handoff.h"
 

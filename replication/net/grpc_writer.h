@@ -25,7 +25,7 @@
 #include <functional>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_loop.h"
 
 namespace vigil::replication {

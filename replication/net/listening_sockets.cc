@@ -7,8 +7,8 @@
 
 #include <utility>
 
-#include "engine/base/fork.h"
 #include "engine/base/listen.h"
+#include "engine/concurrency/fork.h"
 #include "replication/dns/address.h"
 
 namespace vigil::replication {

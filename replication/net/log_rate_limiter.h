@@ -10,7 +10,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::replication {
 

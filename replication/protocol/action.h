@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/change_request.h"
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/member_state.h"

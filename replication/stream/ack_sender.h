@@ -18,9 +18,9 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "replication/protocol/transport.h"
 
 namespace vigil::replication {

@@ -33,9 +33,9 @@
 #include <optional>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "engine/engine.h"
 #include "replication/protocol/transport.h"
 #include "replication/stream/feed_source.h"

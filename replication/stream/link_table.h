@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/protocol/options.h"
 #include "replication/protocol/transport.h"

@@ -23,7 +23,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/protocol/options.h"
 

@@ -16,7 +16,7 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 
 namespace vigil::sentinel {

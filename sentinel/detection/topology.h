@@ -37,8 +37,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/clock.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/member_messages.h"
 #include "sentinel/detection/failure_detector.h"
 #include "sentinel/protocol/messages.h"

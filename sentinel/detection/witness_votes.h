@@ -8,7 +8,7 @@
 #include <map>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/protocol/messages.h"
 
 namespace vigil::sentinel {

@@ -26,8 +26,8 @@
 #include <optional>
 #include <string>
 
-#include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/back_off.h"
 #include "sentinel/failover/ballot.h"

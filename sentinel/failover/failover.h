@@ -32,7 +32,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/outbox.h"
 #include "sentinel/failover/replica_selection.h"

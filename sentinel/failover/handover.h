@@ -22,8 +22,8 @@
 
 #include <string>
 
-#include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/failover/back_off.h"
 #include "sentinel/failover/election.h"

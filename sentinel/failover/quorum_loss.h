@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/detection/topology.h"
 #include "sentinel/detection/witness_votes.h"
 #include "sentinel/failover/unclean_plan.h"

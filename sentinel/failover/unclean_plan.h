@@ -27,7 +27,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/member_messages.h"
 
 namespace vigil::sentinel {

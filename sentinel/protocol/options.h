@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/options.h"
 #include "sentinel/protocol/status.h"

@@ -9,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/protocol/messages.h"
 #include "sentinel/protocol/options.h"
 

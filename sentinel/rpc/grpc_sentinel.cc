@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "proto/sentinel.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_channel.h"

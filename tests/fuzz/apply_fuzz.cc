@@ -1,7 +1,7 @@
 // A whole engine behind the decoder: whatever well-formed records another node sends,
 // by the log or in a full sync, no memory is harmed, and the same log gives the same
 // data set twice.
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "tests/support/fakes/memory_storage.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "sentinel/protocol/transport.h"
 
 namespace vigil::sentinel {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/signal.h"
+#include "engine/concurrency/signal.h"
 #include "gtest/gtest.h"
 #include "tests/sentinel/fixtures.h"
 #include "tests/sentinel/local_network.h"

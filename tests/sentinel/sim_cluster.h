@@ -22,8 +22,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/clock.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/sentinel.h"
 #include "tests/sentinel/model_member.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "tests/simulation/simulation.h"
 
 namespace vigil::simulation {

@@ -39,12 +39,12 @@ TOOLS = ("vigil/cli/", "vigil/server/")
 ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/", "vigil/c/")
 # What they may include: each other, the API, and what knows no data.
 BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
-                  r'|engine/(base/|record/glob\.h)|sentinel/protocol/event_names\.h)')
+                  r'|engine/(base/|concurrency/|record/glob\.h)|sentinel/protocol/event_names\.h)')
 API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
-    "engine": ["base", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
+    "engine": ["base", "concurrency", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
                "tree", "types", "types/sorted_set", "types/stream", "types/recipes", "options.h",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping",
                "transaction", "replica", ""],
@@ -66,7 +66,7 @@ SHELLS_FILE = "tests/tidy/shells.txt"
 
 # Through these a core gets time and chance as values, so it may include their headers;
 # behind the header stands the machine's clock or random device.
-PORTS = ["engine/base/clock", "engine/base/random"]
+PORTS = ["engine/concurrency/clock", "engine/base/random"]
 
 # The files that may know gRPC, OpenSSL, protobuf or RocksDB, without their extension.
 EDGE = r"/(grpc_|openssl_|wire$)|^engine/rocksdb/"
@@ -95,10 +95,10 @@ NOT_INCLUDED_BY_A_CORE = re.compile(
 # (what, how the paths begin that may have it, pattern)
 NOT_IN_THE_LIBRARY = [
     ("a lock without thread-safety analysis (use vigil::Mutex)",
-     ("engine/base/mutex.", "engine/base/fair_mutex."),
+     ("engine/concurrency/mutex.", "engine/concurrency/fair_mutex."),
      r"\bstd::(\w*mutex|lock_guard|\w*_lock|condition_variable\w*)\b"
      r"|\babsl::(Mutex|CondVar|\w*MutexLock)\b"),
-    ("a thread without a name (use vigil::Thread)", ("engine/base/thread.",),
+    ("a thread without a name (use vigil::Thread)", ("engine/concurrency/thread.",),
      r"\bstd::(thread|jthread|async)\b(?!::id)"),
     ("the process belongs to the application", TOOLS,
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
@@ -230,7 +230,7 @@ def include_direction(_tree, source):
         elif (source.path.startswith(ON_THE_API) and layer
               and not re.match(BESIDE_THE_API, include)):
             yield number, ("the recipes, the Redis port and the programs use only the API, "
-                           f"engine/base and the glob, not {include}")
+                           f"engine/base, engine/concurrency and the glob, not {include}")
 
 
 def leaf_header(_tree, source):

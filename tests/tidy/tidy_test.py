@@ -26,7 +26,7 @@ SEEDED = {
     ],
     "leaf-header": [
         ("vigil/reason.h", '#include "vigil/duration.h"\n#include "vigil/node.h"\n', 2),
-        ("vigil/reason.h", '#include "engine/base/clock.h"\n', 1),
+        ("vigil/reason.h", '#include "engine/concurrency/clock.h"\n', 1),
     ],
     "folder-order": [
         ("engine/record/hash.h", '#include "engine/keyspace/cell.h"\n', 1),
@@ -46,7 +46,7 @@ SEEDED = {
     "pure-core": [
         ("engine/keyspace/shard.h", "\n\nclass K { Mutex mu_; };\n", 3),
         ("sentinel/protocol/step.h", "#include <thread>\n", 1),
-        ("sentinel/protocol/step.h", '#include "engine/base/mutex.h"\n', 1),
+        ("sentinel/protocol/step.h", '#include "engine/concurrency/mutex.h"\n', 1),
         ("sentinel/protocol/step.h", '#include "replication/rpc/grpc_replication.h"\n', 1),
         ("replication/core.h", '#include "replication/auth/openssl_certificate.h"\n', 1),
         ("sentinel/step.cc", "auto t = absl::Now();\n", 1),
@@ -121,13 +121,13 @@ CLEAN = {
     "vigil/README.md": "| `vigil-flush` | engine | `vigil-much_too_long` |\n",
     "vigil/internal/watch/roles.cc": 'std::thread::id caller;\nauto t = Thread("vigil-flush", f);\n',
     "vigil/internal/node/front_door.h": '#include "engine/engine.h"\n#include "sentinel/monitor.h"\n',
-    "vigil/redis/pubsub/channels.h": ('#include "engine/base/mutex.h"\n'
+    "vigil/redis/pubsub/channels.h": ('#include "engine/concurrency/mutex.h"\n'
                                       '#include "engine/record/glob.h"\n'),
-    "vigil/cli/terminal.cc": '#include "engine/base/thread.h"\nstd::cout << 1; exit(1);\n',
+    "vigil/cli/terminal.cc": '#include "engine/concurrency/thread.h"\nstd::cout << 1; exit(1);\n',
     "engine/rocksdb/storage.cc": "#include <rocksdb/db.h>\n",
-    "engine/base/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
-    "engine/base/clock.h": "class SystemClock {};\n",
-    "engine/keyspace/shard.cc": ('#include "engine/base/clock.h"\n// std::mutex, absl::Now()\n'
+    "engine/concurrency/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
+    "engine/concurrency/clock.h": "class SystemClock {};\n",
+    "engine/keyspace/shard.cc": ('#include "engine/concurrency/clock.h"\n// std::mutex, absl::Now()\n'
                            'auto s = "rand() std::thread";\nint n = 1\'000; char c = \'"\';\n'
                            "Time expiry_time(const Entry& e); auto t = e.time();\n"),
     "replication/rpc/wire.h": '#include "proto/replication.pb.h"\n',
@@ -173,8 +173,8 @@ class TidyTest(unittest.TestCase):
 
     def test_shell_without_a_file_is_stale(self):
         stale = "\n".join(tidy.stale_shells(self.root))
-        self.assertIn("engine/base/thread", stale)
-        self.assertNotIn("engine/base/mutex", stale)
+        self.assertIn("engine/concurrency/thread", stale)
+        self.assertNotIn("engine/concurrency/mutex", stale)
 
 
 if __name__ == "__main__":

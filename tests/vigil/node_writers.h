@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/executor.h"
+#include "engine/concurrency/executor.h"
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
 #include "tests/vigil/promised.h"

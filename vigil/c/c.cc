@@ -12,7 +12,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"

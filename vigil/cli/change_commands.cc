@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"

@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/backup.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"

@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"

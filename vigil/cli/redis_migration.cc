@@ -20,7 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/redis_comparison.h"
 #include "vigil/cli/terminal.h"

@@ -19,7 +19,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::cli {
 namespace {

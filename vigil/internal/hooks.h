@@ -66,7 +66,7 @@ class HookedNode : public Node {
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
 
-// ThisThreadSlot() of engine/base/thread_slot.h, whose state only libvigil has.
+// ThisThreadSlot() of engine/concurrency/thread_slot.h, whose state only libvigil has.
 int OwnThreadSlot();
 
 // For a body of Transact that does many things: commits what it has done so far, and goes on

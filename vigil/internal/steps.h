@@ -14,8 +14,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/fork.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/fork.h"
 #include "vigil/async.h"
 #include "vigil/internal/command.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/steps.h"
 #include "vigil/store.h"
 

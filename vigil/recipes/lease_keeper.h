@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/executor.h"
-#include "engine/base/fork.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/internal/steps.h"
 #include "vigil/recipes/lease.h"
 

@@ -11,6 +11,6 @@ vigil_library(vigil_server_parts SOURCES *.cc */*.cc
   EXCEPT "/server/(placement/.*|.*/master_view|.*/first_bytes|main).cc$"
   LINK vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_replica)
 
-# vigil_engine is for engine/base, which a shared libvigil does not export.
+# vigil_engine is for engine/concurrency, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES main.cc
   LINK vigil_server_parts vigil vigil_engine absl::synchronization)

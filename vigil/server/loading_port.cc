@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/net/server.h"

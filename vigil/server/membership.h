@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/modes.h"

@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/client.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"

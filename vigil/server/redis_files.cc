@@ -8,9 +8,9 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/backup.h"
 #include "vigil/node.h"
 #include "vigil/redis/aof.h"

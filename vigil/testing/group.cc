@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/testing.h"
 #include "vigil/testing/group_network.h"
 #include "vigil/testing/incarnation.h"

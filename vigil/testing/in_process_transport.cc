@@ -5,7 +5,7 @@
 #include <deque>
 #include <optional>
 
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 
 namespace vigil::replication {
 namespace {

@@ -20,7 +20,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/protocol/transport.h"
 
 namespace vigil::replication {

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/storage/storage.h"
 #include "vigil/internal/config/layer_options.h"

@@ -19,8 +19,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "engine/base/executor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/node/node_network.h"
 
 namespace vigil {

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/limit.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/backup_manifest.h"

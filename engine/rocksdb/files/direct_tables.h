@@ -19,7 +19,7 @@
 #include <string>
 #include <thread>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/rocksdb/files/schema.h"
 #include "rocksdb/file_system.h"
 #include "rocksdb/listener.h"

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/fork.h"
+#include "engine/concurrency/fork.h"
 
 namespace vigil::engine {
 

@@ -18,7 +18,7 @@
 #include <memory>
 
 #include "absl/time/clock.h"
-#include "engine/base/executor.h"
+#include "engine/concurrency/executor.h"
 #include "rocksdb/env.h"
 #include "rocksdb/file_system.h"
 

@@ -23,9 +23,9 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
 #include "engine/base/descriptor.h"
 #include "engine/base/durable_file.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::engine {
 

@@ -8,7 +8,7 @@
 #include <atomic>
 
 #include "absl/status/status.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "rocksdb/io_status.h"
 
 namespace vigil::engine {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "absl/time/clock.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "tests/cluster/chaos/lock_checker.h"
 #include "tests/support/process/line_codec.h"
 #include "tests/support/process/parent.h"

@@ -16,7 +16,7 @@
 #include <thread>
 
 #include "absl/time/clock.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "tests/cluster/guest/process_scenario.h"
 
 namespace vigil::guest_process {

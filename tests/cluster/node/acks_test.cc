@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/match.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
 

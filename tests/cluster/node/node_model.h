@@ -17,8 +17,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/mutex.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/mutex.h"
 #include "tests/cluster/live_group.h"
 #include "tests/engine/model/model_mutations.h"
 #include "tests/engine/model/model_store.h"

@@ -28,8 +28,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/mutex.h"
 #include "rocksdb/file_system.h"
 
 namespace vigil::engine {

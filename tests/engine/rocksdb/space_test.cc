@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/limit.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"

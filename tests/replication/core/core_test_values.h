@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/member_state.h"

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/time/clock.h"
-#include "engine/base/mutex.h"
 #include "engine/base/reason.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
 #include "proto/replication.pb.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"

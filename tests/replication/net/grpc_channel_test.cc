@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/clock.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_service.h"
 #include "tests/support/temp_dir.h"

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
 #include "gtest/gtest.h"
 #include "replication/auth/authentication.h"
 #include "replication/net/grpc_authentication.h"

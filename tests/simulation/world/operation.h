@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/position.h"
 #include "vigil/operation.h"
 

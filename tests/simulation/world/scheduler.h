@@ -16,7 +16,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::simulation {
 

@@ -13,8 +13,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
 #include "engine/base/coding.h"
+#include "engine/concurrency/clock.h"
 #include "engine/types/stream/entry_id.h"
 #include "vigil/operation.h"
 

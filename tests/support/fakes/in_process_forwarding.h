@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "tests/vigil/redis/test_client.h"
 
 namespace vigil::redis {

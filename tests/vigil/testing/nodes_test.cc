@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/group.h"
 #include "vigil/internal/node/node_impl.h"

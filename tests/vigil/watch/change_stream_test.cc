@@ -12,7 +12,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "tests/engine/engine_fixture.h"
 #include "tests/vigil/watch/collected_changes.h"
 #include "vigil/internal/watch/message_router.h"

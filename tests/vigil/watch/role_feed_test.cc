@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/watch/feeds.h"
 
 namespace vigil {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "engine/base/fork.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/client/client_parts.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/option_files.h"

@@ -8,8 +8,8 @@
 #include <functional>
 #include <string>
 
-#include "engine/base/executor.h"
-#include "engine/base/signal.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/signal.h"
 #include "vigil/internal/steps.h"
 #include "vigil/internal/write/ack_waiter.h"
 #include "vigil/internal/write/command.h"

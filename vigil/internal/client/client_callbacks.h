@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/executor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/client.h"
 #include "vigil/internal/client/group_view.h"
 #include "vigil/internal/rpc/admin_message.h"

@@ -17,7 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/auth/credentials.h"
 #include "vigil/client.h"
 #include "vigil/internal/client/client_async.h"

@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/internal/rpc/admin_transport.h"
 #include "vigil/internal/steps.h"
 

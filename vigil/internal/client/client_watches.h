@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/base/mutex.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/change.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/rpc/admin_transport.h"

@@ -15,9 +15,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/client.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/group_view.h"

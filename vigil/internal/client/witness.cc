@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "engine/base/fork.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/fork.h"
 #include "replication/auth/authentication.h"
 #include "replication/net/grpc_server.h"
 #include "sentinel/rpc/grpc_sentinel.h"

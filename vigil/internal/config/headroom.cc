@@ -8,8 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/descriptor.h"
-#include "engine/base/fork.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/thread.h"
 
 namespace vigil {
 namespace {

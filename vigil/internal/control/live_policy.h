@@ -10,7 +10,7 @@
 #include <string>
 
 #include "engine/base/logger.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/protocol/member.h"
 #include "replication/protocol/policy.h"

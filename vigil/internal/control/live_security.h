@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
 #include "engine/base/logger.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "replication/auth/credentials.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/security.h"

@@ -18,8 +18,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
 #include "engine/base/descriptor.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil::dashboard {
 

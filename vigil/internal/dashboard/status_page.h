@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/dashboard/http_server.h"
 #include "vigil/internal/dashboard/survey.h"
 #include "vigil/status.h"

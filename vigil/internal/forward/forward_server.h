@@ -17,8 +17,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/internal/forward/forward_transport.h"

@@ -23,7 +23,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/draft/dedup_entry.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/write_session.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"

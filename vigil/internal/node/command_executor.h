@@ -17,8 +17,8 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/executor.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/executor.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/async.h"

@@ -5,9 +5,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/fork.h"
 #include "engine/base/out_of_memory.h"
-#include "engine/base/thread_slot.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/thread_slot.h"
 #include "engine/keyspace/key_waiters.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"

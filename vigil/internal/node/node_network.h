@@ -10,8 +10,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
 #include "engine/base/logger.h"
+#include "engine/concurrency/clock.h"
 #include "replication/auth/credentials.h"
 #include "replication/protocol/transport.h"
 #include "sentinel/protocol/transport.h"

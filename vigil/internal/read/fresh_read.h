@@ -24,7 +24,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/freshness.h"

@@ -31,9 +31,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/pending_calls.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/pending_calls.h"
 #include "engine/engine.h"
 #include "vigil/internal/read/recent_reads.h"
 #include "vigil/internal/steps.h"

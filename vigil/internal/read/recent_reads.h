@@ -17,7 +17,7 @@
 #include <memory>
 #include <string>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/write/command.h"
 
 namespace vigil {

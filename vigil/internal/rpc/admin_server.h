@@ -21,8 +21,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/executor.h"
-#include "engine/base/pending_calls.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/pending_calls.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/long_polls.h"

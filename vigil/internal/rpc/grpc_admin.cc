@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_channel.h"
 #include "replication/net/grpc_connection.h"

@@ -17,9 +17,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/internal/rpc/admin_message.h"
 
 namespace vigil::admin {

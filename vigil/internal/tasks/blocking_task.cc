@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 
 namespace vigil {
 

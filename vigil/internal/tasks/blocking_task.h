@@ -26,8 +26,8 @@
 #include <variant>
 
 #include "absl/status/status.h"
-#include "engine/base/limit.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/limit.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/one_shot.h"
 
 namespace vigil {

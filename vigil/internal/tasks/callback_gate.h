@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil {
 

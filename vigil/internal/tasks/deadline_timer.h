@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/executor.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/executor.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {

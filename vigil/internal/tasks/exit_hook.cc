@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "engine/base/fork.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/limit.h"
 #include "vigil/internal/tasks/one_shot.h"
 
 // Names the program or shared library that this code is in.

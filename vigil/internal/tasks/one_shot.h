@@ -12,8 +12,8 @@
 #include <stop_token>
 #include <utility>
 
-#include "engine/base/limit.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/limit.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil {
 

@@ -24,8 +24,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/blocking_task.h"
 
 namespace vigil {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/watch/change_reader.h"
 
 namespace vigil {

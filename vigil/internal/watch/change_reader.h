@@ -17,7 +17,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "engine/log/change_filter.h"
 #include "engine/record/databases.h"

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {

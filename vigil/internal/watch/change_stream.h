@@ -23,8 +23,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/executor.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/executor.h"
 #include "engine/engine.h"
 #include "replication/protocol/log_facts.h"
 #include "vigil/change.h"

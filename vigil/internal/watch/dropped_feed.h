@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "engine/base/executor.h"
+#include "engine/concurrency/executor.h"
 #include "replication/dropped/dropped_files.h"
 #include "vigil/dropped_writes.h"
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/limit.h"
+#include "engine/concurrency/limit.h"
 #include "engine/record/databases.h"
 #include "engine/record/patch.h"
 #include "engine/record/record.h"

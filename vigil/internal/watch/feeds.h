@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "engine/base/exception_barrier.h"
-#include "engine/base/executor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/watch/listeners.h"
 #include "vigil/options.h"
 #include "vigil/status.h"

@@ -23,8 +23,8 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
 

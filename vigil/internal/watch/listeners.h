@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/fork.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/subscription.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {

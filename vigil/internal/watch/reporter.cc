@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 
 namespace vigil {
 namespace {

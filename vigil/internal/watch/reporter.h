@@ -16,9 +16,9 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
 #include "engine/base/exception_barrier.h"
 #include "engine/base/logger.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/tasks/report_queue.h"
 #include "vigil/options.h"
 

@@ -28,7 +28,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/steps.h"
 #include "vigil/internal/write/ack.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/fork.h"
+#include "engine/concurrency/fork.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {

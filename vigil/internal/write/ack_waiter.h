@@ -28,11 +28,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/executor.h"
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/worker.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
+#include "engine/concurrency/worker.h"
 #include "vigil/internal/steps.h"
 #include "vigil/internal/write/ack_queue.h"
 

@@ -24,8 +24,8 @@
 #include <string>
 #include <unordered_map>
 
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/write/command.h"
 
 namespace vigil {

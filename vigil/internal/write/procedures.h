@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/node.h"
 #include "vigil/procedure.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/position.h"
 #include "replication/status_snapshot.h"

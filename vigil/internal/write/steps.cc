@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/wait_loop.h"
 

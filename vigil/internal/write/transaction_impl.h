@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "engine/base/fork.h"
+#include "engine/concurrency/fork.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/load_leases.h"

@@ -21,8 +21,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "engine/keyspace/key_waiters.h"
 #include "vigil/internal/write/ack_waiter.h"

@@ -17,7 +17,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/write/command.h"
 
 namespace vigil {

@@ -15,9 +15,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
-#include "engine/base/wait_meter.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/wait_meter.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/replication_port.h"

@@ -34,7 +34,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/command.h"

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "absl/time/clock.h"
-#include "engine/base/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/redis/dispatch/call.h"

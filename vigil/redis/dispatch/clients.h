@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/dispatch/command_table.h"
 #include "vigil/redis/pubsub/mailbox.h"
 #include "vigil/redis/resp/request_parser.h"

@@ -11,7 +11,7 @@
 #include <deque>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil::redis {
 

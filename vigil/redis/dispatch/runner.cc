@@ -5,8 +5,8 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"

@@ -21,8 +21,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "engine/base/executor.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/node.h"
 #include "vigil/reason.h"
 #include "vigil/redis.h"

@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
-#include "engine/base/slow_log.h"
-#include "engine/base/thread_slot.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/slow_log.h"
+#include "engine/concurrency/thread_slot.h"
 #include "vigil/redis/dispatch/command_table.h"
 
 namespace vigil::redis {

@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis.h"
 #include "vigil/redis/acl/user.h"
 

@@ -11,7 +11,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/lua/interpreter.h"
 #include "vigil/redis/lua/openssl_sha1.h"

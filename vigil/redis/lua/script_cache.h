@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/lua/script.h"
 
 namespace vigil::redis::lua {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/session.h"
 

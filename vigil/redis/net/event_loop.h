@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/asio.h"
 #include "vigil/redis/net/sockets.h"

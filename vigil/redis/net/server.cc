@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/clock.h"
 #include "engine/base/descriptor.h"
-#include "engine/base/fork.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/clock.h"
+#include "engine/concurrency/fork.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/dispatch/rights.h"

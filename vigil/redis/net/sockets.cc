@@ -13,8 +13,8 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/fork.h"
 #include "engine/base/listen.h"
+#include "engine/concurrency/fork.h"
 
 namespace vigil::redis {
 namespace {

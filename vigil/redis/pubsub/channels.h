@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/record/glob.h"
 #include "vigil/change.h"
 #include "vigil/node.h"

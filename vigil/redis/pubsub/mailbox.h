@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil::redis {
 

@@ -18,7 +18,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/node.h"
 #include "vigil/redis/pubsub/mailbox.h"
 

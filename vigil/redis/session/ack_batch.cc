@@ -4,7 +4,7 @@
 #include <new>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/internal/hooks.h"
 
 namespace vigil::redis {

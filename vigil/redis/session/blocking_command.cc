@@ -5,7 +5,7 @@
 #include <new>
 #include <utility>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/resp/text.h"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/client.h"
 #include "vigil/node.h"
 

@@ -35,7 +35,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/server/placement/placement_state.h"
 #include "vigil/server/placement/server_facts.h"
 

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/clock.h"
+#include "engine/concurrency/clock.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/redis/net/sockets.h"
 

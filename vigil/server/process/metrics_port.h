@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/client.h"
 #include "vigil/internal/dashboard/http_server.h"
 #include "vigil/internal/dashboard/status_page.h"

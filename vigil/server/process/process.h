@@ -15,8 +15,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/signal.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/signal.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/options.h"
 #include "vigil/redis/config/config.h"
 

@@ -15,9 +15,9 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "engine/base/mutex.h"
-#include "engine/base/signal.h"
-#include "engine/base/thread.h"
+#include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/process/process.h"

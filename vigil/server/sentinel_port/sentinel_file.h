@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/mutex.h"
+#include "engine/concurrency/mutex.h"
 #include "vigil/redis/config/rewrite.h"
 
 namespace vigil::redis {

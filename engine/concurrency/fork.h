@@ -1,0 +1,68 @@
+// What a forked child must not use, destroy or keep.
+//
+// fork() copies the memory and the descriptors, but only the thread that calls
+// it. A lock that another thread held stays locked in the child for ever, and a
+// wait for that thread never ends.
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_ENGINE_CONCURRENCY_FORK_H_
+#define VIGIL_ENGINE_CONCURRENCY_FORK_H_
+
+#include <atomic>
+#include <cstdint>
+#include <utility>
+
+#include "absl/status/status.h"
+
+namespace vigil {
+
+// Tells whether it was constructed in another process, and copied by a fork.
+class ForkDetector {
+ public:
+  ForkDetector();
+  // Takes no lock and makes no system call.
+  bool forked() const {
+    return generation_.load(std::memory_order_relaxed) != constructed_in_;
+  }
+
+ private:
+  // One more in each child than in its parent.
+  static inline constinit std::atomic<uint32_t> generation_{0};
+  uint32_t constructed_in_;
+};
+
+// Holds a T, which a forked child does not destroy.
+template <typename T>
+class ProcessLocal {
+ public:
+  explicit ProcessLocal(T value) : value_(std::move(value)) {}
+  ~ProcessLocal() {
+    if (!fork_.forked()) value_.~T();
+  }
+  ProcessLocal(const ProcessLocal&) = delete;
+  ProcessLocal& operator=(const ProcessLocal&) = delete;
+
+  const T* operator->() const { return &value_; }
+
+ private:
+  const ForkDetector fork_;
+  union {
+    T value_;
+  };
+};
+
+// The kFailedPrecondition with which a node answers in a forked child.
+absl::Status OpenedBeforeFork();
+
+// Makes every forked child close its copy of `descriptor`, as O_CLOEXEC does at
+// an exec. Otherwise a child would keep a lock, a port or a connection alive
+// after its parent has died. Another file that gets the number later is left
+// alone.
+void CloseOnFork(int descriptor);
+// Undoes that. Needed before a file is closed that can be opened again; not for
+// a socket.
+void CancelCloseOnFork(int descriptor);
+
+}  // namespace vigil
+
+#endif  // VIGIL_ENGINE_CONCURRENCY_FORK_H_

@@ -1,0 +1,48 @@
+// SlowLog: the latest calls that were slow, as Redis' SLOWLOG. The engine has one
+// of its operations, and a Redis port one of its commands. The owner decides what
+// is slow. An `Entry` has a member `id`, which rises by one.
+//
+// Thread-safety: thread-safe.
+#ifndef VIGIL_ENGINE_CONCURRENCY_SLOW_LOG_H_
+#define VIGIL_ENGINE_CONCURRENCY_SLOW_LOG_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "engine/concurrency/mutex.h"
+
+namespace vigil {
+
+template <typename Entry>
+class SlowLog {
+ public:
+  // Sets the id, and keeps the newest `length_max` entries.
+  void Add(Entry entry, size_t length_max) {
+    const MutexLock lock(mu_);
+    entry.id = next_id_++;
+    entries_.push_front(std::move(entry));
+    if (entries_.size() > length_max) entries_.resize(length_max);
+  }
+  void Trim(size_t length_max) {
+    const MutexLock lock(mu_);
+    if (entries_.size() > length_max) entries_.resize(length_max);
+  }
+
+  // Newest first.
+  std::vector<Entry> entries() const {
+    const MutexLock lock(mu_);
+    return {entries_.begin(), entries_.end()};
+  }
+
+ private:
+  mutable Mutex mu_;
+  std::deque<Entry> entries_ ABSL_GUARDED_BY(mu_);
+  uint64_t next_id_ ABSL_GUARDED_BY(mu_) = 0;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_ENGINE_CONCURRENCY_SLOW_LOG_H_

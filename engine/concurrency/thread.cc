@@ -1,0 +1,102 @@
+#include "engine/concurrency/thread.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
+
+#include <chrono>
+#include <memory>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil {
+namespace {
+
+constexpr std::chrono::milliseconds kStartAgainAfter{10};
+
+// While it lives, this thread and those that it starts take no signals, except
+// the ones that a thread causes itself, and a profiler's.
+class SignalsBlocked {
+ public:
+  SignalsBlocked() {
+    sigset_t blocked;
+    sigfillset(&blocked);
+    for (const int own :
+         {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP}) {
+      sigdelset(&blocked, own);
+    }
+    pthread_sigmask(SIG_BLOCK, &blocked, &before_);
+  }
+  ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+ private:
+  sigset_t before_;
+};
+
+// The result is not joinable if the system has refused; then `body` is kept.
+std::thread Spawn(const std::string& name, std::function<void()>& body) {
+  const auto held = std::make_shared<std::function<void()>>(std::move(body));
+  const SignalsBlocked inherited;
+  try {
+    return std::thread([name = name.substr(0, 15), held] {
+      pthread_setname_np(pthread_self(), name.c_str());
+      std::exchange(*held, nullptr)();
+    });
+  } catch (const std::system_error&) {
+    body = std::move(*held);
+    return {};
+  }
+}
+
+}  // namespace
+
+Thread::Thread(const std::string& name, std::function<void()> body) {
+  while (!(thread_ = Spawn(name, body)).joinable())
+    std::this_thread::sleep_for(kStartAgainAfter);
+}
+
+absl::StatusOr<Thread> Thread::Start(const std::string& name,
+                                     std::function<void()> body) {
+  Thread started;
+  started.thread_ = Spawn(name, body);
+  if (started.thread_.joinable()) return started;
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "the system refuses another thread (", name,
+      "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));
+}
+
+// Limits on threads are shared with other processes, so only trying tells. Not
+// with std::thread: it calls free(), and so takes an arena of malloc for good.
+size_t Thread::Available(size_t wanted) {
+  sem_t may_end;
+  sem_init(&may_end, 0, 0);
+  const auto wait = [](void* semaphore) -> void* {
+    while (sem_wait(static_cast<sem_t*>(semaphore)) != 0) continue;
+    return nullptr;
+  };
+  std::vector<pthread_t> threads(wanted);
+  size_t started = 0;
+  const SignalsBlocked inherited;
+  while (started < wanted &&
+         pthread_create(&threads[started], nullptr, wait, &may_end) == 0) {
+    ++started;
+  }
+  for (size_t i = 0; i < started; ++i) sem_post(&may_end);
+  for (size_t i = 0; i < started; ++i) pthread_join(threads[i], nullptr);
+  sem_destroy(&may_end);
+  return started;
+}
+
+size_t Thread::StackBytes() {
+  pthread_attr_t defaults;
+  pthread_attr_init(&defaults);
+  size_t bytes = 0;
+  pthread_attr_getstacksize(&defaults, &bytes);
+  pthread_attr_destroy(&defaults);
+  return bytes;
+}
+
+}  // namespace vigil

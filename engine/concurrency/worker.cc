@@ -1,0 +1,75 @@
+#include "engine/concurrency/worker.h"
+
+#include <algorithm>
+
+namespace vigil {
+namespace {
+
+thread_local const Worker* current_worker = nullptr;
+
+}  // namespace
+
+absl::Status Worker::Hold() {
+  ++holds_;
+  if (running_ || Start()) return absl::OkStatus();
+  --holds_;
+  return absl::ResourceExhaustedError(
+      "cannot start a thread: the process is at its limit of threads or of "
+      "memory; nothing was applied");
+}
+
+void Worker::Stop() {
+  Thread thread;
+  {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    thread = std::move(thread_);
+  }
+  wakeup_.Notify();
+  thread.Join();
+}
+
+bool Worker::IsCurrent() const { return current_worker == this; }
+
+bool Worker::Start() {
+  MutexLock lock(mu_);
+  if (running_ || stopped_) return true;
+  if (auto started = Thread::Start(name_, [this] { Run(); }); started.ok()) {
+    thread_ = *std::move(started);
+    running_ = true;
+  }
+  refused_ = !running_;
+  return running_;
+}
+
+void Worker::Run() {
+  current_worker = this;
+  for (;;) {
+    const uint64_t seen = wakeup_.Seen();
+    if (stopped_) break;
+    const MonoTime next = step_();
+    // Not beyond kLinger: what `next` was for may end without a Wake().
+    const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
+    if (!wakeup_.WaitPast(seen, until) && next == kIdle && Retire(seen)) break;
+  }
+  current_worker = nullptr;
+}
+
+// True: the thread must end, and touch this object no more.
+bool Worker::Retire(uint64_t seen) {
+  MutexLock lock(mu_);
+  if (stopped_) return true;
+  // Wake() and Hold() write first and then read running_, so either they see
+  // this, or this sees them.
+  running_ = false;
+  if (wakeup_.Seen() != seen || holds_ > 0) {
+    running_ = true;
+    return false;
+  }
+  // Not left to the next Start() to join: the application's thread_local objects
+  // are still to be destroyed, and its caller must not wait for that.
+  thread_.Detach();
+  return true;
+}
+
+}  // namespace vigil
