@@ -14,7 +14,6 @@
 #include <string>
 #include <string_view>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/draft/workspace.h"
 #include "engine/transaction/read_path.h"
@@ -34,20 +33,30 @@ struct KeyWatch {
 
 class Transaction final : public Workspace {
  public:
-  using Committer = absl::FunctionRef<std::optional<uint64_t>(Transaction*)>;
+  // Does the work of CommitAndContinue().
+  class Committer {
+   public:
+    virtual std::optional<uint64_t> CommitAndContinue(Transaction&) = 0;
+
+   protected:
+    ~Committer() = default;
+  };
 
   Transaction(const Context& context, const DataSet& data,
-              const MemoryLimit& memory, Committer commit)
-      : Workspace(context, data, context.scope.keys, context.scope.all_keys),
-        memory_(memory),
-        commit_(commit) {}
+              absl::Span<const KeyName> keys, bool all_keys,
+              const MemoryLimit& memory)
+      : Workspace(context, data, keys, all_keys), memory_(memory) {}
+  // Before a body gets the transaction.
+  void set_committer(Committer* committer) { committer_ = committer; }
 
   // Commits what was done so far, and begins another transaction under the same locks.
   // Returns the index of the record; 0: nothing has changed. Nullopt: not now, for example
   // because another thread waits for a lock. The body must then return at once, and what it
   // has done since the last commit ends as usual.
   // REQUIRES: it is no proposal, and has no dedup entry.
-  std::optional<uint64_t> CommitAndContinue() { return commit_(this); }
+  std::optional<uint64_t> CommitAndContinue() {
+    return committer_->CommitAndContinue(*this);
+  }
 
   // As that of WritePath.
   absl::Status Execute(const internal::Command& command,
@@ -90,7 +99,7 @@ class Transaction final : public Workspace {
   uint64_t StoredVersion(const KeyRef& key);
 
   const MemoryLimit& memory_;
-  const Committer commit_;
+  Committer* committer_ = nullptr;
 };
 
 }  // namespace vigil::engine

@@ -1,9 +1,15 @@
 // WritePath: the writes of a master, and whatever else runs rules. Each is a transaction: it
 // is decided and applied under the locks of its shards, and appends one record.
 //
-//   back-pressure ─▶ lock ─▶ rules ─▶ Draft ─▶ fits? ─▶ append, apply, unlock
-//        ▲                                       │ no
-//        └───── evict, or copy a large value ◀───┘ (no shard is locked)
+//   admit ─▶ lock ─▶ decide ─▶ fits? ─▶ append ─▶ apply
+//             ▲                  │ no
+//             └─── make room ◀───┘
+//
+//   admit       waits while there is back-pressure
+//   decide      runs the rules, which put their changes into a Draft
+//   make room   unlocks, drops the draft, and waits, evicts or copies (room.h)
+//   append      gives the draft to the log, as one record
+//   apply       changes the shards
 //
 // A write returns when its record is in the log and its effect is visible.
 // `dedup` (dedup_entry.h), if not null, is stored in the same record; an error
@@ -33,15 +39,17 @@
 #include "engine/draft/dedup_entry.h"
 #include "engine/draft/limits.h"
 #include "engine/draft/transaction_scope.h"
-#include "engine/record/record.h"
 #include "engine/stats/operation_timer.h"
 #include "vigil/internal/command.h"
 
 namespace vigil::engine {
 
 class DataSet;
+class Draft;
+class LockPlan;
 class Log;
 class MemoryLimit;
+class Room;
 class RunningBodies;
 class Transaction;
 class Workspace;
@@ -85,29 +93,28 @@ class WritePath {
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
 
  private:
+  struct Decision;
   struct Write;
+  class CommandWrite;
+  class BodyWrite;
 
-  auto ContextOf(const TransactionScope& scope) const;
-  template <typename MakeAttempt, typename OnWait>
-  absl::StatusOr<uint64_t> Run(Write& write, absl::Span<const KeyName> keys,
-                               const Deadline& deadline, MakeAttempt attempt,
-                               OnWait on_wait);
-  // These two hold no lock. They get what an attempt has lacked.
-  void Retry(Write& write, absl::Span<const KeyName> keys,
-             const Deadline& deadline, absl::FunctionRef<void()> attempt);
-  absl::Status Provide(Write& write, absl::Span<const KeyName> keys,
-                       const Deadline& deadline);
+  absl::StatusOr<uint64_t> Run(Write& write);
+  // Its steps.
+  absl::Status Admit(Write& write);
+  absl::Status AwaitAdmission(Write& write);
+  static void Lock(Write& write, LockPlan& locks);
+  Decision Decide(Write& write, Transaction& transaction);
+  static absl::Status Encode(const Write& write, Workspace& workspace);
+  bool Fits(const Write& write, Workspace& workspace) const;
+  absl::Status MakeRoom(Write& write, const Room& room, int retries);
+  absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft,
+                                  const absl::Status& verdict);
+  uint64_t Append(const Write& write, const Draft& draft);
+  void Apply(Write& write, Draft& draft, uint64_t index);
 
-  // These leave a Write::lack if nothing was applied and the write must run again.
-  template <typename Body, typename OnWait>
-  void Attempt(Workspace& workspace, Write& write, Body body, OnWait on_wait);
-  template <typename Body>
-  bool RunBody(Workspace& workspace, Write& write, Body body);
-  void Commit(Workspace& workspace, Write& write);
-  // `large`: its record, if that is plain and has a large value.
-  bool Lacks(Workspace& workspace, const RecordView* large, Write& write) const;
-  std::optional<uint64_t> CommitAndContinue(Transaction& transaction,
-                                            Write& write);
+  // As Transaction::CommitAndContinue.
+  std::optional<uint64_t> CommitAndContinue(Write& write,
+                                            Transaction& transaction);
 
   const WriteLimits limits_;
   DataSet& data_;

@@ -154,6 +154,38 @@ TEST_F(EngineTransaction, GoesOnUnderItsLocksOnlyUntilAnotherThreadWaits) {
   EXPECT_EQ(read, std::to_string(commits));
 }
 
+TEST_F(EngineTransaction, GoingOnStopsAtAClosedGateAndKeepsTheEarlierCommits) {
+  OpenMasterInMemory();
+  const auto last = Run({{"a"}, {"b"}}, [&](Transaction& t) {
+    Put(t, "a", "kept");
+    EXPECT_EQ(t.CommitAndContinue(), 1u);
+    Put(t, "a", "lost");
+    Put(t, "b", "lost");
+    engine_->CloseGate();
+    EXPECT_EQ(t.CommitAndContinue(), std::nullopt);
+  });
+  EXPECT_TRUE(absl::IsFailedPrecondition(last.status())) << last.status();
+  EXPECT_EQ(Get("a"), "kept");
+  EXPECT_EQ(Get("b"), "(none)");
+}
+
+TEST_F(EngineTransaction, GoingOnLeavesEvictionToTheUsualCommit) {
+  options_.max_memory = 1 << 20;
+  options_.eviction = Eviction::kAllkeysLru;
+  OpenMasterInMemory();
+  const std::string large(600 << 10, 'v');
+  Set("old", large);
+  std::vector<bool> went_on;
+  const auto last = Run({{"new"}}, [&](Transaction& t) {
+    Put(t, "new", large);
+    went_on.push_back(t.CommitAndContinue().has_value());
+  });
+  EXPECT_TRUE(last.ok()) << last.status();
+  EXPECT_THAT(went_on, ::testing::ElementsAre(false, true));
+  EXPECT_FALSE(engine_->Exists("old"));
+  EXPECT_TRUE(engine_->Exists("new"));
+}
+
 TEST_F(EngineTransaction, DoesWhatMapsDoInsideAfterwardsOnAReplicaAndOnDisk) {
   OpenMasterOnDisk();
   TransactionModel model;

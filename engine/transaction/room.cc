@@ -1,0 +1,73 @@
+#include "engine/transaction/room.h"
+
+#include <string_view>
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+#include "engine/base/reason.h"
+
+namespace vigil::engine {
+namespace {
+
+// Not one that it replaces or takes from: the write would then answer as if that were empty.
+bool GrowsCollection(Draft& draft, const Draft::Change& change) {
+  const Cell* const cell = change.stored.cell;
+  if (cell == nullptr || cell->type() == ValueType::kString ||
+      change.effect.value_type != cell->type())
+    return false;
+  const Head before = Head::Decode(cell->value());
+  const Head after = Head::Decode(
+      draft.Read({change.effect.database, change.effect.key, change.stored})
+          .value);
+  return after.id == before.id && after.page_bytes > before.page_bytes;
+}
+
+}  // namespace
+
+[[gnu::noinline]] Room::Room(Workspace& workspace, const RecordView* large)
+    : adds_(workspace.draft().Adds()),
+      need_(workspace.max_memory() == 0 ? MemoryNeed{} : workspace.Need()) {
+  if (large != nullptr) large_ = *large;
+  const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
+  for (const Draft::Change& change : workspace.draft().changes()) {
+    if (IsHidden(change.effect.database)) continue;
+    changed_.push_back(
+        {static_cast<uint8_t>(numbers.Logical(change.effect.database)),
+         std::string(change.effect.key),
+         GrowsCollection(workspace.draft(), change)});
+  }
+}
+
+absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
+                        MonoTime deadline) const {
+  if (absl::Status s = memory.Admit(deadline, adds_); !s.ok()) return s;
+  std::vector<KeyName> exempt(declared.begin(), declared.end());
+  absl::flat_hash_set<std::pair<int, std::string_view>> collections;
+  for (const ChangedKey& key : changed_) {
+    exempt.push_back({key.name, key.database});
+    if (key.grows) collections.emplace(key.database, key.name);
+  }
+  absl::Status freed = memory.EvictFor(need_, exempt, deadline);
+  // A collection that has grown to fill the store is evicted like any key, and the next
+  // attempt finds it missing. Otherwise it would refuse elements for ever.
+  if (ReasonIn(freed) == Reason::kOutOfMemory && !collections.empty()) {
+    std::erase_if(exempt, [&](const KeyName& key) {
+      return collections.contains({key.database, key.name});
+    });
+    freed = memory.EvictFor(need_, exempt, deadline);
+  }
+  if (ReasonIn(freed) == Reason::kOutOfMemory) memory.CountRefusal();
+  return freed;
+}
+
+std::unique_ptr<ValueCopies> Room::CopyLargeValue(Log& log,
+                                                  DataSet& data) const {
+  RecordView record = *large_;
+  record.key = changed_[0].name;
+  return std::make_unique<ValueCopies>(ValueCopies{
+      record.value.data(),
+      LogRing::IsLarge(record) ? log.Draft(record) : LogRing::Draft(),
+      data.Draft(record)});
+}
+
+}  // namespace vigil::engine
