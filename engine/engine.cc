@@ -8,6 +8,7 @@
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/keyspace/key_waiters.h"
+#include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
 #include "engine/replica/applier.h"
@@ -165,11 +166,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
-    : ReadPath(parts->data, parts->stats, parts->clock),
-      Scanner(parts->data, parts->stats, parts->clock),
-      WritePath(parts->writes),
-      parts_(std::move(parts)),
-      log_(parts_->log) {
+    : parts_(std::move(parts)),
+      reads_(parts_->data, parts_->stats, parts_->clock),
+      scanner_(parts_->data, parts_->stats, parts_->clock),
+      writes_(parts_->writes) {
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
@@ -197,8 +197,8 @@ bool Engine::evicts() const { return parts_->memory.evicts(); }
 
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
-  log_.CloseGate();
-  log_.EndWaits();
+  parts_->log.CloseGate();
+  parts_->log.EndWaits();
   if (parts_->storage != nullptr && parts_->storage->shortage() != nullptr)
     parts_->storage->shortage()->EndWaits();
   parts_->housekeeper.Stop();
@@ -217,6 +217,8 @@ const std::shared_ptr<KeyWaiters>& Engine::waiters() const {
   return parts_->waiters;
 }
 
+void Engine::EndWrites() { parts_->log.EndWaits(); }
+
 // --- The write gate
 
 uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
@@ -225,15 +227,18 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
     records.push_back({.type = marker.type, .value = marker.value});
   }
   parts_->memory.AcceptSurplus();
-  return log_.OpenGate(records);
+  return parts_->log.OpenGate(records);
 }
 
 uint64_t Engine::AppendMarker(const Marker& marker) {
   const uint64_t index =
-      log_.Append({.type = marker.type, .value = marker.value});
-  log_.Announce();
+      parts_->log.Append({.type = marker.type, .value = marker.value});
+  parts_->log.Announce();
   return index;
 }
+
+uint64_t Engine::CloseGate() { return parts_->log.CloseGate(); }
+uint64_t Engine::gate() const { return parts_->log.gate(); }
 
 // --- The replica's side
 
@@ -282,6 +287,34 @@ uint64_t Engine::shared_snapshot_chunks() const {
   return parts_->snapshots.taken();
 }
 
+// --- The log
+
+uint64_t Engine::visible_index() const { return parts_->log.visible_index(); }
+uint64_t Engine::last_index() const { return parts_->log.last_index(); }
+uint64_t Engine::persisted_index() const {
+  return parts_->log.persisted_index();
+}
+uint64_t Engine::durable_index() const { return parts_->log.durable_index(); }
+uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
+
+void Engine::PersistNow() { parts_->log.PersistNow(); }
+void Engine::ArmFollower() { parts_->log.ArmFollower(); }
+void Engine::WakeFollower() { parts_->log.WakeFollower(); }
+void Engine::WakeOnPersisted(uint64_t index) {
+  parts_->log.WakeOnPersisted(index);
+}
+
+std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
+                                              size_t bytes_max) const {
+  return parts_->log.ReadRecent(from, bytes_max);
+}
+
+Signal& Engine::appended() const { return parts_->log.appended(); }
+Signal& Engine::persisted() const { return parts_->log.persisted(); }
+Signal& Engine::progress() const { return parts_->log.progress(); }
+Signal& Engine::durable() const { return parts_->log.durable(); }
+SyncWaiters& Engine::sync_waiters() const { return parts_->log.sync_waiters(); }
+
 // --- The storage
 
 absl::Status Engine::Persist() { return parts_->persistence.PersistHere(); }
@@ -321,10 +354,10 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
 }
 
 absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {
-  const Log::Mark mark = log_.persisted_mark();
+  const Log::Mark mark = parts_->log.persisted_mark();
   if (absl::Status s = parts_->meta.Write(name, value); !s.ok())
-    return log_.FailWith(s);
-  log_.MarkDurable(mark);
+    return parts_->log.FailWith(s);
+  parts_->log.MarkDurable(mark);
   return absl::OkStatus();
 }
 
@@ -362,7 +395,7 @@ EngineStatus Engine::status() const {
   status.durable_index = durable_index();
   status.persisted_index = persisted_index();
   status.last_index = last_index();
-  status.log_first_index = log_.first_index();
+  status.log_first_index = parts_->log.first_index();
   status.expired_keys = parts_->housekeeper.expired();
   status.evicted_keys = parts_->memory.evicted_keys();
 
@@ -371,11 +404,11 @@ EngineStatus Engine::status() const {
   status.persistent = !memory_only();
   status.state_disk_bytes = disk.state_bytes;
   status.log_disk_bytes = disk.log_bytes;
-  status.health = log_.health();
+  status.health = parts_->log.health();
   status.health.Update(shortage());
 
   const Reclaimer::Counts freeing = parts_->reclaimer->counts();
-  status.back_pressure = log_.back_pressure();
+  status.back_pressure = parts_->log.back_pressure();
   freeing.delays.AddTo(status.back_pressure);
   status.back_pressure.refused.memory =
       parts_->memory.refused_writes() + freeing.refused;
@@ -388,7 +421,7 @@ EngineStatus Engine::status() const {
       // With a limit: the very number that writers compare with it.
       .used_bytes =
           limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
-      .log_bytes = log_.bytes(),
+      .log_bytes = parts_->log.bytes(),
       .storage_bytes = disk.memory_bytes,
       .staging_bytes = parts_->resyncer.bytes(),
       .unfreed_values = freeing.waiting,
@@ -413,6 +446,16 @@ std::vector<WorkStatus> Engine::tasks() const { return parts_->tasks->list(); }
 uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
 
 std::string Engine::database_map() const { return parts_->data.MapBytes(); }
+
+absl::Status Engine::health() const {
+  return parts_->log.accepts() ? absl::OkStatus() : parts_->log.health();
+}
+
+absl::Status Engine::storage_health() const {
+  return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
+}
+
+absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 
 bool Engine::memory_only() const { return parts_->storage == nullptr; }
 

@@ -1,8 +1,7 @@
 // Engine: the data set of one node: keys in memory, the log, and the storage.
 //
-// It is a facade. Reads by key, reads of a whole database and writes are the
-// methods of its three bases. Each group of the other methods names the class
-// that does the work, and that class's header has the contracts.
+// It is a facade. Each group of methods names the class that does the work, and that
+// class's header has the contracts.
 //
 // The engine knows indexes but no epochs. Replication decides whether this node
 // may write, and opens or closes the write gate. The gate of a new engine is
@@ -32,17 +31,20 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "engine/base/logger.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/limit.h"
-#include "engine/keyspace/shard.h"
-#include "engine/log/log.h"
+#include "engine/concurrency/signal.h"
+#include "engine/log/sync_waiters.h"
 #include "engine/options.h"
 #include "engine/record/databases.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/snapshot_iterator.h"
+#include "engine/stats/shard_bytes.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"
 #include "engine/transaction/read_path.h"
@@ -64,7 +66,7 @@ struct EngineStatus : StoreStatus {
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
 };
 
-class Engine : public ReadPath, public Scanner, public WritePath {
+class Engine {
  public:
   // Loads the state from `storage` and replays its log. `storage` may be null:
   // then the data set is in memory only. `clock` outlives the engine.
@@ -87,7 +89,74 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   // Whether it has a memory limit, at which it would evict keys as a master.
   bool evicts() const;
 
-  // --- Writes.
+  // --- Reads by key (transaction/read_path.h).
+  std::optional<Entry> Get(std::string_view key, int database = 0) const {
+    return reads_.Get(key, database);
+  }
+  std::optional<PinnedEntry> GetPinned(std::string_view key,
+                                       int database = 0) const {
+    return reads_.GetPinned(key, database);
+  }
+  void VisitMany(
+      absl::Span<const std::string_view> keys, int database,
+      absl::FunctionRef<void(size_t, const EntryView&)> found) const {
+    reads_.VisitMany(keys, database, found);
+  }
+  std::optional<KeyInfo> Inspect(std::string_view key, int database = 0) const {
+    return reads_.Inspect(key, database);
+  }
+  bool Exists(std::string_view key, int database = 0) const {
+    return reads_.Exists(key, database);
+  }
+  bool Touch(std::string_view key, int database = 0) const {
+    return reads_.Touch(key, database);
+  }
+  void MarkUsed(const KeyName& key) const { reads_.MarkUsed(key); }
+  std::optional<Entry> ReadDedupEntry(std::string_view key) const {
+    return reads_.ReadDedupEntry(key);
+  }
+  absl::Status LookUp(std::string_view keys, size_t bytes_max,
+                      absl::FunctionRef<bool(std::string records)> send) const {
+    return reads_.LookUp(keys, bytes_max, send);
+  }
+
+  // --- Reads of a whole database (transaction/scanner.h).
+  ScanPage Scan(const ScanOptions& options) const {
+    return scanner_.Scan(options);
+  }
+  uint64_t ScanStored(const ScanOptions& options,
+                      Scanner::Visitor visit) const {
+    return scanner_.ScanStored(options, visit);
+  }
+  std::optional<std::string> RandomKey(int database = 0) const {
+    return scanner_.RandomKey(database);
+  }
+  uint64_t KeyCount(int database = 0) const {
+    return scanner_.KeyCount(database);
+  }
+  void ForEach(
+      absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
+      int database = 0) const {
+    scanner_.ForEach(visit, database);
+  }
+
+  // --- Writes (transaction/write_path.h).
+  absl::StatusOr<uint64_t> Execute(const internal::Command& command,
+                                   internal::Outcome& outcome,
+                                   const TransactionScope& scope = kPlainWrite,
+                                   const Deadline& deadline = {},
+                                   DedupEntry* dedup = nullptr) {
+    return writes_.Execute(command, outcome, scope, deadline, dedup);
+  }
+  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
+                                    TransactionBody body,
+                                    const Deadline& deadline = {},
+                                    DedupEntry* dedup = nullptr) {
+    return writes_.Transact(scope, body, deadline, dedup);
+  }
+  absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
+    return writes_.AppendEmpty(deadline);
+  }
   // The transactions that hold locks. It takes none itself.
   RunningBodies& running_bodies() const;
   // Those who wait for keys to change. They may leave after the engine has ended.
@@ -96,7 +165,7 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   // From now on new writes, and those that wait for the disk, return
   // kCancelled; nothing was applied. For a shutdown while other threads may
   // still be writing.
-  void EndWrites() { log_.EndWaits(); }
+  void EndWrites();
 
   // --- The write gate.
   // Appends `markers`, in order, as the next records, and then lets writers in.
@@ -111,9 +180,9 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   uint64_t AppendMarker(const Marker& marker);
   // When this returns, no writer can append a record any more. Returns the last
   // index of the log.
-  uint64_t CloseGate() { return log_.CloseGate(); }
+  uint64_t CloseGate();
   // The generation of the gate: it grows whenever the gate opens. Never 0.
-  uint64_t gate() const { return log_.gate(); }
+  uint64_t gate() const;
 
   // --- The replica's side (applier.h, resyncer.h).
   absl::Status Apply(std::string_view records);
@@ -140,28 +209,25 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   uint64_t shared_snapshot_chunks() const;  // since the start
 
   // --- The log (log/log.h, log/watermarks.h).
-  uint64_t visible_index() const { return log_.visible_index(); }
-  uint64_t last_index() const { return log_.last_index(); }
-  uint64_t persisted_index() const { return log_.persisted_index(); }
-  uint64_t durable_index() const { return log_.durable_index(); }
+  uint64_t visible_index() const;
+  uint64_t last_index() const;
+  uint64_t persisted_index() const;
+  uint64_t durable_index() const;
   // The bytes of all records that writers have appended since the start. If it
   // is read before last_index(), it counts no record above that index.
-  uint64_t appended_bytes() const { return log_.appended_bytes(); }
-  void PersistNow() { log_.PersistNow(); }  // does not wait
-  void ArmFollower() { log_.ArmFollower(); }
-  void WakeFollower() { log_.WakeFollower(); }
-  void WakeOnPersisted(uint64_t index) { log_.WakeOnPersisted(index); }
-  std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const {
-    return log_.ReadRecent(from, bytes_max);
-  }
+  uint64_t appended_bytes() const;
+  void PersistNow();  // does not wait
+  void ArmFollower();
+  void WakeFollower();
+  void WakeOnPersisted(uint64_t index);
+  std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
   // Signals that watermarks or health have changed.
-  Signal& appended() const { return log_.appended(); }  // last_index
-  // Of persisted_index, durable_index and health.
-  Signal& persisted() const { return log_.persisted(); }
-  Signal& progress() const { return log_.progress(); }  // for the follower only
-  Signal& durable() const { return log_.durable(); }    // durable_index, health
+  Signal& appended() const;   // last_index
+  Signal& persisted() const;  // persisted_index, durable_index, health
+  Signal& progress() const;   // for the follower only
+  Signal& durable() const;    // durable_index, health
   // For many threads that each wait for an index to be durable.
-  SyncWaiters& sync_waiters() const { return log_.sync_waiters(); }
+  SyncWaiters& sync_waiters() const;
 
   // --- The storage (persistence.h).
   absl::Status Persist();
@@ -195,16 +261,12 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   // The index of the record that made this mapping; 0: nothing was swapped.
   uint64_t last_swap_index() const;
   // Not OK: the storage failed, and writes are refused.
-  absl::Status health() const {
-    return log_.accepts() ? absl::OkStatus() : log_.health();
-  }
+  absl::Status health() const;
   // Not OK: the storage failed, and nothing becomes durable any more. Writes
   // may still be accepted (OnStorageFailure::kGoOnInMemory).
-  absl::Status storage_health() const {
-    return log_.healthy() ? absl::OkStatus() : log_.health();
-  }
+  absl::Status storage_health() const;
   // Not OK: the storage lacks space or descriptors for the time being.
-  absl::Status shortage() const { return log_.shortage(); }
+  absl::Status shortage() const;
   bool memory_only() const;
 
   // One round of housekeeping, on the caller's thread. Returns how many keys
@@ -218,7 +280,9 @@ class Engine : public ReadPath, public Scanner, public WritePath {
   explicit Engine(std::unique_ptr<Parts> parts);
 
   const std::unique_ptr<Parts> parts_;
-  Log& log_;  // in parts_
+  const ReadPath reads_;
+  const Scanner scanner_;
+  WritePath& writes_;  // in parts_, where the housekeeper uses it, too
 };
 
 }  // namespace vigil::engine

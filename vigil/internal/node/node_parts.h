@@ -29,6 +29,7 @@
 #include "engine/concurrency/limit.h"
 #include "engine/concurrency/signal.h"
 #include "engine/engine.h"
+#include "engine/storage/shortage.h"
 #include "replication/replicator.h"
 #include "replication/self_promotion.h"
 #include "replication/status_snapshot.h"
