@@ -30,71 +30,29 @@ class Inbox {
   // Far more than a node's readers and sentinels ever have under way.
   static constexpr size_t kEventsMax = 20'000;
 
-  void Put(Event event) {
-    if (Insert(std::move(event), 0)) wakeup_.Notify();
-  }
+  void Put(Event event);
 
   // False: too many events wait, or the inbox is closed.
-  bool Ask(Event event) {
-    {
-      MutexLock lock(mu_);
-      if (closed_ || events_.size() >= kEventsMax) return false;
-    }
-    Put(std::move(event));
-    return true;
-  }
+  bool Ask(Event event);
 
   // Blocks while more than bytes_max bytes wait. Drops the event once closed.
   // Does not notify `wakeup`: the caller must take the event, or make sure that
   // another thread does.
-  void PutData(Event event, size_t bytes) {
-    {
-      MutexLock lock(mu_);
-      while (bytes_ > bytes_max_ && !closed_) room_.Wait(mu_);
-    }
-    // An acknowledgement has no data, but takes memory, too.
-    Insert(std::move(event), bytes + sizeof(Event));
-  }
+  void PutData(Event event, size_t bytes);
 
-  bool closed() {
-    MutexLock lock(mu_);
-    return closed_;
-  }
+  bool closed();
 
   // The number of events that have not been taken.
-  size_t waiting() {
-    MutexLock lock(mu_);
-    return events_.size();
-  }
+  size_t waiting();
 
-  std::optional<Event> Take() {
-    MutexLock lock(mu_);
-    if (events_.empty()) return std::nullopt;
-    auto [event, bytes] = std::move(events_.front());
-    events_.pop_front();
-    if (bytes_ > bytes_max_ && bytes_ - bytes <= bytes_max_) room_.NotifyAll();
-    bytes_ -= bytes;
-    return std::move(event);
-  }
+  std::optional<Event> Take();
 
   // Drops all events, now and later. Nothing blocks any more.
-  void Close() {
-    MutexLock lock(mu_);
-    closed_ = true;
-    events_.clear();
-    bytes_ = 0;
-    room_.NotifyAll();
-  }
+  void Close();
 
  private:
   // False: the inbox is closed.
-  bool Insert(Event event, size_t bytes) {
-    MutexLock lock(mu_);
-    if (closed_) return false;
-    events_.emplace_back(std::move(event), bytes);
-    bytes_ += bytes;
-    return true;
-  }
+  bool Insert(Event event, size_t bytes);
 
   const size_t bytes_max_;
   Signal& wakeup_;

@@ -51,45 +51,19 @@ class PendingRequests {
   }
   // If the inbox is full, the core answers at the deadline, and the answer is
   // dropped.
-  void GiveUpRead(Token token) {
-    if (Take(token).read) inbox_.Ask(ReadGivenUp{token});
-  }
+  void GiveUpRead(Token token);
 
   // Returns an empty PendingRequest if the token was taken before.
-  PendingRequest Take(Token token) {
-    MutexLock lock(mu_);
-    auto node = requests_.extract(token);
-    return node.empty() ? PendingRequest{} : std::move(node.mapped());
-  }
+  PendingRequest Take(Token token);
 
   // Tells the readers and operators that no answer will come.
   // REQUIRES: the inbox is closed.
-  void CancelAll() {
-    std::map<Token, PendingRequest> all;
-    {
-      MutexLock lock(mu_);
-      all.swap(requests_);
-    }
-    for (const auto& [token, request] : all) Refuse(request);
-  }
+  void CancelAll();
 
  private:
-  Token Add(PendingRequest request) {
-    MutexLock lock(mu_);
-    requests_.emplace(++last_token_, std::move(request));
-    return last_token_;
-  }
+  Token Add(PendingRequest request);
 
-  void Refuse(const PendingRequest& request) {
-    const bool stopped = inbox_.closed();
-    if (request.read)
-      request.read({stopped ? ReadOutcome::kNoMaster : ReadOutcome::kBusy});
-    if (request.change) {
-      request.change(stopped
-                         ? absl::CancelledError("the node is being destroyed")
-                         : absl::UnavailableError("too many questions wait"));
-    }
-  }
+  void Refuse(const PendingRequest& request);
 
   Inbox& inbox_;
   Mutex mu_;

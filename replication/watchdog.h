@@ -2,11 +2,9 @@
 #ifndef VIGIL_REPLICATION_WATCHDOG_H_
 #define VIGIL_REPLICATION_WATCHDOG_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -34,14 +32,7 @@ class Watchdog {
   // Called by others, at intervals well below `patience`. Returns true if there
   // was no beat for `patience`. A longer interval means that the whole process
   // stood still; then the thread gets its full time again.
-  bool Missing(MonoTime now, absl::Duration patience) {
-    MutexLock lock(mu_);
-    const int64_t beat_ns = beat_ns_;
-    if (beat_ns != seen_ns_ || now - looked_at_ > patience / 2) since_ = now;
-    seen_ns_ = beat_ns;
-    looked_at_ = now;
-    return now - since_ > patience;
-  }
+  bool Missing(MonoTime now, absl::Duration patience);
 
  private:
   std::atomic<int64_t> beat_ns_{0};  // the last beat
@@ -62,17 +53,11 @@ class DiskWatchdog {
 
   // Call this regularly. `held`: the last record that the disk has. `awaited`:
   // it should have more by now.
-  void Look(MonoTime now, uint64_t held, bool awaited) {
-    if (held != held_ || !awaited) moved_at_ = now;
-    held_ = held;
-    looked_at_ = now;
-  }
+  void Look(MonoTime now, uint64_t held, bool awaited);
 
   // Whether it had taken nothing for `patience`, or kPatienceMin if that is
   // longer, at the last look.
-  bool Hangs(absl::Duration patience) const {
-    return looked_at_ - moved_at_ > std::max(patience, kPatienceMin);
-  }
+  bool Hangs(absl::Duration patience) const;
 
  private:
   uint64_t held_ = 0;
@@ -97,29 +82,10 @@ class LockWatchdog {
   // Returns the ids of those that hang, each once.
   std::vector<uint64_t> Look(MonoTime now,
                              const std::vector<LockHolder>& holders,
-                             absl::Duration patience) {
-    const absl::Duration passed = std::min(now - looked_at_, patience / 2);
-    looked_at_ = now;
-    const std::map<uint64_t, Seen> before = std::exchange(seen_, {});
-    std::vector<uint64_t> found;
-    for (const LockHolder& holder : holders) {
-      Seen& seen = seen_[holder.id];
-      const auto earlier = before.find(holder.id);
-      if (earlier == before.end()) continue;
-      seen = {earlier->second.time + passed, earlier->second.hangs};
-      if (seen.time > holder.busy_after + patience &&
-          !std::exchange(seen.hangs, true)) {
-        found.push_back(holder.id);
-      }
-    }
-    return found;
-  }
+                             absl::Duration patience);
 
   // Whether one that hangs was still there at the last look.
-  bool hangs() const {
-    return std::ranges::any_of(
-        seen_, [](const auto& each) { return each.second.hangs; });
-  }
+  bool hangs() const;
   MonoTime looked_at() const { return looked_at_; }
 
  private:

@@ -17,7 +17,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <utility>
 
 #include "engine/concurrency/worker.h"
 #include "engine/log/blob_writer.h"
@@ -29,32 +28,16 @@ namespace vigil::engine {
 class LogWriter {
  public:
   // `sync_each`: every blob is synced at once (Fsync::kAlways).
-  LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each)
-      : log_(log), blobs_(blobs), syncer_(syncer), sync_each_(sync_each) {
-    log_.set_writer(&worker_);
-    log_.RearmWriter();
-  }
+  LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
 
   ~LogWriter() { Stop(); }
 
   // To be called regularly. Wakes the thread for records that have waited since the last
   // call, and does its work while the system refuses it.
-  void Tick() {
-    if (std::exchange(ticked_index_, log_.last_index()) >
-        log_.persisted_index())
-      log_.PersistNow();
-    if (worker_.Retry() || !blobs_.WriteAll().ok()) return;
-    if (sync_each_) syncer_.Request(log_.persisted_index());
-  }
+  void Tick();
 
   // Writes what is in the log now, and ends the thread.
-  void Stop() {
-    if (stopping_.exchange(true)) return;
-    log_.PersistNow();
-    worker_.Stop();
-    log_.set_writer(nullptr);
-    blobs_.WriteAll().IgnoreError();  // the log reports a failure
-  }
+  void Stop();
 
  private:
   // How long a record waits for others to share its blob, unless a thread waits
@@ -64,30 +47,7 @@ class LogWriter {
   // costs about as much as one poll, but it is the writer who pays: 10 microseconds.
   static constexpr int kIdlePolls = 4;
 
-  MonoTime Run() {
-    const SystemClock clock;
-    int polls = 0;  // left before it sleeps until the next record
-    for (;;) {
-      const uint64_t requested = log_.persist_requested().Seen();
-      if (stopping_) return Worker::kIdle;
-      log_.RearmWriter();
-      const absl::StatusOr<size_t> written = blobs_.WriteNext();
-      if (!written.ok()) return Worker::kIdle;
-      if (*written != 0 && sync_each_) syncer_.Request(log_.persisted_index());
-      if (const uint64_t wakeups = worker_.wakeups();
-          std::exchange(polled_wakeups_, wakeups) != wakeups) {
-        polls = kIdlePolls;
-      } else if (polls > 0) {
-        --polls;
-      } else if (*written == 0) {
-        return Worker::kIdle;
-      }
-      // After a large blob the next one is probably waiting already.
-      if (*written < BlobWriter::kBlobBytesMax / 2)
-        log_.persist_requested().WaitPast(requested,
-                                          clock.Mono() + kPollInterval);
-    }
-  }
+  MonoTime Run();
 
   Log& log_;
   BlobWriter& blobs_;

@@ -44,54 +44,18 @@ class SnapshotCache {
     SnapshotCursor head;
     uint64_t data_set = 0;
   };
-  Registration Register() {
-    MutexLock lock(mu_);
-    if (++iterators_ == 1) head_ = {};
-    return {head_, data_set_};
-  }
-  void Unregister() {
-    MutexLock lock(mu_);
-    if (--iterators_ <= 1) chunks_.clear();
-  }
+  Registration Register();
+  void Unregister();
 
   // Another data set replaces the present one. Iterators over the old one that
   // have not ended yet share nothing any more.
-  void BeginDataSet() {
-    MutexLock lock(mu_);
-    ++data_set_;
-    chunks_.clear();
-    head_ = {};
-  }
+  void BeginDataSet();
 
   // Returns the chunk that begins at `from`. It is another iterator's, if that was
   // read when the log had reached `floor`. Or else encode(chunk) fills it in, and
   // returns whether other iterators may use it.
   Chunk Next(const Registration& iterator, SnapshotCursor from, uint64_t floor,
-             absl::FunctionRef<bool(Chunk&)> encode) {
-    Chunk chunk{.from = from};
-    if (iterators_ == 1) {
-      encode(chunk);
-      MutexLock lock(mu_);
-      if (iterator.data_set == data_set_) head_ = chunk.to;
-      return chunk;
-    }
-    MutexLock lock(mu_);
-    if (iterator.data_set != data_set_) {
-      encode(chunk);
-      return chunk;
-    }
-    for (const Chunk& kept : chunks_) {
-      if (kept.from != from || kept.floor < floor) continue;
-      taken_.fetch_add(1, std::memory_order_relaxed);
-      return kept;
-    }
-    if (encode(chunk)) {
-      if (chunks_.size() == kChunksMax) chunks_.pop_front();
-      chunks_.push_back(chunk);
-    }
-    head_ = chunk.to;
-    return chunk;
-  }
+             absl::FunctionRef<bool(Chunk&)> encode);
 
   // The number of chunks that iterators took from each other.
   uint64_t taken() const { return taken_.load(std::memory_order_relaxed); }

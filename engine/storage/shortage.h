@@ -20,10 +20,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/logger.h"
-#include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 
 namespace vigil::engine {
@@ -40,79 +38,29 @@ class Shortage {
   // node wants an answer. EndWaits() is final, and also ends those that wait.
   void BeginWaits() { begun_ = true; }
 
-  void EndWaits() {
-    {
-      MutexLock lock(mu_);
-      ended_ = true;
-    }
-    ended_changed_.NotifyAll();
-  }
+  void EndWaits();
 
   // Calls `attempt` until it lacks nothing or may not wait. It returns what it
   // lacks, or an empty string.
-  void Retry(absl::FunctionRef<std::string()> attempt) {
-    std::string lacking = attempt();
-    if (lacking.empty() || !begun_ || ended_) return;
-    Count(+1, std::move(lacking));
-    while (Sleep() && !attempt().empty()) continue;
-    Count(-1, {});
-  }
+  void Retry(absl::FunctionRef<std::string()> attempt);
 
   // Says why the volume is low; empty: it is not.
-  void SetLow(std::string why) {
-    bool changed = false;
-    {
-      MutexLock lock(mu_);
-      const bool before = any();
-      low_ = !why.empty();
-      low_because_ = std::move(why);
-      changed = any() != before;
-    }
-    if (changed) Report();
-  }
+  void SetLow(std::string why);
 
   bool blocked() const { return waiting_ > 0; }
   bool low() const { return low_; }
   bool any() const { return blocked() || low(); }
 
   // kResourceExhausted with the cause; OK if nothing is lacking.
-  absl::Status status() const {
-    if (!any()) return absl::OkStatus();
-    MutexLock lock(mu_);
-    if (!any()) return absl::OkStatus();
-    return absl::ResourceExhaustedError(
-        absl::StrCat("the disk takes no writes until this is over: ",
-                     blocked() ? blocked_by_ : low_because_));
-  }
+  absl::Status status() const;
 
  private:
   // False: waits have ended.
-  bool Sleep() {
-    const MonoTime until = SystemClock().Mono() + kPollInterval;
-    MutexLock lock(mu_);
-    while (!ended_ && ended_changed_.WaitUntil(mu_, until)) continue;
-    return !ended_;
-  }
+  bool Sleep();
 
-  void Count(int waiters, std::string lacking) {
-    bool changed = false;
-    {
-      MutexLock lock(mu_);
-      const bool before = any();
-      if (!lacking.empty()) blocked_by_ = std::move(lacking);
-      waiting_ += waiters;
-      changed = any() != before;
-    }
-    if (changed) Report();
-  }
+  void Count(int waiters, std::string lacking);
 
-  void Report() const {
-    if (const absl::Status now = status(); !now.ok()) {
-      LogMessage(logger_, LogSeverity::kWarning, std::string(now.message()));
-    } else if (!ended_) {
-      LogMessage(logger_, LogSeverity::kNotice, "the disk takes writes again");
-    }
-  }
+  void Report() const;
 
   const Logger logger_;
   std::atomic<bool> begun_{false};

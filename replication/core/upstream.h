@@ -9,13 +9,10 @@
 #ifndef VIGIL_REPLICATION_CORE_UPSTREAM_H_
 #define VIGIL_REPLICATION_CORE_UPSTREAM_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/concurrency/clock.h"
@@ -31,43 +28,19 @@ class Upstream {
       : options_(options), random_(seed) {}
 
   // {}: follows nobody. REQUIRES: there is no link.
-  void SetMaster(const ReplicaOfRequest& master) {
-    master_ = master;
-    ResetTimeout();
-    ResetBackOff();
-  }
+  void SetMaster(const ReplicaOfRequest& master);
 
   // Whether another replica is configured as the source, and may be tried now.
-  bool MayChain(MonoTime now) const {
-    const std::string& from = options_.replicate_from;
-    return !from.empty() && from != master_.master_address && now >= chain_at_;
-  }
+  bool MayChain(MonoTime now) const;
 
   // Dials the other replica if `hello.chained`, and else the master.
-  void Connect(Hello hello, MonoTime now, Actions& actions) {
-    chained_ = hello.chained;
-    link_ = kOutboundLink | ++links_dialled_;
-    heard_ = now;
-    actions.push_back(Dial{link_, chained_ ? relay() : master_.master_address,
-                           std::move(hello)});
-  }
+  void Connect(Hello hello, MonoTime now, Actions& actions);
 
   // Closes the link, if there is one.
-  void Close(std::string_view why, Actions& actions) {
-    if (link_ == 0) return;
-    actions.push_back(CloseLink{std::exchange(link_, 0), std::string(why)});
-  }
+  void Close(std::string_view why, Actions& actions);
 
   // The link has failed: sets the time of the next attempt.
-  void BackOff(MonoTime now) {
-    if (chained_) {
-      chain_at_ = now + chain_back_off_;
-      chain_back_off_ = std::min(chain_back_off_ * 2, kChainBackOffMax);
-    }
-    // With jitter, so that not all replicas dial a returning master at once.
-    redial_at_ = now + random_.Between(back_off_ / 2, back_off_);
-    back_off_ = std::min(back_off_ * 2, options_.redial_max);
-  }
+  void BackOff(MonoTime now);
 
   bool RedialIsDue(MonoTime now) const { return now >= redial_at_; }
   // This node has a stream, or a new data set.
@@ -79,19 +52,12 @@ class Upstream {
   MonoTime heard() const { return heard_; }
   // Whether the source has been silent for too long. `welcomed`: it has
   // answered the Hello.
-  bool IsSilent(bool welcomed, MonoTime now) const {
-    return now - heard_ >
-           (welcomed || chained_ ? timeout_ : options_.first_message_timeout());
-  }
+  bool IsSilent(bool welcomed, MonoTime now) const;
 
   // On a slow network one message of a backlog can take longer than
   // link_timeout, and would be requested again for ever. So the timeout doubles
   // each time it expires, until this node has caught up.
-  void ExtendTimeout() {
-    if (chained_) return;  // the master is tried next
-    timeout_ =
-        std::min(2 * timeout_, kTimeoutFactorMax * options_.link_timeout);
-  }
+  void ExtendTimeout();
 
   void ResetTimeout() { timeout_ = options_.link_timeout; }
 
@@ -100,16 +66,10 @@ class Upstream {
   // The last node dialled was the other replica.
   bool chained() const { return chained_; }
   // The source, for the log.
-  std::string Describe() const {
-    if (chained_) return relay();
-    return absl::StrCat("master '", master_.master_name, "' at ",
-                        master_.master_address);
-  }
+  std::string Describe() const;
 
  private:
-  const std::string& relay() const {
-    return master_.relay.empty() ? options_.replicate_from : master_.relay;
-  }
+  const std::string& relay() const;
 
   // Each attempt to chain interrupts the stream from the master.
   static constexpr absl::Duration kChainBackOffMin = absl::Seconds(1);

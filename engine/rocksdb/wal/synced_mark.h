@@ -14,9 +14,6 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -24,8 +21,6 @@
 
 #include "absl/status/status.h"
 #include "engine/base/descriptor.h"
-#include "engine/base/durable_file.h"
-#include "engine/concurrency/clock.h"
 
 namespace vigil::engine {
 
@@ -35,45 +30,17 @@ class SyncedMark {
 
   // Returns the number of the mark in `dir`; nothing if the file is missing or
   // damaged.
-  static std::optional<uint64_t> Read(const std::string& dir) {
-    const Descriptor fd(open(PathIn(dir).c_str(), O_RDONLY | O_CLOEXEC));
-    if (fd.get() < 0) return std::nullopt;
-    Content content;
-    const ssize_t got = pread(fd.get(), &content, sizeof(content), 0);
-    if (got != static_cast<ssize_t>(sizeof(content)) ||
-        content.inverted != ~content.number) {
-      return std::nullopt;
-    }
-    return content.number;
-  }
+  static std::optional<uint64_t> Read(const std::string& dir);
 
   // Makes a durable mark with the number 0, unless there is one.
-  static absl::Status Create(const std::string& dir) {
-    if (Read(dir).has_value()) return absl::OkStatus();
-    const Content content{0, ~uint64_t{0}};
-    return ReplaceFile(PathIn(dir), {reinterpret_cast<const char*>(&content),
-                                     sizeof(content)});
-  }
+  static absl::Status Create(const std::string& dir);
 
   // REQUIRES: there is a mark in `dir`.
-  explicit SyncedMark(const std::string& dir)
-      : fd_(open(PathIn(dir).c_str(), O_WRONLY | O_CLOEXEC)),
-        number_(Read(dir).value_or(0)) {}
+  explicit SyncedMark(const std::string& dir);
 
   // Records that everything up to `number` is synced. A smaller number than
   // before is ignored.
-  void Advance(uint64_t number) {
-    uint64_t before = number_;
-    do {
-      if (number <= before) return;
-    } while (!number_.compare_exchange_weak(before, number));
-    // Two threads that write in the wrong order leave the smaller number,
-    // which does no harm.
-    const Content content{number, ~number};
-    [[maybe_unused]] const ssize_t ignored =
-        pwrite(fd_.get(), &content, sizeof(content), 0);
-    SyncNowAndThen();
-  }
+  void Advance(uint64_t number);
 
   uint64_t number() const { return number_; }
 
@@ -85,17 +52,9 @@ class SyncedMark {
     uint64_t inverted = 0;
   };
 
-  static std::string PathIn(const std::string& dir) {
-    return dir + "/" + kFileName;
-  }
+  static std::string PathIn(const std::string& dir);
 
-  void SyncNowAndThen() {
-    constexpr int64_t kPeriodNs = 1'000'000'000;
-    const int64_t now = SystemClock().Mono().ns;
-    int64_t before = synced_ns_;
-    if (before != 0 && now - before < kPeriodNs) return;
-    if (synced_ns_.compare_exchange_strong(before, now)) fdatasync(fd_.get());
-  }
+  void SyncNowAndThen();
 
   const Descriptor fd_;
   std::atomic<uint64_t> number_;

@@ -18,16 +18,12 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_WRITER_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_WAL_WRITER_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
-#include <utility>
 
 #include "engine/rocksdb/wal/wal_failure.h"
-#include "engine/rocksdb/wal/wal_format.h"
 #include "rocksdb/file_system.h"
 
 namespace vigil::engine {
@@ -41,69 +37,28 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 
   // `file` is new and empty.
   WalWriter(std::unique_ptr<rocksdb::FSWritableFile> file,
-            std::shared_ptr<WalFailure> failure)
-      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
-        failure_(std::move(failure)) {}
+            std::shared_ptr<WalFailure> failure);
 
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
-                           rocksdb::IODebugContext* debug) override {
-    rocksdb::IOStatus s =
-        Do([&] { return target()->Append(data, options, debug); });
-    Grow(data.size(), options, debug);
-    return s;
-  }
-
+                           rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Append(const rocksdb::Slice& data,
                            const rocksdb::IOOptions& options,
                            const rocksdb::DataVerificationInfo&,
-                           rocksdb::IODebugContext* debug) override {
-    return Append(data, options, debug);
-  }
-
+                           rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Flush(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override {
-    return Do([&] { return target()->Flush(options, debug); });
-  }
-
+                          rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,
-                         rocksdb::IODebugContext* debug) override {
-    BeginSync();
-    return Do([&] { return target()->Sync(options, debug); });
-  }
-
+                         rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override {
-    BeginSync();
-    return Do([&] { return target()->Fsync(options, debug); });
-  }
-
+                          rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus RangeSync(uint64_t offset, uint64_t bytes,
                               const rocksdb::IOOptions& options,
-                              rocksdb::IODebugContext* debug) override {
-    return Do(
-        [&] { return target()->RangeSync(offset, bytes, options, debug); });
-  }
-
+                              rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Close(const rocksdb::IOOptions& options,
-                          rocksdb::IODebugContext* debug) override {
-    // RocksDB's own file object counts the zeros as data, and would now make
-    // the file as long as everything that was ever written to it. So its length
-    // is set here. The zeros stay, because a backup that is copying the log
-    // would miss them.
-    if (ahead_ > 0) {
-      const uint64_t length = std::max<uint64_t>(size_, ahead_);
-      Do([&] {
-        return target()->Truncate(length, options, debug);
-      }).PermitUncheckedError();
-    }
-    return target()->Close(options, debug);
-  }
-
+                          rocksdb::IODebugContext* debug) override;
   uint64_t GetFileSize(const rocksdb::IOOptions&,
-                       rocksdb::IODebugContext*) override {
-    return size_;
-  }
+                       rocksdb::IODebugContext*) override;
 
  private:
   template <typename Operation>
@@ -112,25 +67,12 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
     return failure_->Keep(operation());
   }
 
-  void BeginSync() {
-    const uint64_t size = size_;
-    small_syncs_ = size - synced_.exchange(size) <= kSmallSyncBytes;
-  }
+  void BeginSync();
 
   // Writes zeros ahead. Called by Append() and not by Sync(), because nobody else
   // writes while RocksDB appends.
   void Grow(size_t bytes, const rocksdb::IOOptions& options,
-            rocksdb::IODebugContext* debug) {
-    if (failure_->happened()) return;
-    const uint64_t size = size_ += bytes;
-    if (!small_syncs_ || disk_full_ || size < ahead_) return;
-    ahead_ = (size / kWalBlockBytes + 1) * kWalBlockBytes + kAheadBytes;
-    const std::string zeros(ahead_ - size, '\0');
-    // An error here is not a failure of the log: whatever reached the file is
-    // zeros. If the disk is full, the records may still find room in the blocks
-    // that are allocated.
-    disk_full_ = !target()->PositionedAppend(zeros, size, options, debug).ok();
-  }
+            rocksdb::IODebugContext* debug);
 
   const std::shared_ptr<WalFailure> failure_;
   std::atomic<uint64_t> size_{0};    // of the records

@@ -9,14 +9,10 @@
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <utility>
 
-#include "absl/status/status.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
@@ -34,45 +30,11 @@ class ForwardServer final : public ForwardHandler {
  public:
   // At most `permits` writes wait for their Ack.
   ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
-                Writer& writer, const Clock& clock, size_t permits)
-      : replicator_(replicator),
-        writer_(writer),
-        clock_(clock),
-        acks_([&writer] { return writer.progress(); }, engine.durable(),
-              /*executor=*/nullptr, clock, permits, "vigil-served") {}
+                Writer& writer, const Clock& clock, size_t permits);
 
   ~ForwardServer() override { Stop(); }
 
-  void Serve(const ForwardRequest& request, Answer answer) override {
-    ++received_;
-    if (absl::Status permit = acks_.AcquirePermit(); !permit.ok()) {
-      const bool stopped = absl::IsCancelled(permit);
-      return answer({.kind = stopped ? ForwardReply::Kind::kNotMaster
-                                     : ForwardReply::Kind::kBackPressure,
-                     .status = std::move(permit)});
-    }
-    ForwardedAttempt attempt;
-    std::optional<Written> written =
-        attempt.Apply(request, writer_, clock_.Wall(), [&] {
-          MutexLock lock(mu_);
-          return sessions_.Register(request.session, request.slot,
-                                    clock_.Mono());
-        });
-    if (attempt.reply.duplicate) ++duplicates_;
-    if (!written)
-      return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
-    replicator_
-        .ReplicateNow();  // the sender waits until its node has the write
-    if (attempt.reply.popped && !attempt.reply.duplicate)
-      written->deadline =
-          clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
-    acks_.Await(written->ack, written->deadline.at(),
-                [attempt = std::move(attempt), answer = std::move(answer)](
-                    const absl::StatusOr<Receipt>& receipt) mutable {
-                  attempt.Complete(receipt);
-                  answer(std::move(attempt.reply));
-                });
-  }
+  void Serve(const ForwardRequest& request, Answer answer) override;
 
   // As AckWaiter::Moved.
   void Moved() { acks_.Moved(); }

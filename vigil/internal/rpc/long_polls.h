@@ -9,7 +9,6 @@
 #ifndef VIGIL_INTERNAL_RPC_LONG_POLLS_H_
 #define VIGIL_INTERNAL_RPC_LONG_POLLS_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -33,31 +32,12 @@ class LongPolls {
       : run_(run), report_(std::move(report)) {}
 
   // These three do not block. False: there is no thread, and no answer will come.
-  bool Add(const PollRequest& request, Answer answer) {
-    if (!worker_.Hold().ok()) return false;
-    MutexLock lock(mu_);
-    waiting_.push_back({request, SystemClock().Mono() + PollRequest::kWaitMax,
-                        std::move(answer)});
-    worker_.Wake();
-    return true;
-  }
+  bool Add(const PollRequest& request, Answer answer);
 
-  void OnEvent(Event event) {
-    {
-      MutexLock lock(mu_);
-      if (events_.size() == kEventsMax) events_.pop_front();
-      events_.push_back(std::move(event));
-      ++next_event_;
-    }
-    OnChange();
-  }
+  void OnEvent(Event event);
 
   // Of what `report` returns.
-  void OnChange() {
-    MutexLock lock(mu_);
-    ++version_;
-    if (!waiting_.empty()) worker_.Wake();
-  }
+  void OnChange();
 
   // No answer is given after this. Idempotent.
   void Stop() { worker_.Stop(); }
@@ -70,44 +50,9 @@ class LongPolls {
   };
 
   PollReply ReplyTo(const PollRequest& request) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    const uint64_t seen =
-        request.run == run_ ? std::min(request.next_event, next_event_) : 0;
-    const uint64_t count =
-        std::min<uint64_t>(next_event_ - seen, events_.size());
-    return {.run = run_,
-            .version = version_,
-            .next_event = next_event_,
-            .events = {events_.end() - static_cast<ptrdiff_t>(count),
-                       events_.end()}};
-  }
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  MonoTime AnswerDue() {
-    const MonoTime now = SystemClock().Mono();
-    MonoTime next = Worker::kIdle;
-    std::vector<std::pair<Answer, PollReply>> due;
-    {
-      MutexLock lock(mu_);
-      for (Waiting& each : std::exchange(waiting_, {})) {
-        if (each.due <= now || each.request.run != run_ ||
-            each.request.version != version_) {
-          due.emplace_back(std::move(each.answer), ReplyTo(each.request));
-        } else {
-          next = std::min(next, each.due);
-          waiting_.push_back(std::move(each));
-        }
-      }
-    }
-    if (due.empty()) return next;
-    const NodeReport report =
-        report_();  // only now: it is as new as the version
-    for (auto& [answer, reply] : due) {
-      reply.report = report;
-      answer(std::move(reply));
-      worker_.Release();
-    }
-    return next;
-  }
+  MonoTime AnswerDue();
 
   const uint64_t run_;
   const std::function<NodeReport()> report_;

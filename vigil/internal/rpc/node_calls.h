@@ -3,24 +3,13 @@
 #ifndef VIGIL_INTERNAL_RPC_NODE_CALLS_H_
 #define VIGIL_INTERNAL_RPC_NODE_CALLS_H_
 
-#include <algorithm>
 #include <cstdint>
-#include <set>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/base/reason.h"
 #include "engine/engine.h"
-#include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/admin_message.h"
-#include "vigil/internal/rpc/dry_run.h"
 #include "vigil/node.h"
-#include "vigil/types/handle.h"
 
 namespace vigil::admin {
 
@@ -38,170 +27,21 @@ struct NodeCalls {
     return Empty{};
   }
 
-  Result operator()(const StatusRequest&) const { return node.status(); }
-
-  Result operator()(const GetRequest& request) const {
-    absl::StatusOr<PinnedValue> value;
-    const absl::StatusOr<ReadPoint> point = node.Read(
-        request.freshness,
-        [&] { value = node.GetPinned(request.key, {request.database}); },
-        std::min(timeout, kReadWaitMax));
-    if (absl::IsDeadlineExceeded(point.status()) && timeout > kReadWaitMax)
-      return absl::UnavailableError(
-          absl::StrCat(point.status().message(), "; try again"));
-    if (!point.ok()) return point.status();
-    if (!value.ok()) return value.status();
-    const std::string_view all = value->data();
-    const std::string_view part =
-        all.substr(std::min<uint64_t>(request.offset, all.size()),
-                   request.length.value_or(all.size()));
-    return GetReply{{std::string(part), value->version(), value->expires_at()},
-                    *point};
-  }
-
-  Result operator()(const GetManyRequest& request) const {
-    const std::set<std::string_view> unique(request.keys.begin(),
-                                            request.keys.end());
-    const std::vector<std::string_view> keys(unique.begin(), unique.end());
-    size_t bytes = 0;
-    for (const std::string_view key : keys) {
-      const absl::StatusOr<KeyInfo> info =
-          node.Inspect(key, {request.database});
-      if (info.ok()) bytes += info->size;
-    }
-    if (bytes > kValuesBytesMax) {
-      return absl::ResourceExhaustedError(
-          absl::StrCat("the values have ", bytes,
-                       " bytes; allowed in one call: ", kValuesBytesMax));
-    }
-    const absl::StatusOr<Values> values =
-        node.GetMany(keys, {request.database});
-    if (!values.ok()) return values.status();
-    GetManyReply reply;
-    for (size_t i = 0; i < keys.size(); ++i) {
-      if (!(*values)[i]) continue;
-      const auto& [data, version, expires_at, type] = *(*values)[i];
-      reply.found.push_back(
-          {std::string(keys[i]), {std::string(data), version, expires_at}});
-    }
-    return reply;
-  }
-
-  Result operator()(const InspectRequest& request) const {
-    const absl::StatusOr<KeyInfo> info =
-        node.Inspect(request.key, {request.database});
-    if (!info.ok()) return info.status();
-    return InspectReply{
-        *info, std::max(info->expires_at - absl::Now(), absl::ZeroDuration())};
-  }
-
-  Result operator()(const ScanRequest& request) const {
-    ScanOptions options = request.options;
-    if (options.cursor != 0 && request.run != run) {
-      return absl::AbortedError(
-          "the cursor is of another node, or from before a restart; begin a "
-          "new "
-          "scan");
-    }
-    options.count = std::clamp<size_t>(options.count, 1, kScanCountMax);
-    absl::StatusOr<ScanPage> page = node.Scan(options);
-    if (!page.ok()) return page.status();
-    return ScanReply{*std::move(page), run};
-  }
-
-  Result operator()(const KeyCountRequest& request) const {
-    const absl::StatusOr<uint64_t> count = node.KeyCount({request.database});
-    if (!count.ok()) return count.status();
-    return KeyCountReply{*count};
-  }
-
-  Result operator()(const QueryRequest& request) const {
-    internal::Command read =
-        request.command != nullptr ? *request.command : internal::Command{};
-    read.kind = internal::Command::Kind::kRead;
-    internal::Outcome outcome;
-    if (absl::Status s = internal::Sender::Execute(node, read, outcome);
-        !s.ok())
-      return s;
-    if (outcome.tuple.size() <= kQueryBytesMax)
-      return QueryReply{std::string(outcome.tuple.view())};
-    return engine::TooLargeError(
-        absl::StrCat("the result has ", outcome.tuple.size(),
-                     " bytes; allowed for a client: ", kQueryBytesMax,
-                     ". Ask for fewer elements at a time"));
-  }
-
-  Result operator()(const DryRunRequest& request) const {
-    const uint64_t swapped_at = engine.last_swap_index();
-    absl::StatusOr<DryRunReply> reply;
-    const absl::StatusOr<ReadPoint> point = node.Read(
-        Freshness::Local(), [&] { reply = DryRun(request, engine, databases); },
-        std::min(timeout, kReadWaitMax));
-    if (!point.ok()) return absl::UnavailableError(point.status().message());
-    // The master looks for swaps only after `point`.
-    if (engine.last_swap_index() != swapped_at)
-      return absl::UnavailableError("databases were swapped; try again");
-    if (!reply.ok()) return reply.status();
-    reply->point = *point;
-    reply->swapped_at = swapped_at;
-    return *std::move(reply);
-  }
-
-  Result operator()(const ChangeMembersRequest& request) const {
-    switch (request.kind) {
-      case ChangeMembersRequest::Kind::kAddMember:
-        return EmptyIfOk(node.admin().AddMember(request.name, timeout));
-      case ChangeMembersRequest::Kind::kAddReadReplica:
-        return EmptyIfOk(node.admin().AddReadReplica(request.name, timeout));
-      case ChangeMembersRequest::Kind::kRemove:
-        return EmptyIfOk(node.admin().RemoveMember(request.name, timeout));
-      case ChangeMembersRequest::Kind::kReplace:
-        return EmptyIfOk(node.admin().ReplaceMember(request.name,
-                                                    request.newcomer, timeout));
-      case ChangeMembersRequest::Kind::kMove:
-        return EmptyIfOk(
-            node.admin().MoveMember(request.name, request.address, timeout));
-    }
-    return absl::InvalidArgumentError("not a change of members");
-  }
-
-  Result operator()(const BackupRequest& request) const {
-    // A client does not know the node's working directory.
-    if (!request.dir.starts_with('/')) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("dir is '", request.dir,
-                       "'; allowed: an absolute path on the node's machine"));
-    }
-    return EmptyIfOk(node.admin().Backup(request.dir, {.timeout = timeout}));
-  }
-
-  Result operator()(const FailoverRequest& request) const {
-    return EmptyIfOk(node.admin().Failover(request.target, timeout));
-  }
-
-  Result operator()(const RecoverRequest& request) const {
-    absl::StatusOr<RecoveryReport> report =
-        node.admin().Recover({.dry_run = request.dry_run,
-                              .timeout = timeout,
-                              .confirmed = request.confirmed});
-    if (!report.ok()) return report.status();
-    return *std::move(report);
-  }
-
-  Result operator()(const GetOptionsRequest&) const {
-    return GetOptionsReply{FormatOptions(node.admin().GetOptions())};
-  }
-
-  Result operator()(const SetOptionsRequest& request) const {
-    return EmptyIfOk(node.admin().ConfigSet(request.options));
-  }
-
-  Result operator()(const ListDroppedRequest&) const {
-    auto files = ListDroppedFiles(node.admin().GetOptions().data_dir,
-                                  {.timeout = timeout});
-    if (!files.ok()) return files.status();
-    return ListDroppedReply{*std::move(files)};
-  }
+  Result operator()(const StatusRequest&) const;
+  Result operator()(const GetRequest& request) const;
+  Result operator()(const GetManyRequest& request) const;
+  Result operator()(const InspectRequest& request) const;
+  Result operator()(const ScanRequest& request) const;
+  Result operator()(const KeyCountRequest& request) const;
+  Result operator()(const QueryRequest& request) const;
+  Result operator()(const DryRunRequest& request) const;
+  Result operator()(const ChangeMembersRequest& request) const;
+  Result operator()(const BackupRequest& request) const;
+  Result operator()(const FailoverRequest& request) const;
+  Result operator()(const RecoverRequest& request) const;
+  Result operator()(const GetOptionsRequest&) const;
+  Result operator()(const SetOptionsRequest& request) const;
+  Result operator()(const ListDroppedRequest&) const;
 
   Node& node;
   engine::Engine& engine;  // for dry runs only

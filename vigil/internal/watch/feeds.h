@@ -31,50 +31,19 @@ class RoleFeed {
  public:
   explicit RoleFeed(Executor& executor) : executor_(executor) {}
 
-  void Publish(const RoleView& view) {
-    const MutexLock lock(mu_);
-    if (view == view_) return;
-    view_ = view;
-    ++version_;
-    Post();
-  }
+  void Publish(const RoleView& view);
 
-  Subscription Subscribe(std::function<void(const RoleView&)> listener) {
-    auto call = executor_.exceptions().Around("OnRole", std::move(listener));
-    Subscription added = listeners_.Add(
-        [this, call = std::move(call), seen = uint64_t{0}]() mutable {
-          if (const std::optional<RoleView> view = Unseen(seen)) call(*view);
-        });
-    const MutexLock lock(mu_);
-    Post();
-    return added;
-  }
+  Subscription Subscribe(std::function<void(const RoleView&)> listener);
 
-  RoleView latest() const {
-    const MutexLock lock(mu_);
-    return view_;
-  }
+  RoleView latest() const;
 
  private:
   // A delivery that has not begun yet will deliver the latest view, so one at a
   // time is enough.
-  void Post() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    if (listeners_.empty() || std::exchange(posted_, true)) return;
-    executor_.Post([this] { Deliver(); });
-  }
-  void Deliver() {
-    {
-      const MutexLock lock(mu_);
-      posted_ = false;
-    }
-    listeners_.Call();
-  }
+  void Post() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Deliver();
   // The view, unless `seen` is its version, as it is afterwards.
-  std::optional<RoleView> Unseen(uint64_t& seen) const {
-    const MutexLock lock(mu_);
-    if (std::exchange(seen, version_) == version_) return std::nullopt;
-    return view_;
-  }
+  std::optional<RoleView> Unseen(uint64_t& seen) const;
 
   Executor& executor_;
   Listeners<> listeners_;
@@ -106,35 +75,13 @@ class EventFeed {
         of_options_(Subscribe(std::move(listener), "on_event")) {}
 
   // As Node::OnEvent. The subscription may outlive the feed. `name` is for the log.
-  Subscription Subscribe(Listener listener, const char* name = "OnEvent") {
-    if (!listener) return {};
-    return listeners_.Add(
-        executor_.exceptions().Around(name, std::move(listener)));
-  }
+  Subscription Subscribe(Listener listener, const char* name = "OnEvent");
 
-  void Publish(Event event) {
-    if (listeners_.empty()) return;
-    MutexLock lock(mu_);
-    if (events_.empty()) executor_.Post([this] { Deliver(); });
-    events_.push_back(std::move(event));
-    if (events_.size() <= kEventsMax) return;
-    events_.pop_front();
-    ++missed_;
-  }
+  void Publish(Event event);
 
  private:
   // Delivers one event; then the other tasks of the executor get their turn.
-  void Deliver() {
-    Event event;
-    {
-      MutexLock lock(mu_);
-      event = std::move(events_.front());
-      events_.pop_front();
-      event.missed = std::exchange(missed_, 0);
-      if (!events_.empty()) executor_.Post([this] { Deliver(); });
-    }
-    listeners_.Call(event);
-  }
+  void Deliver();
 
   Executor& executor_;
   Listeners<const Event&> listeners_;
@@ -154,19 +101,10 @@ class CloseFeed {
       : exceptions_(std::move(exceptions)) {}
 
   // After Publish(), the listener is called at once.
-  Subscription Subscribe(std::function<void()> call) {
-    if (!call) return {};
-    if (const MutexLock lock(mu_); !closed_)
-      return listeners_.Add(exceptions_.Around("OnClose", std::move(call)));
-    call();
-    return {};
-  }
+  Subscription Subscribe(std::function<void()> call);
 
   // Calls each listener, on this thread. Idempotent.
-  void Publish() {
-    if (const MutexLock lock(mu_); std::exchange(closed_, true)) return;
-    listeners_.Call();
-  }
+  void Publish();
 
  private:
   const ExceptionBarrier exceptions_;

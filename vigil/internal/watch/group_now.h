@@ -14,7 +14,6 @@
 #ifndef VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 #define VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -48,15 +47,7 @@ class GroupNow {
   // Waits for the answer, so that nothing that is written after the return comes
   // before it. But not once the master has been silent for `patience`: of many
   // calls without a master, only the first waits.
-  Now Ask(absl::Duration patience) {
-    if (replicator_.master_epoch()) return [end = End()] { return end; };
-    const uint64_t fence = replicator_.last_fence();
-    const std::shared_ptr<Answer> answer = AskMaster();
-    MutexLock lock(mu_);
-    while (!*answer && answered_.WaitUntil(mu_, silent_since_ + patience)) {
-    }
-    return [this, answer, fence] { return Find(*answer, fence); };
-  }
+  Now Ask(absl::Duration patience);
 
  private:
   // Further calls share the newest question: the replicator takes only so many, and
@@ -65,55 +56,13 @@ class GroupNow {
 
   using Answer = std::optional<Position>;  // guarded by mu_
 
-  Position End() const {
-    // First, so that the history has its epoch.
-    const uint64_t last = engine_.last_index();
-    return replicator_.log_facts().history.PositionAt(last);
-  }
+  Position End() const;
 
-  std::shared_ptr<Answer> AskMaster() {
-    const auto answer = std::make_shared<Answer>();
-    {
-      MutexLock lock(mu_);
-      if (open_ >= kOpenQuestionsMax) return newest_;
-      if (open_++ == 0) silent_since_ = clock_.Mono();
-      newest_ = answer;
-    }
-    // Any outcome will do. Without a deadline, the read fails only if this node has
-    // become master or cannot replicate, and then its log is all that there is.
-    replicator_.AskRead(MonoTime::InfiniteFuture(),
-                        [this, answer](const auto&) { OnAnswer(*answer); });
-    return answer;
-  }
+  std::shared_ptr<Answer> AskMaster();
 
-  void OnAnswer(Answer& answer) {
-    const Position end = End();
-    {
-      MutexLock lock(mu_);
-      answer = end;
-      --open_;
-      silent_since_ = clock_.Mono();
-      answered_.NotifyAll();
-    }
-    on_answer_();
-  }
+  void OnAnswer(Answer& answer);
 
-  std::optional<Position> Find(const Answer& answer, uint64_t fence_before) {
-    std::optional<Position> now;
-    {
-      MutexLock lock(mu_);
-      now = answer;
-    }
-    const uint64_t fence = replicator_.last_fence();
-    if (fence == fence_before) return now;
-    const History history = replicator_.log_facts().history;
-    for (const auto& [epoch, first_index, leap] : history.entries()) {
-      if (epoch.number != fence) continue;
-      const Position before = history.PositionAt(first_index - 1);
-      return now ? std::min(*now, before) : before;
-    }
-    return now;
-  }
+  std::optional<Position> Find(const Answer& answer, uint64_t fence_before);
 
   const engine::Engine& engine_;
   replication::Replicator& replicator_;

@@ -17,7 +17,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "engine/engine.h"
@@ -26,14 +25,7 @@
 namespace vigil {
 
 // About its size, in memory and on the wire.
-inline size_t BytesOf(const Change& change) {
-  constexpr size_t kOverhead = 100;
-  size_t bytes = kOverhead + change.key.size() + change.value.size() +
-                 change.element.name.size();
-  for (const auto& [name, value] : change.element.fields)
-    bytes += kOverhead + name.size() + value.size();
-  return bytes;
-}
+size_t BytesOf(const Change& change);
 
 class InitialKeys {
  public:
@@ -42,71 +34,19 @@ class InitialKeys {
       : engine_(engine), options_(options), bytes_max_(bytes_max) {}
 
   // Returns false if the scan was complete already.
-  bool ScanPage() {
-    if (end_) return false;
-    const int database = *options_.database;
-    const auto add = [&](std::string key, const engine::EntryView& entry) {
-      if (too_large_) return;
-      Apply({.index = entry.version,
-             .kind = entry.type == ValueType::kString ? ChangeKind::kSet
-                                                      : ChangeKind::kElement,
-             .database = database,
-             .key = std::move(key),
-             .value = std::string(options_.values ? entry.value : ""),
-             .expires_at = ToTime(entry.expires_at),
-             .element = {.type = entry.type}});
-    };
-    // Other subscribers wait for a page: this one takes less than a millisecond.
-    cursor_ = engine_.ScanStored({.cursor = cursor_,
-                                  .prefix = options_.prefix,
-                                  .count = 1000,
-                                  .database = database},
-                                 add);
-    if (cursor_ == 0) end_ = engine_.visible_index();
-    return true;
-  }
+  bool ScanPage();
 
   // REQUIRES: it gets every change since before the first page, and no kSwapped.
-  void Apply(Change change) {
-    const auto old = keys_.extract(change.key);
-    if (old) bytes_ -= BytesOf(old.mapped());
-    if (change.kind == ChangeKind::kSet) {
-      Put(std::move(change));
-    } else if (change.kind == ChangeKind::kElement) {
-      change.value.clear();
-      change.element = {.kind = ElementChange::Kind::kReplaced,
-                        .type = change.element.type};
-      Put(std::move(change));
-    } else if (change.kind == ChangeKind::kPatched && old) {
-      Change& key = old.mapped();
-      if (options_.values) change.Patch(key.value);
-      key.index = change.index;
-      key.expires_at = change.expires_at;
-      Put(std::move(key));
-    } else if (change.kind == ChangeKind::kFlushed) {
-      keys_.clear();
-      bytes_ = 0;
-    }
-  }
+  void Apply(Change change);
 
   // `index`: up to where changes were applied.
   bool IsCompleteAt(uint64_t index) const { return end_ && *end_ <= index; }
   bool too_large() const { return too_large_; }
 
-  std::vector<Change> Take() && {
-    std::vector<Change> all;
-    all.reserve(keys_.size());
-    for (auto& [name, key] : keys_) all.push_back(std::move(key));
-    return all;
-  }
+  std::vector<Change> Take() &&;
 
  private:
-  void Put(Change key) {
-    bytes_ += BytesOf(key);
-    too_large_ |= bytes_ > bytes_max_;
-    Change& slot = keys_[key.key];
-    slot = std::move(key);
-  }
+  void Put(Change key);
 
   const engine::Engine& engine_;
   const WatchOptions& options_;

@@ -1,0 +1,64 @@
+#include "replication/core/upstream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::replication {
+
+void Upstream::SetMaster(const ReplicaOfRequest& master) {
+  master_ = master;
+  ResetTimeout();
+  ResetBackOff();
+}
+
+bool Upstream::MayChain(MonoTime now) const {
+  const std::string& from = options_.replicate_from;
+  return !from.empty() && from != master_.master_address && now >= chain_at_;
+}
+
+void Upstream::Connect(Hello hello, MonoTime now, Actions& actions) {
+  chained_ = hello.chained;
+  link_ = kOutboundLink | ++links_dialled_;
+  heard_ = now;
+  actions.push_back(Dial{link_, chained_ ? relay() : master_.master_address,
+                         std::move(hello)});
+}
+
+void Upstream::Close(std::string_view why, Actions& actions) {
+  if (link_ == 0) return;
+  actions.push_back(CloseLink{std::exchange(link_, 0), std::string(why)});
+}
+
+void Upstream::BackOff(MonoTime now) {
+  if (chained_) {
+    chain_at_ = now + chain_back_off_;
+    chain_back_off_ = std::min(chain_back_off_ * 2, kChainBackOffMax);
+  }
+  // With jitter, so that not all replicas dial a returning master at once.
+  redial_at_ = now + random_.Between(back_off_ / 2, back_off_);
+  back_off_ = std::min(back_off_ * 2, options_.redial_max);
+}
+
+bool Upstream::IsSilent(bool welcomed, MonoTime now) const {
+  return now - heard_ >
+         (welcomed || chained_ ? timeout_ : options_.first_message_timeout());
+}
+
+void Upstream::ExtendTimeout() {
+  if (chained_) return;  // the master is tried next
+  timeout_ = std::min(2 * timeout_, kTimeoutFactorMax * options_.link_timeout);
+}
+
+std::string Upstream::Describe() const {
+  if (chained_) return relay();
+  return absl::StrCat("master '", master_.master_name, "' at ",
+                      master_.master_address);
+}
+
+const std::string& Upstream::relay() const {
+  return master_.relay.empty() ? options_.replicate_from : master_.relay;
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,52 @@
+#include "replication/watchdog.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::replication {
+
+bool Watchdog::Missing(MonoTime now, absl::Duration patience) {
+  MutexLock lock(mu_);
+  const int64_t beat_ns = beat_ns_;
+  if (beat_ns != seen_ns_ || now - looked_at_ > patience / 2) since_ = now;
+  seen_ns_ = beat_ns;
+  looked_at_ = now;
+  return now - since_ > patience;
+}
+
+void DiskWatchdog::Look(MonoTime now, uint64_t held, bool awaited) {
+  if (held != held_ || !awaited) moved_at_ = now;
+  held_ = held;
+  looked_at_ = now;
+}
+
+bool DiskWatchdog::Hangs(absl::Duration patience) const {
+  return looked_at_ - moved_at_ > std::max(patience, kPatienceMin);
+}
+
+std::vector<uint64_t> LockWatchdog::Look(MonoTime now,
+                                         const std::vector<LockHolder>& holders,
+                                         absl::Duration patience) {
+  const absl::Duration passed = std::min(now - looked_at_, patience / 2);
+  looked_at_ = now;
+  const std::map<uint64_t, Seen> before = std::exchange(seen_, {});
+  std::vector<uint64_t> found;
+  for (const LockHolder& holder : holders) {
+    Seen& seen = seen_[holder.id];
+    const auto earlier = before.find(holder.id);
+    if (earlier == before.end()) continue;
+    seen = {earlier->second.time + passed, earlier->second.hangs};
+    if (seen.time > holder.busy_after + patience &&
+        !std::exchange(seen.hangs, true)) {
+      found.push_back(holder.id);
+    }
+  }
+  return found;
+}
+
+bool LockWatchdog::hangs() const {
+  return std::ranges::any_of(
+      seen_, [](const auto& each) { return each.second.hangs; });
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,68 @@
+#include "vigil/internal/watch/group_now.h"
+
+#include <algorithm>
+
+namespace vigil {
+
+Now GroupNow::Ask(absl::Duration patience) {
+  if (replicator_.master_epoch()) return [end = End()] { return end; };
+  const uint64_t fence = replicator_.last_fence();
+  const std::shared_ptr<Answer> answer = AskMaster();
+  MutexLock lock(mu_);
+  while (!*answer && answered_.WaitUntil(mu_, silent_since_ + patience)) {
+  }
+  return [this, answer, fence] { return Find(*answer, fence); };
+}
+
+Position GroupNow::End() const {
+  // First, so that the history has its epoch.
+  const uint64_t last = engine_.last_index();
+  return replicator_.log_facts().history.PositionAt(last);
+}
+
+std::shared_ptr<GroupNow::Answer> GroupNow::AskMaster() {
+  const auto answer = std::make_shared<Answer>();
+  {
+    MutexLock lock(mu_);
+    if (open_ >= kOpenQuestionsMax) return newest_;
+    if (open_++ == 0) silent_since_ = clock_.Mono();
+    newest_ = answer;
+  }
+  // Any outcome will do. Without a deadline, the read fails only if this node has
+  // become master or cannot replicate, and then its log is all that there is.
+  replicator_.AskRead(MonoTime::InfiniteFuture(),
+                      [this, answer](const auto&) { OnAnswer(*answer); });
+  return answer;
+}
+
+void GroupNow::OnAnswer(Answer& answer) {
+  const Position end = End();
+  {
+    MutexLock lock(mu_);
+    answer = end;
+    --open_;
+    silent_since_ = clock_.Mono();
+    answered_.NotifyAll();
+  }
+  on_answer_();
+}
+
+std::optional<Position> GroupNow::Find(const Answer& answer,
+                                       uint64_t fence_before) {
+  std::optional<Position> now;
+  {
+    MutexLock lock(mu_);
+    now = answer;
+  }
+  const uint64_t fence = replicator_.last_fence();
+  if (fence == fence_before) return now;
+  const History history = replicator_.log_facts().history;
+  for (const auto& [epoch, first_index, leap] : history.entries()) {
+    if (epoch.number != fence) continue;
+    const Position before = history.PositionAt(first_index - 1);
+    return now ? std::min(*now, before) : before;
+  }
+  return now;
+}
+
+}  // namespace vigil
