@@ -33,7 +33,8 @@ class RuleTable {
          {StringRules(), KeyRules(), BatchRules(), BitmapRules(),
           HyperLogLogRules(), SortRules(), HashRules(), SetRules(),
           SortedSetRules(), SortedSetAlgebraRules(), GeoRules(), ListRules(),
-          StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules()})
+          StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules(),
+          RateLimiterRules()})
       all_.insert(all_.end(), rules.begin(), rules.end());
     assert(8 * all_.size() < slots_.size());
     for (const Rule& rule : all_) {

@@ -135,6 +135,7 @@ absl::Span<const Rule> StreamRules();
 absl::Span<const Rule> ConsumerGroupRules();
 absl::Span<const Rule> QueueRules();
 absl::Span<const Rule> LockRules();
+absl::Span<const Rule> RateLimiterRules();
 // kTimerRule, for a hash that is a queue.
 void RunQueueTimer(Invocation& op);
 

@@ -1,4 +1,4 @@
-// The rules of a lock (vigil/recipes/lock.h), and that of a rate limiter. A lock has two strings:
+// The rules of a lock (vigil/recipes/lock.h). A lock has two strings:
 //
 //   key 0   the LockState, and the line of waiters
 //   key 1   the *grant*, a random number of the call that took the lock. Its version is the token
@@ -184,39 +184,12 @@ void LockDescribe(Invocation& op) {
              lock.held() ? holder.AgeAt(op.now()) : 0, holder.ttl_ms);
 }
 
-// The key is a counter that expires with its window.
-// cost, limit, window ─▶ whether there was room for the counter, whether the call is allowed,
-// the count, the rest of the window
-void RateTake(Invocation& op) {
-  const uint64_t cost = op.in.Unsigned(), limit = op.in.Unsigned();
-  const int64_t window_ms = std::max<int64_t>(Bounded(op.in.Integer()), 1);
-  const KeyRef key = op.Locate();
-  const std::optional<KeyState> counter = op.PeekString(key);
-  if (!counter || !op.ok()) return;
-  // Nothing evicts counters. So they may take a quarter of the memory, in each shard.
-  const size_t share =
-      op.workspace().max_memory() / 4 / op.workspace().locks().data().shards();
-  if (!counter->exists && share != 0 &&
-      key.stored.shard->recipe_keys().counter_bytes >= share)
-    return op.out.Add(false);
-  uint64_t count = TupleReader(counter->value).Unsigned();
-  WallTime end{op.now().ms + window_ms};
-  if (counter->expires_at != WallTime{})
-    end = std::min(end, counter->expires_at);
-  const bool allowed = count <= limit && cost <= limit - count;
-  if (allowed) count += cost;
-  if (allowed || (counter->exists && end != counter->expires_at))
-    op.Set(key, TupleOf(count), end);
-  op.out.Add(true, allowed, count, end.ms - op.now().ms);
-}
-
 constexpr Rule kLockRules[] = {
     {"lock.acquire", Rule::kWrites, LockAcquire},
     {"lock.renew", Rule::kWrites | Rule::kDrains, LockRenew},
     {"lock.release", Rule::kWrites | Rule::kDrains, LockRelease},
     {"lock.turn", Rule::kReads, LockTurn},
     {"lock.status", Rule::kReads, LockDescribe},
-    {"rate.take", Rule::kWrites, RateTake, OperationKind::kIncrement},
 };
 
 }  // namespace
