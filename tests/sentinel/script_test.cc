@@ -138,17 +138,28 @@ class Script {
                          command == "leave");
       return true;
     }
-    if (command == "heal") return cluster_->Heal(), true;
+    if (command == "heal") {
+      cluster_->Heal();
+      return true;
+    }
     if (command == "mark") return Mark();
     if (command == "partition") return Partition(names);
-    if (command == "kill-caller-of")
-      return cluster_->KillNextCaller(TopicNamed(names[0])), true;
-    if (command == "lose-answers-to") {
-      return cluster_->LoseAnswersTo(TopicNamed(names[0])), true;
+    if (command == "kill-caller-of") {
+      cluster_->KillNextCaller(TopicNamed(names[0]));
+      return true;
     }
-    if (command == "lose-no-answers") return cluster_->LoseAnswersTo({}), true;
-    if (command == "write")
-      return cluster_->Write(names[0], std::stoi(names[1])), true;
+    if (command == "lose-answers-to") {
+      cluster_->LoseAnswersTo(TopicNamed(names[0]));
+      return true;
+    }
+    if (command == "lose-no-answers") {
+      cluster_->LoseAnswersTo({});
+      return true;
+    }
+    if (command == "write") {
+      cluster_->Write(names[0], std::stoi(names[1]));
+      return true;
+    }
     if (command == "stranger-pings") {
       cluster_->AskFromOutside(names[0], {"other", "x", NodeId{9}, Ping{}});
       return true;

@@ -167,6 +167,9 @@ int Run(const Arguments& arguments) {
 int main(int argc, char** argv) {
   vigil::simulation::Arguments arguments;
   if (!vigil::simulation::Parse(argc, argv, arguments)) return 2;
-  if (arguments.list) return vigil::simulation::List(), 0;
+  if (arguments.list) {
+    vigil::simulation::List();
+    return 0;
+  }
   return vigil::simulation::Run(arguments);
 }

@@ -382,6 +382,18 @@ def one_definition(tree, source):
             yield number, f"{name} is also defined at {first}"
 
 
+def comma_in_return(_tree, source):
+    # What stands in brackets, or in the arguments of a template, is blanked from the inside out.
+    inner = re.compile(r"\([^()]*\)|\[[^][]*\]|\{[^{}]*\}|(?<=\w)<[^<>;]*>")
+    for start in re.finditer(r"\b(co_)?return\b(?=[^;]*[,{])", source.code if source.is_cpp else ""):
+        rest, blanked = source.code[start.end():start.end() + 1000], 1
+        while blanked:
+            rest, blanked = inner.subn(" ", rest)
+        if re.match(r"[^;(\[{]*,", rest):
+            yield (source.code.count("\n", 0, start.start()) + 1,
+                   "write two statements, not `return a, b;`")
+
+
 def anchors(path):
     """The anchors that GitHub gives to the headings of a Markdown file."""
     headings = re.findall(r"^#+ (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)
@@ -404,7 +416,7 @@ def broken_link(tree, source):
 
 RULES = [include_direction, leaf_header, folder_order, edge_include, pure_core,
          library_manners, public_header, unfinished, disabled_test, sleep_in_unit_test,
-         thread_name, one_definition, broken_link]
+         thread_name, one_definition, comma_in_return, broken_link]
 
 
 def check(root):

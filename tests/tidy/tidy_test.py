@@ -95,6 +95,10 @@ SEEDED = {
         ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-much_too_long", [] {});\n', 1),
         ("engine/log/log_writer.cc", 'thread_ = Thread("vigil-no-body", [] {});\n', 1),
     ],
+    "comma-in-return": [
+        ("vigil/node.cc", "\nif (!ok) return done(a, b), Result<A, B>{};\n", 2),
+        ("tests/engine/log/log_test.cc", "return F([] {\n  return a < b, c > d;\n});\n", 2),
+    ],
     "broken-link": [
         ("README.md", "\n[fine](docs/guide.md), [gone](docs/manual.md)\n", 2),
         ("docs/operations.md", "[reads](guide.md#reads)\n", 1),
@@ -124,6 +128,7 @@ CLEAN = {
     "vigil/redis/pubsub/channels.h": ('#include "engine/concurrency/mutex.h"\n'
                                       '#include "engine/record/glob.h"\n'),
     "vigil/cli/terminal.cc": '#include "engine/concurrency/thread.h"\nstd::cout << 1; exit(1);\n',
+    "engine/record/page.cc": "return std::pair<int, A<B, C>>{F(a, b), [a, b] { int c, d; }};\n",
     "engine/rocksdb/storage.cc": "#include <rocksdb/db.h>\n",
     "engine/concurrency/mutex.h": "#include <mutex>\nstd::mutex mu_;\n",
     "engine/concurrency/clock.h": "class SystemClock {};\n",

@@ -34,7 +34,10 @@ class DraftTest : public testing::Test, private Clock {
     Draft& draft = workspace.draft();
     const uint64_t kind = values.contains(name) ? random_.Uniform(8) : 0;
     if (kind == 0) return draft.Put(key, values[name] = Bytes(5000));
-    if (kind == 1) return values.erase(name), draft.Delete(key);
+    if (kind == 1) {
+      values.erase(name);
+      return draft.Delete(key);
+    }
     std::string& value = values[name];
     const std::string bytes = Bytes(20) + "!";
     const Patch::Edit edit{random_.Uniform(value.size() + 1), bytes};

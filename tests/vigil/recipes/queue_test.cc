@@ -123,7 +123,8 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
 TEST_F(Queues, AHandlerMayOutlastTheStore) {
   ASSERT_TRUE(queue_.Push("a").ok());
   const auto handler = [&](const Job&) {
-    return node_.reset(), absl::OkStatus();
+    node_.reset();
+    return absl::OkStatus();
   };
   EXPECT_TRUE(absl::IsCancelled(queue_.Work(handler)));
 }

@@ -98,7 +98,8 @@ void ClientParts::Halt() {
   Close();
   if (is_idle || callbacks_.executor().IsCurrentThread()) return;
   const auto stop = [this](const Limit&) {
-    return async_.Stop(), absl::OkStatus();
+    async_.Stop();
+    return absl::OkStatus();
   };
   BlockingTask::Begin("vigil-end", "the end of the client", Limit::In(timeout_),
                       stop)
@@ -143,7 +144,10 @@ AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
         absl::StrCat("the write has ", BytesOf(command),
                      " bytes; allowed in this group: ", most)));
   }
-  if (!valid.ok()) return done(valid), AsyncOperation();
+  if (!valid.ok()) {
+    done(valid);
+    return AsyncOperation();
+  }
   command.ack = command.ack.Or(default_ack_);
   return {forwarder_,
           forwarder_->Begin(command, OnFull::kWait, std::move(done))};
