@@ -147,6 +147,10 @@ class Draft {
     savepoint_.reset();
   }
   void RollBackToSavepoint();
+  // Whether all changes since revision() was `earlier` came after the savepoint.
+  bool CanRollBackTo(uint64_t earlier) const {
+    return (savepoint_ ? savepoint_->revision : revision_) == earlier;
+  }
   void Clear() {
     savepoint_.reset();
     changes_.clear();

@@ -211,7 +211,7 @@ void BitmapFields(Invocation& op, const KeyState& key) {
   op.out.End();
   if (!writes) return;
   op.out.Add(bytes.changed());
-  if (!op.out.full()) bytes.Save(op);
+  bytes.Save(op);
 }
 
 constexpr Rule kBitmapRules[] = {

@@ -45,8 +45,16 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
 
 void Invocation::RunRule() {
   call_.rule->run(*this);
-  if (!out.full()) return;
-  Fail(ResultTooLarge(out.bytes_max()));
+  CheckResult();
+}
+
+void Invocation::CheckResult() {
+  if (out.full()) Fail(ResultTooLarge(out.bytes_max()));
+}
+
+bool Invocation::MayWrite() {
+  CheckResult();
+  return ok();
 }
 
 void Invocation::RunAndSave() {
@@ -67,11 +75,10 @@ void Invocation::RunAndSave() {
     workspace().Fail(absl::ResourceExhaustedError(""));  // allocates nothing
     throw;
   }
-  if (draft().has_savepoint() && !nested_) {
-    ok() ? draft().ReleaseSavepoint() : draft().RollBackToSavepoint();
-    if (!ok() && workspace().proposes()) workspace().CutProposal(proposed);
-  }
-  if (draft().revision() == revision || !ok()) return;
+  // A batch takes back all its commands at once.
+  if (!ok()) return nested_ ? void() : TakeBack(revision, proposed);
+  if (draft().has_savepoint() && !nested_) draft().ReleaseSavepoint();
+  if (draft().revision() == revision) return;
 
   if (rule.has(Rule::kPops)) {
     outcome_.popped = true;
@@ -81,6 +88,16 @@ void Invocation::RunAndSave() {
     workspace().AddDrained(static_cast<size_t>(draft().growth() - growth));
   if (workspace().proposes() && !rule.has(Rule::kBatch))
     workspace().Propose(command(), seed());
+}
+
+// The arguments are those from before the rule.
+[[gnu::noinline]] void Invocation::TakeBack(uint64_t revision,
+                                            size_t proposed_bytes) {
+  // Half a write must never be committed.
+  if (!draft().CanRollBackTo(revision)) workspace().Fail(status());
+  if (!draft().has_savepoint()) return;
+  draft().RollBackToSavepoint();
+  if (workspace().proposes()) workspace().CutProposal(proposed_bytes);
 }
 
 [[gnu::noinline]] void Invocation::SaveOthers() {
@@ -146,14 +163,14 @@ void Invocation::Set(const KeyRef& key, std::string_view value,
                      WallTime expires_at) {
   if (value.size() > limits().value_bytes_max) [[unlikely]]
     Fail(limits().CheckValue(value.size()));
-  if (!ok()) return;
+  if (!MayWrite()) return;
   CountWork(value.size());
   draft().Orphan(key);
   draft().Put(key, value, expires_at);
 }
 
 void Invocation::Delete(const KeyRef& key) {
-  if (!ok()) return;
+  if (!MayWrite()) return;
   draft().Orphan(key);
   draft().Delete(key);
 }
@@ -165,7 +182,7 @@ void Invocation::Edit(const KeyRef& key, const KeyState& present,
   Fail(limits().CheckValue(edits.back().offset));
   Fail(limits().CheckValue(edits.back().offset + edits.back().bytes.size()));
   if (!present.exists) Set(key, {}, {});
-  if (!ok()) return;
+  if (!MayWrite()) return;
   CountWork(edits.back().SizeAfter(present.value.size()));
   for (const Patch::Edit& edit : edits) draft().Edit(key, edit);
 }

@@ -90,8 +90,11 @@ class Invocation : public RuleRun {
     return StringIn(Peek(key));
   }
 
-  // These write at once and for good, so check everything before. They do nothing once the
-  // rule has failed, and fail it if a value is too long.
+  // False: the rule has failed, as it does now if its result is too large.
+  bool MayWrite();
+  // These write at once, and only if MayWrite(). They fail the rule if a value is too long.
+  // Check everything before, and give a result that may be large before, or else call
+  // Draft::SetSavepoint. Otherwise a later failure is that of the whole transaction.
   void Set(const KeyRef& key, std::string_view value, WallTime expires_at);
   void Delete(const KeyRef& key);
   // Of the string that is `present`, which need not exist. REQUIRES: `edits` ascend.
@@ -114,7 +117,9 @@ class Invocation : public RuleRun {
         first_report_(workspace.draft().report_bytes()) {}
 
   void RunRule();
+  void CheckResult();
   void RunAndSave();
+  void TakeBack(uint64_t revision, size_t proposed_bytes);
   void SaveOthers();
   static Name NameOf(const KeyName& name, bool replaces) {
     return {replaces, name.database, std::string(name.name)};

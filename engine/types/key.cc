@@ -49,7 +49,7 @@ void KeyRename(Invocation& op) {
     return op.Fail(absl::NotFoundError("there is no such key"));
   const bool holds = op.Require(Condition(op.in).HoldsFor(target));
   op.out.Add(holds);
-  if (!holds || from.key == to.key || !op.ok()) return;
+  if (!holds || from.key == to.key || !op.MayWrite()) return;
   op.CountWork(source.value.size());
   op.draft().Rename(from, to);
   if (source.type != ValueType::kString)

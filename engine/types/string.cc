@@ -96,7 +96,7 @@ std::optional<KeyState> ReturnString(Invocation& op) {
   op.out.Add(key && key->exists);
   if (!key || !key->exists) return std::nullopt;
   op.out.Add(key->value);
-  return op.out.full() ? std::nullopt : key;
+  return key;
 }
 
 // ─▶ optional value

@@ -109,7 +109,7 @@ bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present,
                WallTime next, ExpireIf when) {
   const ExpiryChange change = DecideExpiry(op, present, next, when);
   if (change == ExpiryChange::kDeletion) op.Delete(key);
-  if (change == ExpiryChange::kNewTime) {
+  if (change == ExpiryChange::kNewTime && op.MayWrite()) {
     op.CountWork(present.value.size());
     op.draft().Edit(key, {}, next);
     if (present.type != ValueType::kString)

@@ -17,6 +17,7 @@
 #include "engine/base/reason.h"
 #include "engine/log/change_filter.h"
 #include "engine/transaction/running_bodies.h"
+#include "engine/types/invocation.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {
@@ -230,6 +231,65 @@ TEST_F(EngineTransaction, ABodyThatFailsOrThrowsAppliesNothingAndUnlocks) {
   EXPECT_THROW(Run({}, throws).IgnoreError(), std::runtime_error);
   EXPECT_EQ(Get("k"), "(none)");
   EXPECT_EQ(engine_->last_index(), 0u);
+}
+
+TEST_F(EngineTransaction, AWriteWhoseResultIsTooLargeHasNoEffect) {
+  const std::string large(4 << 20, 'v');
+  OpenMasterOnDisk();
+  Set("k", large);
+  options_.value_bytes_max = 64 << 10;
+  OpenMasterOnDisk();
+  internal::Request set =
+      RequestOf({.key = "k", .value = "new", .want_previous = true});
+  internal::Request take({.rule = "string.get_and_delete", .key = "k"});
+  internal::Request expire({.rule = "string.get_and_expire", .key = "k"},
+                           std::optional(absl::Hours(1)));
+  for (internal::Request* write : {&set, &take, &expire}) {
+    const auto index = Run({{"k"}, {"other"}}, [&](Transaction& t) {
+      internal::Outcome outcome;
+      EXPECT_EQ(ReasonIn(t.Execute(write->command(), outcome)),
+                Reason::kTooLarge);
+      Put(t, "other", "committed");
+    });
+    EXPECT_EQ(index.value(), engine_->last_index());
+    ASSERT_TRUE(Get("k") == large);
+    EXPECT_EQ(engine_->Get("k")->expires_at, WallTime{});
+  }
+}
+
+TEST_F(EngineTransaction, NoChangeOfARuleThatFailsAfterwardsIsCommitted) {
+  OpenMasterInMemory();
+  const auto run = [&](void (*function)(Invocation&)) {
+    const Rule rule{"careless", Rule::kWrites, function};
+    const internal::Command command{.key = "k"};
+    RuleCall call(command);
+    call.rule = &rule;
+    call.keys = {&command.key, 1};
+    return Run({{"k"}}, [&](Transaction& t) {
+      Stats stats(absl::InfiniteDuration(), 0);
+      OperationTimer timer = call.StartTimer(stats, clock_);
+      internal::Outcome outcome;
+      EXPECT_TRUE(absl::IsOutOfRange(Invocation::Run(call, t, timer, outcome)));
+    });
+  };
+  const auto taken_back = run([](Invocation& op) {
+    op.draft().SetSavepoint();
+    op.Set(op.Locate(), "v", {});
+    op.Fail(absl::OutOfRangeError("late"));
+  });
+  EXPECT_EQ(taken_back.value(), 0u);
+  const auto too_late = run([](Invocation& op) {
+    op.Set(op.Locate(), "v", {});
+    op.draft().SetSavepoint();
+    op.Fail(absl::OutOfRangeError("late"));
+  });
+  EXPECT_TRUE(absl::IsOutOfRange(too_late.status()));
+  const auto without_savepoint = run([](Invocation& op) {
+    op.Set(op.Locate(), "v", {});
+    op.Fail(absl::OutOfRangeError("late"));
+  });
+  EXPECT_TRUE(absl::IsOutOfRange(without_savepoint.status()));
+  EXPECT_EQ(Get("k"), "(none)");
 }
 
 TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
