@@ -66,6 +66,20 @@ inline Reason ReasonIn(const absl::Status& status) {
   return Reason::kNone;
 }
 
+// A kDataLoss error whose message tells the operator what to do. Applications have no use
+// for that distinction, so it is no Reason, and it does not leave the node.
+inline constexpr char kAdvicePayload[] = "vigil/advice";
+
+inline absl::Status DataLossWithAdvice(const std::string& message) {
+  absl::Status status = absl::DataLossError(message);
+  status.SetPayload(kAdvicePayload, absl::Cord("restore-or-resync"));
+  return status;
+}
+
+inline bool HasAdvice(const absl::Status& status) {
+  return status.GetPayload(kAdvicePayload).has_value();
+}
+
 // Back-pressure: a kResourceExhausted error that is temporary. It ends when the
 // disk has caught up with the log, when the memory of large values has been
 // freed, or when the group has caught up with its master. The caller may wait

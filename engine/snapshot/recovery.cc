@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/out_of_memory.h"
+#include "engine/base/reason.h"
 #include "engine/concurrency/thread.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/log_replayer.h"
@@ -185,9 +185,8 @@ class Loader {
 }  // namespace
 
 absl::Status WithRecoveryHint(const absl::Status& s) {
-  if (!absl::IsDataLoss(s) || absl::StrContains(s.message(), "backup"))
-    return s;
-  return absl::DataLossError(
+  if (!absl::IsDataLoss(s) || HasAdvice(s)) return s;
+  return DataLossWithAdvice(
       absl::StrCat(s.message(),
                    ". No data were discarded. Restore a backup, or move the "
                    "directory away and let the node join its group anew"));

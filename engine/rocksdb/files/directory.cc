@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {
@@ -109,7 +110,7 @@ absl::Status DirectoryInUse(const std::string& dir) {
 }
 
 absl::Status DirectoryDamaged(const std::string& dir, const std::string& what) {
-  return absl::DataLossError(absl::StrCat(
+  return DataLossWithAdvice(absl::StrCat(
       "data_dir '", dir, "' is damaged: ", what,
       "; restore a backup into an empty data_dir, or start with an empty one "
       "and let the node synchronise from its group"));

@@ -255,7 +255,7 @@ template <bool with_flags>
 void CommandGetKeys(Call& call) {
   const CommandTable& table = call.service().commands();
   const Arguments words = call.arguments.subspan(2);
-  std::string ignored;
+  Unresolved ignored;
   const RedisCommand* command = table.Resolve(words, ignored);
   const bool callable = command != nullptr;
   if (!callable) command = table.Find(words[0]);

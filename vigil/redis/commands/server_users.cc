@@ -202,12 +202,15 @@ void AclDryRun(Call& call) {
   if (user == nullptr)
     return call.reply.Error(Concat({"ERR User '", call[2], "' not found"}));
   const Arguments words = call.arguments.subspan(3);
-  std::string error;
+  Unresolved why;
   const RedisCommand* const command =
-      call.service().commands().Resolve(words, error);
-  if (error.starts_with("ERR unknown"))
-    error = Concat({"ERR Command '", words[0], "' not found"});
-  if (command == nullptr) return call.reply.Error(error);
+      call.service().commands().Resolve(words, why);
+  if (command == nullptr) {
+    return call.reply.Error(
+        why.kind == Unresolved::Kind::kUnknown
+            ? Concat({"ERR Command '", words[0], "' not found"})
+            : why.error);
+  }
   const auto denial = CheckRights(*user, *command, words);
   if (!denial) return call.reply.Ok();
   call.reply.Bulk(DenialText(*denial, *user, /*names_object=*/true));

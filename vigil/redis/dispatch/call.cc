@@ -172,6 +172,7 @@ bool Call::AbortToShowNode() {
   if (context_.shown || context_.forwarded || !context_.effects.repeatable)
     return false;
   Abort(std::string(kNodeNotShownError));
+  context_.effects.needs_shown = true;
   return true;
 }
 

@@ -54,8 +54,7 @@ inline constexpr std::string_view kOutOfMemoryError =
 inline constexpr std::string_view kMasterDownError =
     "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set "
     "to 'no'.";
-// Undoes a transaction that needs Context::shown, which the runner then runs again with that.
-// If Effects::repeatable forbids it, this is the reply to INFO.
+// The reply to INFO where Call::AbortToShowNode cannot help.
 inline constexpr std::string_view kNodeNotShownError =
     "ERR INFO cannot be called in a script that a replica has forwarded, after "
     "another function in MULTI, or by a function that does not spell out its "
@@ -86,6 +85,8 @@ struct Context {
   // What a run of the transaction leaves to be done once it has counted.
   struct Effects {
     std::string abort_error;  // not empty: it is undone
+    bool needs_shown =
+        false;  // that is why: it runs again, with Context::shown
     bool published = false;
     bool popped = false;
     bool repeatable =
@@ -197,6 +198,7 @@ class Call {
   // The client gets `error` in place of all their replies.
   void Abort(std::string error) {
     context_.effects.abort_error = std::move(error);
+    context_.effects.needs_shown = false;
   }
 
   // As CheckRights, for the client's user.

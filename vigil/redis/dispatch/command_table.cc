@@ -124,24 +124,27 @@ const RedisCommand* CommandTable::Find(std::string_view name) const {
 }
 
 const RedisCommand* CommandTable::Resolve(Arguments arguments,
-                                          std::string& error) const {
+                                          Unresolved& why) const {
+  using Kind = Unresolved::Kind;
   const RedisCommand* command = Find(arguments[0]);
   if (command == nullptr || command->is_subcommand()) {
-    error =
-        refusal_.empty() ? UnknownCommand(arguments) : std::string(refusal_);
+    why = refusal_.empty()
+              ? Unresolved{Kind::kUnknown, UnknownCommand(arguments)}
+              : Unresolved{Kind::kRefused, std::string(refusal_)};
     return nullptr;
   }
   if (!command->subcommands.empty() && arguments.size() > 1) {
     const std::string_view name = arguments[1].substr(0, kQuotedBytesMax);
     command = Find(Concat({command->name, "|", name}));
     if (command == nullptr) {
-      error = Concat({"ERR unknown subcommand '", Shortened(name, name.size()),
-                      "'. Try ", Upper(arguments[0]), " HELP."});
+      why = {Kind::kUnknown,
+             Concat({"ERR unknown subcommand '", Shortened(name, name.size()),
+                     "'. Try ", Upper(arguments[0]), " HELP."})};
       return nullptr;
     }
   }
   if (command->Accepts(arguments.size())) return command;
-  error = WrongArityError(command->name);
+  why = {Kind::kWrongArity, WrongArityError(command->name)};
   return nullptr;
 }
 

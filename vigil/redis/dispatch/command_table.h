@@ -100,6 +100,18 @@ struct RedisCommand {
   }
 };
 
+// Why some words call no command.
+struct Unresolved {
+  enum class Kind {
+    kUnknown,
+    kWrongArity,
+    kRefused
+  };  // the last: see RefuseAll
+
+  Kind kind = Kind::kUnknown;
+  std::string error = {};  // Redis' reply
+};
+
 class CommandTable {
  public:
   CommandTable() = default;
@@ -131,9 +143,9 @@ class CommandTable {
   // By its full name in any case; null if there is none.
   const RedisCommand* Find(std::string_view name) const;
   // The command or subcommand that `arguments` call. If there is none, or the
-  // number of arguments is wrong: null, and `error` is Redis' reply.
+  // number of arguments is wrong: null, and `why` is set.
   // REQUIRES: `arguments` is not empty.
-  const RedisCommand* Resolve(Arguments arguments, std::string& error) const;
+  const RedisCommand* Resolve(Arguments arguments, Unresolved& why) const;
 
   // With containers and subcommands.
   const std::deque<RedisCommand>& all() const { return commands_; }

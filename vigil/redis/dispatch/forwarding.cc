@@ -205,9 +205,10 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
   }
   for (const std::vector<std::string>& words : sent.commands) {
     const std::vector<std::string_view> arguments(words.begin(), words.end());
-    std::string error;
+    Unresolved ignored;
     const RedisCommand* const command =
-        words.empty() ? nullptr : service.commands().Resolve(arguments, error);
+        words.empty() ? nullptr
+                      : service.commands().Resolve(arguments, ignored);
     if (command == nullptr || !RunsWithin(*command))
       return absl::UnimplementedError("the master has no such command");
     job.queue.Add(*command, arguments);

@@ -39,10 +39,11 @@ class TransactionBody {
           kept.error.empty())
         return kept;
     }
-    std::string error = std::exchange(context_.effects, {}).abort_error;
+    Context::Effects undone = std::exchange(context_.effects, {});
     context_.database = database_;
-    if (!error.empty()) return {std::move(error)};
-    return RunResult::Failed(status);
+    if (undone.abort_error.empty()) return RunResult::Failed(status);
+    return {.error = std::move(undone.abort_error),
+            .needs_shown = undone.needs_shown};
   }
 
  private:
@@ -69,8 +70,7 @@ bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
 template <typename Run>
 [[gnu::noinline]] auto AgainIfNodeNotShown(RunResult failure, Context& context,
                                            Run run) -> decltype(run()) {
-  if (failure.error != kNodeNotShownError || context.shown != nullptr)
-    return failure;
+  if (!failure.needs_shown) return failure;
   const ShownNode shown{context.service.ShownStatus(),
                         context.service.Following()};
   const absl::Cleanup forget = [&] { context.shown = nullptr; };

@@ -43,6 +43,7 @@ struct RunResult {
   TransactResult applied = {};
   bool outcome_unknown = false;  // of an error
   bool one_write = false;        // Plan::has_one_write
+  bool needs_shown = false;      // of an error; as in Context::Effects
 
   static RunResult Failed(const absl::Status& status);
   // Of commands that have popped elements, and then ended with `status`.

@@ -6,15 +6,16 @@
 namespace vigil::redis {
 namespace {
 
-// An error that says why a command of Redis is missing stays as it is.
-std::string_view InScriptWords(std::string_view error) {
-  if (error.starts_with("ERR wrong number")) {
-    return "ERR Wrong number of args calling Redis command from script";
+std::string_view InScriptWords(const Unresolved& why) {
+  switch (why.kind) {
+    case Unresolved::Kind::kWrongArity:
+      return "ERR Wrong number of args calling Redis command from script";
+    case Unresolved::Kind::kUnknown:
+      return "ERR Unknown Redis command called from script";
+    case Unresolved::Kind::kRefused:
+      break;
   }
-  if (error.starts_with("ERR unknown")) {
-    return "ERR Unknown Redis command called from script";
-  }
-  return error;
+  return why.error;
 }
 
 }  // namespace
@@ -69,10 +70,10 @@ void TransactionHost::Call(lua::Words words, Reply& reply) {
 }
 
 void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
-  std::string error;
+  Unresolved why;
   const RedisCommand* command =
-      eval_.service().commands().Resolve(arguments, error);
-  if (command == nullptr) return reply.Error(InScriptWords(error));
+      eval_.service().commands().Resolve(arguments, why);
+  if (command == nullptr) return reply.Error(InScriptWords(why));
   if (read_only_ && command->has(kWrite | kMayWrite) &&
       !command->has(kNoScript))
     return reply.Error(kReadOnlyScriptError);
@@ -92,7 +93,7 @@ void TransactionHost::CountLastError(std::string_view script_reply) {
 }
 
 std::optional<bool> TransactionHost::MayCall(lua::Words words) {
-  std::string ignored;
+  Unresolved ignored;
   const RedisCommand* const command =
       eval_.service().commands().Resolve(words, ignored);
   if (command == nullptr) return std::nullopt;

@@ -73,9 +73,9 @@ absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
 
 absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
-  std::string text;
+  Unresolved ignored;
   const RedisCommand* const command =
-      service_.commands().Resolve(arguments, text);
+      service_.commands().Resolve(arguments, ignored);
   const bool is_message =
       command != nullptr && command->has(kPubSub) && command->is_data();
   if (command == nullptr ||
@@ -86,6 +86,7 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   };
   if (IsAmbiguous(words, external_replica_.source_offset().from_redis_6, read))
     return CannotReplay(words, "the data do not determine its result");
+  std::string text;
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();
   if (!context.effects.abort_error.empty())
@@ -97,12 +98,13 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
 
 Response CommandReplayer::Read(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
-  std::string text;
+  Unresolved ignored;
   const RedisCommand* const command =
-      service_.commands().Resolve(arguments, text);
+      service_.commands().Resolve(arguments, ignored);
   if (command == nullptr) return {.is_error = true};
   constexpr size_t kBytesMax =
       256 << 20;  // a longer reply is cut, and so is an error
+  std::string text;
   Reply reply(text, 2, kBytesMax);
   Call(context, *command, arguments, reply).Run();
   ResponseParser parser(kBytesMax);

@@ -167,14 +167,14 @@ bool Session::ParseRun() {
 }
 
 void Session::Dispatch(Arguments arguments) {
-  std::string error;
-  const RedisCommand* command = service_.commands().Resolve(arguments, error);
+  Unresolved why;
+  const RedisCommand* command = service_.commands().Resolve(arguments, why);
   info_.last_command = command;
   if (command == nullptr) {
     // A web page can make a browser send commands in the body of a request.
     if (Is(arguments[0], "post") || Is(arguments[0], "host:"))
       return Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
-    return Reject(service_.commands().Find(arguments[0]), error);
+    return Reject(service_.commands().Find(arguments[0]), why.error);
   }
   const std::string refusal = CommandRefusal(*this, *command, arguments);
   if (!refusal.empty()) return Reject(command, refusal);
