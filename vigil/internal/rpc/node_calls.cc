@@ -93,6 +93,8 @@ NodeCalls::Result NodeCalls::operator()(const KeyCountRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
+  // Any one element.
+  constexpr size_t kQueryBytesMax = kKeyBytesMax + kValueBytesMax;
   internal::Command read =
       request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;

@@ -16,8 +16,6 @@ namespace vigil::admin {
 struct NodeCalls {
   using Result = absl::StatusOr<Reply>;
 
-  // Any one element.
-  static constexpr size_t kQueryBytesMax = kKeyBytesMax + kValueBytesMax;
   static constexpr size_t kScanCountMax = 1000;
   // A read that waits holds a thread, also if its caller has gone.
   static constexpr absl::Duration kReadWaitMax = absl::Seconds(1);
