@@ -72,17 +72,13 @@ struct WritePath::Decision {
   bool refused = false;
 };
 
-// One write, through all its attempts. It is a CommandWrite or a BodyWrite.
+// One write, through all its attempts. CommandWrite and BodyWrite add RunRules(), which puts
+// the changes into the draft.
 struct WritePath::Write {
-  Write(const TransactionScope& within, const Deadline& until,
-        DedupEntry* entry)
-      : scope(within), deadline(until), dedup(entry) {}
-
-  // Puts its changes into the draft. REQUIRES: the shards are locked.
-  virtual Decision RunRules(Transaction& transaction) = 0;
   // It is about to wait.
-  virtual void MayBeSlow() {}
-
+  void MayBeSlow() const {
+    if (timer != nullptr) timer->MayBeSlow();
+  }
   // False for a read and for a proposal, which end when they are decided.
   bool commits() const { return scope.mode == TransactionScope::Mode::kWrite; }
   // The one change of `draft`, if that can be a record by itself, which costs every node less
@@ -92,6 +88,7 @@ struct WritePath::Write {
   }
   // Likewise, if it has a large value that can be copied without the locks, and was not yet.
   const RecordView* RecordToCopy(const Draft& draft) const {
+    if (value_bytes < LargeMemory::kBytesMin) return nullptr;
     const RecordView* const plain = PlainRecord(draft);
     const bool is_large =
         plain != nullptr && plain->value.size() >= LargeMemory::kBytesMin;
@@ -111,17 +108,14 @@ struct WritePath::Write {
   DedupEntry* const dedup;
   absl::Span<const KeyName> keys = scope.keys;
   bool all_keys = scope.all_keys;
-  std::unique_ptr<ValueCopies> copies;
+  OperationTimer* timer = nullptr;  // these two of a command
+  size_t value_bytes = 0;
+  std::unique_ptr<ValueCopies> copies = nullptr;
   bool appended = false;
-
- protected:
-  ~Write() = default;
 };
 
-// Calls would be a large part of a small write. So all that this calls is inlined, except for
-// the rare steps, which say so.
-[[gnu::noinline, gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Run(
-    Write& write) {
+template <typename KindOfWrite>
+absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
   // Last, so that the threads that it wakes find no shard locked.
   const absl::Cleanup announce = [&] {
     if (write.appended) log_.Announce(write.scope.manual_flush);
@@ -174,7 +168,9 @@ void WritePath::Lock(Write& write, LockPlan& locks) {
 
 // --- Decide
 
-WritePath::Decision WritePath::Decide(Write& write, Transaction& transaction) {
+template <typename KindOfWrite>
+WritePath::Decision WritePath::Decide(KindOfWrite& write,
+                                      Transaction& transaction) {
   const LockPlan& locks = transaction.locks();
   if (write.dedup != nullptr) {
     const KeyRef entry = locks.Find(kOwnDatabase, write.dedup->key);
@@ -272,31 +268,18 @@ void WritePath::Apply(Write& write, Draft& draft, uint64_t index) {
 
 // --- A command
 
-class WritePath::CommandWrite final : public Write {
- public:
-  CommandWrite(const RuleCall& call, OperationTimer& timer,
-               internal::Outcome& outcome, const TransactionScope& within,
-               const Deadline& until, DedupEntry* entry)
-      : Write(within, until, entry),
-        call_(call),
-        timer_(timer),
-        outcome_(outcome) {
-    keys = call.keys;
-    all_keys = call.all_keys;
+struct WritePath::CommandWrite : Write {
+  Decision RunRules(Transaction& transaction) {
+    transaction.draft().Borrow(call.command.value);
+    return {Invocation::Run(call, transaction, *timer, outcome)};
   }
 
-  [[gnu::flatten]] Decision RunRules(Transaction& transaction) override {
-    transaction.draft().Borrow(call_.command.value);
-    return {Invocation::Run(call_, transaction, timer_, outcome_)};
-  }
-  void MayBeSlow() override { timer_.MayBeSlow(); }
-
- private:
-  const RuleCall& call_;
-  OperationTimer& timer_;
-  internal::Outcome& outcome_;
+  const RuleCall& call;
+  internal::Outcome& outcome;
 };
 
+// Calls would be a large part of a small write. So all steps are inlined here, except for the
+// rare ones, which say so.
 [[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Execute(
     const internal::Command& command, internal::Outcome& outcome,
     const TransactionScope& scope, const Deadline& deadline,
@@ -310,7 +293,15 @@ class WritePath::CommandWrite final : public Write {
         call.keys[static_cast<size_t>(clock_.Mono().ns) % call.keys.size()];
     stats_.hot.Sample(static_cast<uint8_t>(one.database), one.name);
   }
-  CommandWrite write(call, timer, outcome, scope, deadline, dedup);
+  CommandWrite write{{.scope = scope,
+                      .deadline = deadline,
+                      .dedup = dedup,
+                      .keys = call.keys,
+                      .all_keys = call.all_keys,
+                      .timer = &timer,
+                      .value_bytes = command.value.size()},
+                     call,
+                     outcome};
   return Run(write);
 }
 
@@ -321,9 +312,9 @@ class WritePath::BodyWrite final : public Write, Transaction::Committer {
   BodyWrite(WritePath& path, TransactionBody body,
             const TransactionScope& within, const Deadline& until,
             DedupEntry* entry)
-      : Write(within, until, entry), path_(path), body_(body) {}
+      : Write{within, until, entry}, path_(path), body_(body) {}
 
-  Decision RunRules(Transaction& transaction) override {
+  Decision RunRules(Transaction& transaction) {
     const RunningBodies::Run run(path_.bodies_, transaction.locks().shards(),
                                  scope.busy_after);
     run_ = &run;

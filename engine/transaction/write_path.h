@@ -95,15 +95,17 @@ class WritePath {
  private:
   struct Decision;
   struct Write;
-  class CommandWrite;
+  struct CommandWrite;
   class BodyWrite;
 
-  absl::StatusOr<uint64_t> Run(Write& write);
+  template <typename KindOfWrite>
+  absl::StatusOr<uint64_t> Run(KindOfWrite& write);
   // Its steps.
   absl::Status Admit(Write& write);
   absl::Status AwaitAdmission(Write& write);
   static void Lock(Write& write, LockPlan& locks);
-  Decision Decide(Write& write, Transaction& transaction);
+  template <typename KindOfWrite>
+  Decision Decide(KindOfWrite& write, Transaction& transaction);
   static absl::Status Encode(const Write& write, Workspace& workspace);
   bool Fits(const Write& write, Workspace& workspace) const;
   absl::Status MakeRoom(Write& write, const Room& room, int retries);
