@@ -1,4 +1,4 @@
-// A service that embeds Vigil, as containers/statefulset.yaml runs it. At
+// A service that embeds Vigil, as vigil/package/kubernetes/statefulset.yaml runs it. At
 // SIGTERM it closes its node, so a master hands over before the process ends.
 //
 //   pod NAME LISTEN_ADDRESS MEMBER=ADDRESS...

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A get from Python: examples/vigil.py against redis-py and a Redis on loopback.
+"""A get from Python: vigil/python/vigil.py against redis-py and a Redis on loopback.
 
     VIGIL_LIBRARY=build/release/vigil/c/libvigil-c.so tests/benchmarks/python_get.py [REDIS_SERVER]
 """
@@ -12,7 +12,7 @@ import timeit
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
-sys.path += [str(ROOT / "examples"), str(ROOT / "tests/install")]
+sys.path += [str(ROOT / "vigil/python"), str(ROOT / "tests/install")]
 
 import programs  # pylint: disable=wrong-import-position
 import redis  # pylint: disable=wrong-import-position

@@ -14,8 +14,8 @@ import programs
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LIBRARY = pathlib.Path(sys.argv[1])
-os.environ.update(VIGIL_LIBRARY=str(LIBRARY), PYTHONPATH=str(ROOT / "examples"))
-sys.path.append(str(ROOT / "examples"))
+os.environ.update(VIGIL_LIBRARY=str(LIBRARY), PYTHONPATH=str(ROOT / "vigil/python"))
+sys.path.append(str(ROOT / "vigil/python"))
 
 import redis  # pylint: disable=wrong-import-position
 import vigil  # pylint: disable=wrong-import-position

@@ -81,7 +81,7 @@ class Examples(programs.ProgramTest):
         self.assertCountEqual(tickets, set(tickets))
 
     def test_pod_takes_the_arguments_of_the_stateful_set_and_closes_at_sigterm(self):
-        manifest = (documents.ROOT / "examples/containers/statefulset.yaml").read_text()
+        manifest = (documents.ROOT / "vigil/package/kubernetes/statefulset.yaml").read_text()
         names = re.findall(r"- ([\w-]+)=\S+:7001", manifest)
         addresses = dict(zip(names, programs.free_addresses(len(names))))
         members = [f"{name}={address}" for name, address in addresses.items()]

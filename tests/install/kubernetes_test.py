@@ -1,4 +1,4 @@
-"""Gives examples/containers/statefulset.yaml to Kubernetes' API server and controllers.
+"""Gives vigil/package/kubernetes/statefulset.yaml to Kubernetes' API server and controllers.
 
 There is no kubelet, so the pods are created but do not run. examples_test.py runs their program.
 """
@@ -16,7 +16,7 @@ import urllib.request
 import documents
 import programs
 
-MANIFEST = documents.ROOT / "examples/containers/statefulset.yaml"
+MANIFEST = documents.ROOT / "vigil/package/kubernetes/statefulset.yaml"
 COLLECTIONS = {"Service": "api/v1/namespaces/test/services",
                "Pod": "api/v1/namespaces/test/pods",
                "StatefulSet": "apis/apps/v1/namespaces/test/statefulsets",

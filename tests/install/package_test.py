@@ -203,7 +203,7 @@ class Image(DebianTest):
         shutil.copy(*self.packages.glob("vigil_*.deb"), context / "packages")
         run(*self.buildah("build", "--isolation", "chroot", "--pull-never", "--tag", "vigil",
                           "--build-context", f"build={context}",
-                          "--file", ROOT / "examples/containers/Dockerfile", ROOT))
+                          "--file", ROOT / "vigil/package/container/Dockerfile", ROOT))
         return run(*self.buildah("from", "--pull-never", "vigil")).strip()
 
     def test_it_serves_under_the_names_of_redis_without_root_or_development_files(self):

@@ -1,7 +1,7 @@
 # An image with vigil-server and vigil-cli, which answers to the names in Redis' and
 # Valkey's images. From the top of the repository:
 #
-#   docker build -f examples/containers/Dockerfile -t vigil .
+#   docker build -f vigil/package/container/Dockerfile -t vigil .
 FROM debian:12 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends dpkg-dev file
 WORKDIR /src
@@ -24,7 +24,7 @@ RUN --mount=type=bind,from=build,source=/packages,target=/packages \
  && for name in redis-server redis-sentinel valkey-server valkey-sentinel; do \
       ln -s /usr/bin/vigil-server /usr/local/bin/$name; done \
  && ln -s /usr/bin/redis-cli /usr/local/bin/valkey-cli
-COPY examples/containers/docker-entrypoint.sh /usr/local/bin/
+COPY vigil/package/container/docker-entrypoint.sh /usr/local/bin/
 # A number, because Kubernetes' runAsNonRoot refuses a name.
 USER 999:999
 WORKDIR /data

@@ -1,4 +1,4 @@
-# Three pods of an application that embeds Vigil: ../pod.cc. Put in your image, then:
+# Three pods of an application that embeds Vigil: examples/pod.cc. Put in your image, then:
 #
 #   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl apply -f statefulset.yaml

@@ -1,6 +1,6 @@
 # Three servers and three sentinels, for clients in the same network. No test runs it.
 x-common: &common
-  build: {context: ../.., dockerfile: examples/containers/Dockerfile}
+  build: {context: ../../.., dockerfile: vigil/package/container/Dockerfile}
   restart: unless-stopped
   stop_grace_period: 30s
   environment:
