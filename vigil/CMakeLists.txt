@@ -8,7 +8,6 @@ vigil_layer(vigil_front
 
 # On the API alone.
 vigil_layer(vigil_recipes SOURCES recipes/*.cc PUBLIC vigil_front)
-vigil_layer(vigil_rdb SOURCES redis/rdb/*.cc EXCEPT "/files\\.cc$" PUBLIC vigil_front)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc
@@ -20,7 +19,10 @@ vigil_layer(vigil_node
   SOURCES internal/*/*.cc ONLY ${node_files}
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
-vigil_layer(vigil_rdb_files SOURCES redis/rdb/files.cc PUBLIC vigil_rdb vigil_node)
+
+# vigil::rdb, on the API alone.
+vigil_layer(vigil_rdb_parts SOURCES redis/rdb/*.cc EXCEPT "/files\\.cc$" PUBLIC vigil_front)
+vigil_layer(vigil_rdb_files SOURCES redis/rdb/files.cc PUBLIC vigil_rdb_parts vigil_node)
 
 # vigil::testing. The tests of the lower layers use its streams, too.
 vigil_layer(vigil_in_process SOURCES testing/in_process_*.cc PUBLIC vigil_replication)

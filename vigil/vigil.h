@@ -24,7 +24,6 @@
 #include "vigil/recipes/queue.h"         // IWYU pragma: export
 #include "vigil/recipes/rate_limiter.h"  // IWYU pragma: export
 #include "vigil/recipes/table.h"         // IWYU pragma: export
-#include "vigil/redis/rdb.h"             // IWYU pragma: export
 #include "vigil/status.h"                // IWYU pragma: export
 #include "vigil/store.h"                 // IWYU pragma: export
 #include "vigil/transaction.h"           // IWYU pragma: export

@@ -61,7 +61,10 @@ class PackageTest(programs.ProgramTest):
         environment = {**os.environ,
                        "PKG_CONFIG_PATH": f"{package.parent}:{LIBRARIES}/lib/pkgconfig"}
         flags = shlex.split(run("pkg-config", "--cflags", "--libs", "vigil", env=environment))
-        self.assertIn("-lvigil", run("pkg-config", "--libs", "vigil-testing", env=environment))
+        for add_on in ("rdb", "testing"):
+            words = run("pkg-config", "--libs-only-l", f"vigil-{add_on}", env=environment).split()
+            self.assertEqual([word for word in words if word.startswith("-lvigil")],
+                             ["-lvigil"] if SHARED else [f"-lvigil_{add_on}", "-lvigil"])
         hello = self.directory / "hello"
         run(COMPILER, "-std=c++20", "-Wall", "-Wextra", "-Werror", ROOT / "examples/hello.cc",
             "-o", hello, *flags, f"-Wl,-rpath,{package.parents[1]}")
@@ -96,6 +99,9 @@ class Installed(PackageTest):
         self.assertEqual(library.suffixes[0], ".so" if SHARED else ".a")
         if SHARED:
             self.expect_only_the_api_is_exported(library)
+        else:
+            self.assertNotRegex(run("nm", "--defined-only", "--demangle", library),
+                                "vigil::(testing::Group|ImportRdb|DumpKey)")
         if CACHE["VIGIL_BUILD_TOOLS"] == "ON":
             self.assertIn("status", run(self.prefix / "bin/vigil-cli", "--help"))
             if CACHE["VIGIL_BUILD_REDIS"] == "ON":
@@ -106,6 +112,7 @@ class Installed(PackageTest):
         run(CMAKE, "--build", build)
         self.expect_three_shops_fill_one_cart(build / "shop")
         self.assertEqual(run(build / "failover"), "passed\n")
+        run(build / "dump_key")
         if CACHE["VIGIL_BUILD_REDIS"] == "ON":
             run(build / "redis_port")
 

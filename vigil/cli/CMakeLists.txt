@@ -12,5 +12,5 @@ else()
   set(redis_part EXCEPT "/redis_[a-z]+\\.cc$" LINK)
 endif()
 vigil_tool(vigil-cli SOURCES *.cc
-  ${redis_part} vigil_dashboard vigil vigil_base CLI11::CLI11 absl::strings absl::str_format)
+  ${redis_part} vigil_dashboard vigil_rdb vigil_base CLI11::CLI11 absl::strings absl::str_format)
 target_compile_definitions(vigil-cli PRIVATE VIGIL_HAS_REDIS=$<BOOL:${VIGIL_BUILD_REDIS}>)

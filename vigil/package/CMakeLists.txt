@@ -1,5 +1,5 @@
-# vigil::vigil, the one library that an application links, and its packages for CMake,
-# pkg-config and Debian.
+# vigil::vigil, the library that every application links, its two add-ons, and their packages for
+# CMake, pkg-config and Debian.
 
 # What the headers of the API include, and what else the layers use.
 set(absl_public status statusor time)
@@ -10,6 +10,26 @@ list(TRANSFORM absl_private PREPEND absl:: OUTPUT_VARIABLE private)
 add_library(vigil)
 add_library(vigil::vigil ALIAS vigil)
 get_property(layers GLOBAL PROPERTY VIGIL_LAYERS)
+
+# add_on(NAME layers...): vigil::NAME. It is a static library of its own, so that a program
+# that does not link it need not build it. In a shared build its code stays within libvigil.so,
+# because it needs what that library hides.
+function(add_on name)
+  if(BUILD_SHARED_LIBS)
+    add_library(vigil_${name} INTERFACE)
+  else()
+    list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_OBJECTS:\\0>" OUTPUT_VARIABLE objects)
+    add_library(vigil_${name} STATIC ${objects})
+    list(REMOVE_ITEM layers ${ARGN})
+    set(layers ${layers} PARENT_SCOPE)
+  endif()
+  add_library(vigil::${name} ALIAS vigil_${name})
+  target_link_libraries(vigil_${name} INTERFACE vigil)
+  set_target_properties(vigil_${name} PROPERTIES EXPORT_NAME ${name})
+endfunction()
+add_on(rdb vigil_rdb_parts vigil_rdb_files)
+add_on(testing vigil_in_process vigil_test_group)
+
 foreach(layer IN LISTS layers)
   target_sources(vigil PRIVATE $<TARGET_OBJECTS:${layer}>)
 endforeach()
@@ -35,12 +55,6 @@ if(BUILD_SHARED_LIBS)
     LINK_DEPENDS ${exports})
 endif()
 
-# vigil::testing. Its code is in libvigil, because it needs what a shared library hides.
-add_library(vigil_testing INTERFACE)
-add_library(vigil::testing ALIAS vigil_testing)
-target_link_libraries(vigil_testing INTERFACE vigil)
-set_target_properties(vigil_testing PROPERTIES EXPORT_NAME testing)
-
 if(NOT VIGIL_INSTALL)
   return()
 endif()
@@ -56,7 +70,7 @@ install(FILES ../internal/bytes.h ../internal/command.h ../internal/requests.h .
 foreach(recipe IN ITEMS leader lock queue rate_limiter table target)
   install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)
 endforeach()
-install(TARGETS vigil vigil_testing EXPORT vigilTargets
+install(TARGETS vigil vigil_rdb vigil_testing EXPORT vigilTargets
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 
 # find_package(vigil CONFIG)
@@ -74,12 +88,14 @@ set(requires ${absl_public})
 if(NOT BUILD_SHARED_LIBS)
   list(APPEND requires ${absl_private})
   set(static_requires " grpc++ protobuf rocksdb libcrypto")
+  set(rdb_libs "-L\${libdir} -lvigil_rdb")
+  set(testing_libs "-L\${libdir} -lvigil_testing")
 endif()
 list(TRANSFORM requires PREPEND absl_)
 list(JOIN requires " " requires)
 cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
   BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR} OUTPUT_VARIABLE lib_to_include)
-foreach(pc IN ITEMS vigil.pc vigil-testing.pc)
+foreach(pc IN ITEMS vigil.pc vigil-rdb.pc vigil-testing.pc)
   configure_file(${pc}.in ${pc} @ONLY)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${pc} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endforeach()

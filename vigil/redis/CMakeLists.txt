@@ -17,7 +17,7 @@ vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
 # With its inner headers, for tests and programs. They link the node after it.
 vigil_library(vigil_redis_parts
   SOURCES pubsub/*.cc dispatch/*.cc session/*.cc types/*.cc types/*/*.cc commands/*.cc net/*.cc
-  LINK vigil_redis_config vigil_rdb vigil_base OpenSSL::SSL)
+  LINK vigil_redis_config vigil_rdb_parts vigil_base OpenSSL::SSL)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 
 add_subdirectory(lua)
@@ -25,13 +25,13 @@ target_link_libraries(vigil_redis_parts INTERFACE vigil_scripts)
 
 # Connections to other servers, and following them.
 vigil_library(vigil_resp_client SOURCES client/*.cc LINK vigil_resp vigil_base OpenSSL::SSL)
-vigil_library(vigil_redis_replica SOURCES replica/*.cc LINK vigil_resp_client vigil_redis_parts vigil_rdb)
+vigil_library(vigil_redis_replica SOURCES replica/*.cc LINK vigil_resp_client vigil_redis_parts)
 
 add_library(vigil_redis $<TARGET_OBJECTS:vigil_resp> $<TARGET_OBJECTS:vigil_redis_parts>
   $<TARGET_OBJECTS:vigil_redis_config> $<TARGET_OBJECTS:vigil_resp_client>
   $<TARGET_OBJECTS:vigil_redis_replica>)
 add_library(vigil::redis ALIAS vigil_redis)
-target_link_libraries(vigil_redis PUBLIC vigil PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
+target_link_libraries(vigil_redis PUBLIC vigil_rdb PRIVATE ${absl_parts} OpenSSL::SSL Threads::Threads)
 foreach(part IN LISTS VIGIL_LUA_TARGETS)
   target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:${part}>)
 endforeach()
@@ -43,7 +43,7 @@ endif()
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
 if(BUILD_SHARED_LIBS)
   # libvigil.so hides its own.
-  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base> $<TARGET_OBJECTS:vigil_rdb>)
+  target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base> $<TARGET_OBJECTS:vigil_rdb_parts>)
   foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)
     get_target_property(value vigil ${property})
     set_target_properties(vigil_redis PROPERTIES ${property} "${value}")

@@ -1,4 +1,5 @@
 // Redis' RDB format: files (dump.rdb), and the payloads of DUMP and RESTORE.
+// Link vigil::rdb.
 //
 //   auto imported = vigil::ImportRdb(*node, "/var/lib/redis/dump.rdb");
 //   auto exported = vigil::ExportRdb(*client, "dump.rdb");

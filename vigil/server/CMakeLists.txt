@@ -13,4 +13,4 @@ vigil_library(vigil_server_parts SOURCES *.cc */*.cc
 
 # vigil_engine is for engine/concurrency, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES main.cc
-  LINK vigil_server_parts vigil vigil_engine absl::synchronization)
+  LINK vigil_server_parts vigil_rdb vigil_engine absl::synchronization)

@@ -19,6 +19,9 @@ target_link_libraries(shop PRIVATE vigil::vigil)
 add_executable(failover ../../../examples/failover_test.cc)
 target_link_libraries(failover PRIVATE vigil::testing)
 
+add_executable(dump_key dump_key.cc)
+target_link_libraries(dump_key PRIVATE vigil::rdb)
+
 if(TARGET vigil::redis)
   add_executable(redis_port redis_port.cc)
   target_link_libraries(redis_port PRIVATE vigil::redis)

@@ -4,6 +4,7 @@
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 
 #include <vigil/redis.h>
+#include <vigil/redis/rdb.h>
 #include <vigil/testing.h>
 #include <vigil/vigil.h>
 

@@ -1,4 +1,4 @@
-"""A Conan 2 recipe for vigil::vigil and vigil::testing. See ../README.md."""
+"""A Conan 2 recipe for vigil::vigil, vigil::rdb and vigil::testing. See ../README.md."""
 import pathlib
 import re
 
@@ -60,7 +60,8 @@ class Vigil(ConanFile):
         CMake(self).install()
 
     def package_info(self):
-        self.cpp_info.libs = ["vigil"]
+        add_ons = [] if self.options.shared else ["vigil_rdb", "vigil_testing"]
+        self.cpp_info.libs = [*add_ons, "vigil"]
         # Vigil's own CMake package, which also checks the version of RocksDB.
         self.cpp_info.set_property("cmake_find_mode", "none")
         self.cpp_info.builddirs = ["lib/cmake/vigil"]
