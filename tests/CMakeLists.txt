@@ -38,8 +38,8 @@ target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit crash model simulation counts tidy install cluster server seeded
-    demo package smoke slow)
+foreach(label IN ITEMS unit crash model simulation counts tidy cluster integration install server
+    seeded demo package smoke slow)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -54,6 +54,10 @@ function(vigil_run name labels program)
     add_dependencies(${label}_tests ${program})
   endforeach()
 endfunction()
+
+# Tests in real time mostly wait, so two run at a time. Each holds one of these two resources,
+# which tells it whether to take even or odd ports (support/process/free_port.h).
+set(CTEST_RESOURCE_SPEC_FILE ${CMAKE_CURRENT_SOURCE_DIR}/support/resources.json PARENT_SCOPE)
 
 # The tests of pure code, in which ThreadSanitizer has nothing to find.
 set(tests_without_threads
@@ -79,7 +83,7 @@ function(vigil_test name labels)
       return()
     endif()
   endif()
-  if(VIGIL_SANITIZE AND labels STREQUAL "cluster")
+  if(VIGIL_SANITIZE AND labels MATCHES "^(cluster|integration)$")
     set(ARG_SLOW "")  # not labelled "smoke": no case of it runs with a sanitizer
   endif()
   if(VIGIL_SANITIZE STREQUAL "thread")
@@ -107,9 +111,10 @@ function(vigil_test name labels)
     string(APPEND taken "${patterns}:")
   endif()
   vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
-  if("cluster" IN_LIST labels)
-    # Several processes and real time: nothing else shall run beside it.
+  if(labels MATCHES "cluster|integration")
+    # The slow cases would run beside long searches, which take all cores.
     set_tests_properties(${entries} PROPERTIES RUN_SERIAL TRUE)
+    set_tests_properties(${name} PROPERTIES RUN_SERIAL FALSE RESOURCE_GROUPS ports:1)
   endif()
 endfunction()
 
@@ -134,9 +139,9 @@ endif()
 if(VIGIL_BUILD_EXAMPLES)
   # For a tree in which nothing else is built. It fails if a write is lost.
   vigil_run(demo demo three_node_demo --plain --rounds=2 --round-time=1s)
+  set_tests_properties(demo PROPERTIES RESOURCE_GROUPS ports:1)
 endif()
 if(NOT VIGIL_SANITIZE)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_subdirectory(tidy)
   add_subdirectory(install)
   if(VIGIL_BUILD_REDIS)

@@ -1,5 +1,5 @@
-# Real processes, real sockets, real disks. Each feature has a case with the label "cluster";
-# those that take long and repeat it have the label "slow".
+# Real processes, real sockets, real disks. Replication and failover have the label "cluster", and
+# the rest "integration". Cases that take long and repeat a feature have the label "slow".
 vigil_library(vigil_live SOURCES live_*.cc program_run.cc PCH vigil_test_pch
   LINK vigil_process vigil_node GTest::gmock)
 
@@ -17,36 +17,49 @@ vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.
   LINK vigil_live vigil_test_group vigil_engine_model vigil_fakes
   SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodePrometheus.*)
 # A process of its own, whose memory is measured.
-vigil_test(node_memory_test cluster SOURCES node/memory_test.cc LINK vigil_live vigil_test_group
+vigil_test(node_memory_test integration SOURCES node/memory_test.cc LINK vigil_live vigil_test_group
   SLOW NodeMemory.LargeValues*)
 
 # network/: who is let in and who is not, slow links, silent peers.
-vigil_test(network_test cluster SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
+vigil_test(network_test integration SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
   LINK vigil_live vigil_fakes vigil_replication_grpc OpenSSL::SSL
   SLOW NodeFullSync.OneThatLasts* NodeFullSync.OrFrees* */NodeFullSyncBytes.*/0
     NodeSecurity.CertificatesInMemory*)
 # A process of its own, which gets another /etc/hosts.
-vigil_test(host_name_test cluster SOURCES network/host_name_test.cc LINK vigil_live)
+vigil_test(host_name_test integration SOURCES network/host_name_test.cc LINK vigil_live)
+
+# These measure memory and short times, or flood the machine with connections: they run alone.
+set_tests_properties(node_memory_test network_test PROPERTIES RUN_SERIAL TRUE)
 
 # guest/: a node in somebody else's process, on their disk and in their network.
-vigil_test(guest_test cluster SOURCES guest/*.cc
+vigil_test(guest_test integration SOURCES guest/*.cc
   LINK vigil_live vigil_test_group vigil_fakes SLOW *Slow.*)
 
-# Tests that start other programs.
-vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$" LINK vigil_live
-  SLOW Cli.Steers* Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
+# Nodes in processes of their own, which are killed, paused, cut off and upgraded.
+set(operator_files "/(bad_input|cli|recipes)_test.cc$")
+vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$|${operator_files}"
+  LINK vigil_live
+  SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
 vigil_program(older_node SOURCES older_node_main.cc LINK vigil_live)
-add_dependencies(process_test chaos lone_writer older_node three_node_demo vigil-cli)
+add_dependencies(process_test chaos lone_writer older_node three_node_demo)
 target_compile_definitions(process_test PRIVATE
   VIGIL_CHAOS_BINARY="$<TARGET_FILE:chaos>"
-  VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
   VIGIL_DEMO_BINARY="$<TARGET_FILE:three_node_demo>"
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>"
   VIGIL_OLDER_NODE="$<TARGET_FILE:older_node>")
 
+# What an operator does, with vigil-cli and by mistake.
+vigil_test(operator_test integration SOURCES *_test.cc ONLY ${operator_files} LINK vigil_live
+  SLOW Cli.Steers*)
+add_dependencies(operator_test lone_writer vigil-cli)
+target_compile_definitions(operator_test PRIVATE
+  VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
+  VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
+
 # vigil-server, with Redis' own clients. Debian's python3-redis is for Debian's Python.
+# Each script runs alone, because it runs several of its cases at a time.
 if(VIGIL_BUILD_REDIS)
   find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
   function(server_test name labels script)
@@ -64,15 +77,15 @@ if(VIGIL_BUILD_REDIS)
   server_test(dashboard_test "server;smoke" dashboard_test.py Page Terminal)
   server_test(real_clients_test "server;smoke" real_clients_test.py DebianClients)
   if(NOT VIGIL_SANITIZE)
-    server_test(monitoring_test cluster monitoring_test.py Names)
+    server_test(monitoring_test integration monitoring_test.py Names)
     server_test(monitoring_test.slow slow monitoring_test.py InPrometheus)
     # The allocators of the sanitizers are not safe across a fork.
-    server_test(rdb_files_test cluster rdb_files_test.py)
+    server_test(rdb_files_test integration rdb_files_test.py)
     server_test(migration_test.slow slow migration_test.py NewRedis Valkey)
-    server_test(real_tools_test cluster real_clients_test.py Exporter Twemproxy)
+    server_test(real_tools_test integration real_clients_test.py Exporter Twemproxy)
     server_test(real_clients_test.slow slow real_clients_test.py NpmClients)
     if(VIGIL_BUILD_LUA)
-      server_test(job_queues_test cluster job_queues_test.py DebianQueues)
+      server_test(job_queues_test integration job_queues_test.py DebianQueues)
       server_test(job_queues_test.slow slow job_queues_test.py NpmQueues)
     endif()
     server_test(dashboard_test.slow slow dashboard_test.py InChromium)

@@ -4,8 +4,10 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <random>
+#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "tests/support/process/unique_fd.h"
@@ -21,6 +23,13 @@ int EphemeralBegin() {
   std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> begin;
   // If the kernel is configured to use nearly all ports, rely on luck.
   return begin > kLowest + 1000 ? begin : 32'768;
+}
+
+// False if `port` is for the test that runs beside this one.
+bool IsOurs(int port) {
+  const char* resource = std::getenv("CTEST_RESOURCE_GROUP_0_PORTS");
+  return resource == nullptr || std::string_view(resource).starts_with(
+                                    port % 2 == 0 ? "id:even" : "id:odd");
 }
 
 // Returns a socket that holds `port`; invalid if the port is taken.
@@ -48,6 +57,7 @@ absl::StatusOr<std::vector<int>> FreePorts(int count) {
   for (int i = 0; i < kTries && ports.size() < static_cast<size_t>(count);
        ++i) {
     const int port = any(random);
+    if (!IsOurs(port)) continue;
     UniqueFd fd = Bind(port);
     if (!fd.valid()) continue;
     held.push_back(std::move(fd));

@@ -13,6 +13,9 @@ namespace vigil::process {
 // connections. A port in that range could be taken while its node is down.
 // Worse, a peer that keeps trying to connect to it could get that very port as
 // its own, and be connected to itself.
+//
+// A test that runs beside this one could take such a port, too. So ctest gives
+// one of them the resource "even" and the other "odd", and they take only those.
 absl::StatusOr<std::vector<int>> FreePorts(int count);
 
 }  // namespace vigil::process

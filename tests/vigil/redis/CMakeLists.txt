@@ -14,13 +14,13 @@ vigil_test(redis_replica_test unit PRIVATE_STORE SOURCES replica/*.cc
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
-  vigil_test(redis_port_test "cluster;smoke" SOURCES forwarding_test.cc port_test.cc
+  vigil_test(redis_port_test "integration;smoke" SOURCES forwarding_test.cc port_test.cc
     LINK vigil_redis_parts vigil_live vigil_test_group vigil_fakes
     SLOW RedisPort.TenThousand*)
   if(VIGIL_SANITIZE)
     set(slow_again SLOW *.ThroughAReplica*)  # redis_port_test shows it the forwarding
   endif()
-  vigil_test(differential_test "cluster;smoke" SOURCES differential_test.cc differential/*.cc
+  vigil_test(differential_test "integration;smoke" SOURCES differential_test.cc differential/*.cc
     LINK vigil_redis_parts vigil_live vigil_test_group ${slow_again})
 endif()
 
