@@ -18,8 +18,12 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-# Dev: fast enough for real tests, quick to compile, asserts on, stacks readable.
-set(VIGIL_DEV_FLAGS "-O1 -g1" CACHE STRING "Optimization and debug information of the type Dev")
+# Dev: fast enough for real tests, quick to compile, asserts on, stacks with names.
+# A sanitizer's report has line numbers, too.
+if(VIGIL_SANITIZE)
+  set(line_numbers " -g1")
+endif()
+set(VIGIL_DEV_FLAGS "-O1${line_numbers}" CACHE STRING "Optimization and debug information of the type Dev")
 set(CMAKE_CXX_FLAGS_DEV "${VIGIL_DEV_FLAGS} -fno-omit-frame-pointer")
 
 # Most of the time for a small file goes into the headers and templates that all files share,
@@ -37,8 +41,10 @@ endif()
 
 find_program(VIGIL_CCACHE ccache)
 if(VIGIL_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # Without these settings ccache passes on whatever uses a precompiled header.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${VIGIL_CCACHE})
+  # Without the sloppiness ccache passes on whatever uses a precompiled header. Without the depend
+  # mode it preprocesses each file once more.
+  set(CMAKE_CXX_COMPILER_LAUNCHER
+    env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${VIGIL_CCACHE})
   add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 if(PROJECT_IS_TOP_LEVEL)
@@ -120,8 +126,9 @@ endif()
 # The files that include gRPC or protobuf, in whichever folder.
 set(VIGIL_GRPC_FILES "/(grpc_[a-z_]+|wire(_test)?)\\.cc$")
 
-# vigil_sources(TARGET SOURCES globs... [ONLY regex] [EXCEPT regex] [PCH name] [TOGETHER folders...])
-# Adds the files that match to TARGET, one translation unit for each folder, or for all TOGETHER.
+# vigil_sources(TARGET SOURCES globs... [ONLY regex] [EXCEPT regex] [PCH name] [TOGETHER units...])
+# Adds the files that match to TARGET, one translation unit for each folder. A unit of TOGETHER,
+# such as core+stream, joins folders: they then instantiate their common templates only once.
 function(vigil_sources target)
   cmake_parse_arguments(ARG "" "ONLY;EXCEPT;PCH" "SOURCES;TOGETHER" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${ARG_SOURCES})
@@ -133,11 +140,14 @@ function(vigil_sources target)
   endif()
   foreach(source IN LISTS sources)
     cmake_path(GET source PARENT_PATH folder)
-    cmake_path(GET folder FILENAME folder)
-    if(folder IN_LIST ARG_TOGETHER)
-      set(folder together)
-    endif()
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+    cmake_path(GET folder FILENAME unit)
+    foreach(together IN LISTS ARG_TOGETHER)
+      string(REPLACE "+" ";" folders ${together})
+      if(unit IN_LIST folders)
+        list(GET folders 0 unit)
+      endif()
+    endforeach()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
   endforeach()
   target_sources(${target} PRIVATE ${sources})
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)

@@ -1,6 +1,7 @@
 # Core and shell: no gRPC, no protobuf.
 vigil_layer(vigil_sentinel
   SOURCES *.cc */*.cc EXCEPT ${VIGIL_GRPC_FILES}
+  TOGETHER sentinel+protocol+detection+failover+witness
   PUBLIC vigil_replication absl::str_format)
 
 # Edge: gRPC.

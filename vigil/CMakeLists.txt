@@ -4,6 +4,7 @@ string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_pa
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
   SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/dashboard/"
+  TOGETHER write+tasks+forward+read+watch node+config+metrics+control rpc+client
   PUBLIC vigil_replication vigil_sentinel)
 
 # On the API alone.
@@ -11,12 +12,12 @@ vigil_layer(vigil_recipes SOURCES recipes/*.cc PUBLIC vigil_front)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc
-  SOURCES internal/*/*.cc ONLY ${VIGIL_GRPC_FILES}
+  SOURCES internal/*/*.cc ONLY ${VIGIL_GRPC_FILES} TOGETHER rpc+forward
   PUBLIC vigil_front vigil_replication_grpc)
 
 # The front door, with all edges behind it.
 vigil_layer(vigil_node
-  SOURCES internal/*/*.cc ONLY ${node_files}
+  SOURCES internal/*/*.cc ONLY ${node_files} TOGETHER node+client
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 

@@ -2,6 +2,7 @@ vigil_library(vigil_sentinel_sim SOURCES model_member.cc sim_cluster.cc LINK vig
 
 vigil_test(sentinel_test unit
   SOURCES *_test.cc */*.cc EXCEPT ${VIGIL_GRPC_FILES}
+  TOGETHER failover+protocol+detection+witness
   LINK vigil_sentinel_sim
   SIMULATION RandomFaults.*)
 

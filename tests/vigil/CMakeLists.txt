@@ -1,11 +1,12 @@
 # The files *_group_test.cc have real replicators and engines, in one process.
 vigil_test(front_test unit
   SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|recipes|redis|server|testing)/"
+  TOGETHER write+forward+read watch+tasks node+client+config+control+metrics
   LINK vigil_engine_group)
 
 # The edge for forwarded writes, over a Unix socket.
 vigil_test(front_grpc_test unit
-  SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES}
+  SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES} TOGETHER rpc+forward
   LINK vigil_front_grpc)
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.

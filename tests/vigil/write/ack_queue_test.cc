@@ -20,11 +20,11 @@ namespace {
 
 using replication::CommitPoint;
 
-constexpr Epoch kFirst{1, NodeId{9}};
+constexpr Epoch kFirstEpoch{1, NodeId{9}};
 constexpr Epoch kSecond{2, NodeId{9}};
 constexpr MonoTime kNow{1000};
 
-PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirst,
+PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirstEpoch,
               bool sync_all = false) {
   return {.epoch = epoch,
           .receipt = {.epoch = epoch.number, .index = index},
@@ -33,7 +33,7 @@ PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirst,
 }
 
 AckProgress At(uint64_t durable, uint64_t committed,
-               const Epoch& epoch = kFirst, absl::Status health = {}) {
+               const Epoch& epoch = kFirstEpoch, absl::Status health = {}) {
   return {.durable = durable,
           .group = {.epoch = epoch, .index = committed},
           .health = std::move(health)};
@@ -52,7 +52,7 @@ AckProgress Group(uint64_t committed, uint64_t durable,
 
 TEST(Ack, ThatWasReachedBeforeTheRoleWasLostCounts) {
   AckProgress progress = At(/*durable=*/9, /*committed=*/9, Epoch{});
-  progress.ended = {.group = {.epoch = kFirst, .index = 5}, .durable = 5};
+  progress.ended = {.group = {.epoch = kFirstEpoch, .index = 5}, .durable = 5};
   for (const Ack ack : {Ack::kDisk, Ack::kQuorum}) {
     PendingAck in_time = To(ack, 5);
     EXPECT_TRUE(Evaluate(in_time, progress)->ok());
@@ -78,17 +78,17 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
       {"disk: there", To(Ack::kDisk, 5), At(5, 0), "OK kDisk"},
       {"quorum: not yet", To(Ack::kQuorum, 5), At(9, 4), ""},
       {"quorum: there", To(Ack::kQuorum, 5), At(0, 5), "OK kQuorum"},
-      {"both: only the disk", To(Ack::kQuorum, 5, kFirst, true), At(5, 4), ""},
-      {"both: only the quorum", To(Ack::kQuorum, 5, kFirst, true), At(4, 5),
+      {"both: only the disk", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 4), ""},
+      {"both: only the quorum", To(Ack::kQuorum, 5, kFirstEpoch, true), At(4, 5),
        ""},
-      {"both", To(Ack::kQuorum, 5, kFirst, true), At(5, 5), "OK kQuorum"},
+      {"both", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 5), "OK kQuorum"},
       {"the epoch is over", To(Ack::kQuorum, 5), At(9, 9, kSecond),
        "DEADLINE_EXCEEDED kMemory"},
       {"the index counts only in the epoch", To(Ack::kDisk, 5), At(9, 9, {}),
        "DEADLINE_EXCEEDED kMemory"},
-      {"the disk failed", To(Ack::kDisk, 5), At(4, 9, kFirst, broken),
+      {"the disk failed", To(Ack::kDisk, 5), At(4, 9, kFirstEpoch, broken),
        "INTERNAL kMemory"},
-      {"the disk failed after it", To(Ack::kDisk, 5), At(5, 0, kFirst, broken),
+      {"the disk failed after it", To(Ack::kDisk, 5), At(5, 0, kFirstEpoch, broken),
        "OK kDisk"},
       {"the role was lost because the disk failed", To(Ack::kQuorum, 5),
        At(9, 9, {}, broken), "INTERNAL kMemory"},
@@ -120,7 +120,7 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
 }
 
 TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
-  PendingAck ack = To(Ack::kQuorum, 5, kFirst, /*sync_all=*/true);
+  PendingAck ack = To(Ack::kQuorum, 5, kFirstEpoch, /*sync_all=*/true);
   EXPECT_FALSE(Evaluate(ack, At(5, 0)).has_value());
   const absl::Status late = TimedOut(ack);
   EXPECT_TRUE(absl::IsDeadlineExceeded(late));
@@ -203,7 +203,7 @@ TEST_F(AckQueueTest, ATimeOutReportsWhatWasReached) {
 }
 
 TEST_F(AckQueueTest, WhoNeedsTheDiskAndTheQuorumWaitsForOneAfterTheOther) {
-  Add("a", To(Ack::kQuorum, 5, kFirst, true));
+  Add("a", To(Ack::kQuorum, 5, kFirstEpoch, true));
   EXPECT_EQ(Advance(At(4, 9)), "");
   EXPECT_EQ(Advance(At(5, 4)), "");
   EXPECT_FALSE(queue_.awaits_disk());
@@ -241,7 +241,7 @@ TEST_F(AckQueueTest, AFailedStorageEndsAll) {
   Add("a", To(Ack::kQuorum, 500));
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");
-  EXPECT_EQ(Advance(At(0, 0, kFirst, absl::InternalError("disk"))), "b! a! ");
+  EXPECT_EQ(Advance(At(0, 0, kFirstEpoch, absl::InternalError("disk"))), "b! a! ");
 }
 
 TEST_F(AckQueueTest, ACancelledWaiterIsAnsweredOnce) {

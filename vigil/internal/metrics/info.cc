@@ -44,9 +44,9 @@ struct HostPort {
   std::string port;
 };
 HostPort Split(const std::string& address) {
-  constexpr std::string_view kUnix = "unix:";
-  if (std::string_view(address).substr(0, kUnix.size()) == kUnix)
-    return {address.substr(kUnix.size()), "0"};
+  constexpr std::string_view kScheme = "unix:";
+  if (std::string_view(address).substr(0, kScheme.size()) == kScheme)
+    return {address.substr(kScheme.size()), "0"};
   const size_t colon = address.rfind(':');
   if (colon == std::string::npos) return {address, ""};
   return {address.substr(0, colon), address.substr(colon + 1)};
