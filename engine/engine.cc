@@ -146,6 +146,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
         absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
                      ", checkpoint at ", storage->checkpoint()));
   }
+  recovered.ring.CopyTrimmedTo(options.trimmed_log);
   Storage* const disk = storage.get();
   return std::unique_ptr<Engine>(new Engine(std::unique_ptr<Parts>(new Parts{
       .options = options,

@@ -5,17 +5,26 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
+#include "absl/base/config.h"
 #include "absl/time/time.h"
 #include "vigil/policies.h"
 
 namespace vigil::engine {
 
+struct LogSlice;  // engine/storage/storage.h
+
 struct EngineOptions {
   Fsync fsync = Fsync::kEverySecond;
   // A power of two. With 64 shards, two writers need different locks in
-  // 98 of 100 cases.
+  // 98 of 100 cases. A flush locks them all, and ThreadSanitizer ends a process in
+  // which a thread holds more than 64 locks.
+#ifdef ABSL_HAVE_THREAD_SANITIZER
+  int shards = 16;
+#else
   int shards = 64;
+#endif
   int databases = 16;
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;
@@ -47,6 +56,9 @@ struct EngineOptions {
   size_t log_memory_bytes = 64 << 20;
   // Whether it is dropped when most of the data set is gone (log_shrinker.h).
   bool log_shrinks = false;
+  // If not null, the records that leave the log in memory are appended to it. For
+  // simulations, whose checks need every record. REQUIRES: !background.
+  std::vector<LogSlice>* trimmed_log = nullptr;
   // Size of the log on disk, which is kept for replicas that were disconnected
   // (snapshot/disk_budget.h).
   uint64_t log_disk_bytes = uint64_t{1} << 30;

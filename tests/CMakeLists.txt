@@ -71,12 +71,10 @@ set(tests_without_threads
 # patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
 # ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither, because it has
-# only private stores, or a testing::Group without directories. ALL_SHARDS
-# patterns...: cases that lock the whole store. ThreadSanitizer checks the order of only 64 locks
-# of a thread, so it looks at these cases for races alone.
+# only private stores, or a testing::Group without directories.
 function(vigil_test name labels)
   set(kinds SLOW CRASH MODEL SIMULATION)
-  cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;ALL_SHARDS;${kinds}" ${ARGN})
+  cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
@@ -103,13 +101,6 @@ function(vigil_test name labels)
       string(APPEND taken "${patterns}:")
     endif()
   endforeach()
-  if(ARG_ALL_SHARDS AND VIGIL_SANITIZE STREQUAL "thread")
-    list(JOIN ARG_ALL_SHARDS ":" patterns)
-    vigil_run(${name}.all_shards "${labels}" ${name} --gtest_filter=${patterns}-${taken})
-    set_tests_properties(${name}.all_shards PROPERTIES
-      ENVIRONMENT_MODIFICATION TSAN_OPTIONS=string_append::detect_deadlocks=0)
-    string(APPEND taken "${patterns}:")
-  endif()
   vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
   if(labels MATCHES "cluster|integration")
     # The slow cases would run beside long searches, which take all cores.

@@ -212,6 +212,7 @@ void Log::Replace(LogRing ring) {
   ring.AllocateFrom(memory_);
   {
     FairLock lock(mu_);
+    ring.CopyTrimmedTo(ring_.trimmed());
     std::swap(ring_, ring);
     marks_.Reset(ring_.last_index());
     unpersisted_bytes_ = 0;

@@ -166,6 +166,8 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     const Chunk& oldest = *chunks_.front();
     counted -= oldest.held() - uncounted(oldest);
     bytes_ -= oldest.held();
+    if (trimmed_ != nullptr)
+      trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Copy());
     dropped.push_back(std::move(chunks_.front()));
     chunks_.pop_front();
   }

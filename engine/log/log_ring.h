@@ -77,6 +77,10 @@ class LogRing {
     memory_ = std::move(memory);
   }
 
+  // Trim() appends a copy of what it removes to `trimmed`, unless that is null.
+  void CopyTrimmedTo(std::vector<LogSlice>* trimmed) { trimmed_ = trimmed; }
+  std::vector<LogSlice>* trimmed() const { return trimmed_; }
+
   uint64_t first_index() const {
     return chunks_.empty() ? last_ + 1 : chunks_.front()->first;
   }
@@ -130,6 +134,7 @@ class LogRing {
     size_t held() const {
       return bytes.size() + unused + offsets.size() * sizeof(offsets[0]);
     }
+    size_t record_bytes() const { return bytes.size() - offsets[0]; }
     size_t End(size_t nth) const {
       return nth + 1 < offsets.size() ? offsets[nth + 1] : bytes.size();
     }
@@ -147,6 +152,7 @@ class LogRing {
   size_t largest_ = 0;  // capacity of any chunk so far
   std::deque<std::shared_ptr<Chunk>> chunks_;
   std::shared_ptr<LargeMemory> memory_;
+  std::vector<LogSlice>* trimmed_ = nullptr;
 };
 
 }  // namespace vigil::engine

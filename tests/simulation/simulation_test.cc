@@ -138,6 +138,14 @@ TEST(Simulation, MembersMayHaveNoDisk) {
   EXPECT_GT(wipes, 0u);
 }
 
+// In these a node without a disk trimmed its log before the checks had read it. A change of
+// timing gives them other runs; LogTap's own test does not depend on that.
+TEST(Simulation, TheChecksSeeRecordsThatTheLogHasTrimmed) {
+  for (const uint64_t seed : {9401053, 9702213})
+    RunSeeds(
+        1, {}, [](const Outcome&) {}, /*first=*/seed);
+}
+
 TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
   uint64_t recoveries = 0;
   const auto add = [&](const Outcome& outcome) {

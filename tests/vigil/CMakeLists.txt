@@ -11,7 +11,7 @@ vigil_test(front_grpc_test unit
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
 vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group vigil_memory_storage
-  CRASH *.WithDirectories* ALL_SHARDS *)
+  CRASH *.WithDirectories*)
 
 add_subdirectory(collections)
 add_subdirectory(recipes)

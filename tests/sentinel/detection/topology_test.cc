@@ -196,6 +196,28 @@ TEST_F(TopologyTest, DuringAReplacementBothIdentitiesOfANameCount) {
   EXPECT_FALSE(IsMember(joint, "c", {98}));
 }
 
+// Both have taken over and moved, and the witnesses support this one. Only the other's
+// introduction can tell it that it is outranked.
+TEST(TopologyAfterATakeover, MonitorsAnOutrankingMasterThatIsItsRival) {
+  const auto alone = [](const std::string& name, const Epoch& takeover) {
+    replication::MemberView view =
+        Knowing(Master(name, takeover), Recorded({name}));
+    view.configuration.recovery = takeover;
+    return view;
+  };
+  Options options = OptionsFor("a", {"a"});
+  options.takeover_after = absl::Seconds(5);
+  Topology topology(options, At(0));
+  topology.Learn(topology.own(), alone("a", kOne), At(1));
+  topology.SetWitnessedMaster(IdOf("a"));
+
+  ASSERT_TRUE(topology.IsRival(alone("b", kTwo)));
+  topology.Adopt(alone("b", kTwo));
+  topology.FollowConfiguration(At(2));
+  EXPECT_EQ(topology.configuration().recovery, kOne);
+  EXPECT_NE(topology.Find("b"), nullptr);
+}
+
 TEST(TopologyOfANewcomer, LearnsWhoTheMembersAreFromANodeThatItWasToldOf) {
   Options options = OptionsFor("d");
   options.members.clear();

@@ -1,11 +1,15 @@
 // Tests of the checkers that no seeded bug gets to, because another checker finds
-// it first.
+// it first, and of mistakes that checkers have made.
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
+#include "engine/log/log_ring.h"
+#include "tests/simulation/checks/delivered_jobs.h"
 #include "tests/simulation/checks/formed_promoted.h"
 #include "tests/simulation/checks/held_by.h"
+#include "tests/simulation/checks/log_tap.h"
 #include "tests/simulation/checks/one_master.h"
 #include "tests/simulation/checks/quorum_survival.h"
 #include "tests/simulation/checks/whole_batches.h"
@@ -90,6 +94,70 @@ TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {
   EXPECT_EQ(set(3, 0), "");
   EXPECT_NE(set(0, -5), "");
   EXPECT_EQ(set(1, 5), "");
+}
+
+TEST(LogTap, HasEveryRecordOfALogThatOverflowsAlsoAfterAFullSync) {
+  const ManualClock clock;
+  LogTap tap;
+  engine::EngineOptions options{.background = false, .log_memory_bytes = 1};
+  tap.Attach(options);
+  const auto engine = *engine::Engine::Open(options, nullptr, clock, nullptr);
+  constexpr size_t kChunk = engine::LogRing::kChunkBytes;
+  for (int syncs = 0; syncs < 2; ++syncs) {
+    LogTree tree;
+    Branch branch{.history = History({{kOne, 1}})};
+    engine->OpenGate({});
+    for (const size_t bytes : {kChunk / 3, kChunk / 5, 2 * kChunk}) {
+      for (int i = 0; i < 10; ++i) {
+        ASSERT_TRUE(engine::SetKey(*engine, "k", std::string(bytes, 'v'), {},
+                                   MonoTime::InfiniteFuture())
+                        .ok());
+      }
+      ASSERT_FALSE(engine->ReadLog(branch.last + 1, 1).ok()) << "not trimmed";
+      branch.last = engine->last_index();
+      for (const engine::LogSlice& slice : tap.Take(*engine))
+        EXPECT_EQ(tree.Learn(slice, branch), "");
+      EXPECT_EQ(tree.size(), branch.last);
+      EXPECT_TRUE(tap.Take(*engine).empty());
+    }
+    engine->CloseGate();
+    ASSERT_EQ(engine->BeginStaging(0), absl::OkStatus());
+    ASSERT_EQ(engine->CommitStaging({}), absl::OkStatus());
+    tap.SkipToEnd(*engine);
+  }
+}
+
+// A pop took a job in the first epoch. Its caller got the answer of the second, with a quorum.
+TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
+  using Kind = ElementChange::Kind;
+  engine::LogSlice log{.first = 1};
+  for (const Kind kind : {Kind::kInsert, Kind::kRemoveRange}) {
+    std::string change, batch;
+    engine::ElementEffect{.kind = kind, .value = "job"}.EncodeTo(change);
+    engine::AppendEffect({.type = engine::RecordType::kElement,
+                          .key = DeliveredJobs::kQueue.name,
+                          .value = change,
+                          .database = DeliveredJobs::kQueue.database},
+                         batch);
+    engine::EncodeRecord({.type = engine::RecordType::kBatch,
+                          .index = ++log.last,
+                          .value = batch},
+                         log.records);
+  }
+  const Branch branch{.history = History({{kOne, 1}}), .last = log.last};
+  LogTree tree;
+  ASSERT_EQ(tree.Learn(log, branch), "");
+  const Operation pop{.value = "pop", .at = {kOne, log.last}};
+  for (const std::string job : {"another job", ""}) {
+    DeliveredJobs checker;
+    checker.OnAnswered(pop.value, {job, {kTwo.number, 9, Ack::kQuorum}});
+    const auto check = [&](bool epochs_lost) {
+      return checker.Check({&pop}, tree, branch, epochs_lost,
+                           [](const Position&) { return false; });
+    };
+    EXPECT_NE(check(/*epochs_lost=*/false), "");
+    EXPECT_EQ(check(/*epochs_lost=*/true), "");
+  }
 }
 
 }  // namespace

@@ -70,48 +70,44 @@ const replication::Configuration* LogTree::LastConfiguration(
   return last ? records_[*last].configuration.get() : nullptr;
 }
 
-std::string LogTree::Learn(const engine::Engine& engine, const Branch& branch,
-                           uint64_t first) {
+std::string LogTree::Learn(const engine::LogSlice& slice,
+                           const Branch& branch) {
   size_t before = kNone;
-  if (first > 1) {
-    const auto at =
-        IndexOf(branch.lineage, branch.history.PositionAt(first - 1));
-    if (!at) {
-      return absl::StrCat("nobody ever had the record at ",
-                          ToString(branch.history.PositionAt(first - 1)));
-    }
+  if (slice.first > 1) {
+    const Position previous = branch.history.PositionAt(slice.first - 1);
+    const auto at = IndexOf(branch.lineage, previous);
+    if (!at)
+      return absl::StrCat("nobody ever had the record at ", ToString(previous));
     before = *at;
   }
-  for (uint64_t next = first; next <= branch.last;) {
-    const auto slice = engine.ReadLog(next, kReadBytes);
-    if (!slice.ok()) return std::string(slice.status().message());
-    const auto records = engine::DecodeRun(slice->records, next);
-    if (!records.ok()) return std::string(records.status().message());
-    for (const engine::EncodedRecord& each : *records) {
-      const Position at = branch.history.PositionAt(each.record.index);
-      if (!at.epoch)
-        return absl::StrCat("record ", at.index, " is of no epoch");
-      const auto [known, is_new] =
-          index_.emplace(std::pair(branch.lineage, at), records_.size());
-      if (is_new) {
-        Add(at, before, each);
-      } else if (const Record& there = records_[known->second];
-                 there.before != before || there.bytes != each.bytes) {
-        return absl::StrCat("two logs differ at ", ToString(at));
-      }
-      before = known->second;
+  const auto records = engine::DecodeRun(slice.records, slice.first);
+  if (!records.ok()) return std::string(records.status().message());
+  for (const engine::EncodedRecord& each : *records) {
+    const Position at = branch.history.PositionAt(each.record.index);
+    if (!at.epoch) return absl::StrCat("record ", at.index, " is of no epoch");
+    const auto [known, is_new] =
+        index_.emplace(std::pair(branch.lineage, at), records_.size());
+    if (is_new) {
+      Add(at, before, each);
+    } else if (const Record& there = records_[known->second];
+               there.before != before || there.bytes != each.bytes) {
+      return absl::StrCat("two logs differ at ", ToString(at));
     }
-    next = slice->last + 1;
+    before = known->second;
   }
   return {};
 }
 
 std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
                              WallTime wall) {
-  uint64_t first = branch.last + 1;
-  while (first > 1 && engine.ReadLog(first - 1, 1).ok()) --first;
-  if (std::string wrong = Learn(engine, branch, first); !wrong.empty())
-    return wrong;
+  uint64_t next = branch.last + 1;
+  while (next > 1 && engine.ReadLog(next - 1, 1).ok()) --next;
+  while (next <= branch.last) {
+    const auto slice = engine.ReadLog(next, kReadBytes);
+    if (!slice.ok()) return "the log is damaged: " + slice.status().ToString();
+    if (std::string wrong = Learn(*slice, branch); !wrong.empty()) return wrong;
+    next = slice->last + 1;
+  }
   Content have;
   engine.ForEach([&](std::string_view key, const engine::Entry& entry) {
     have[std::string(key)] = {entry.value, entry.version, entry.expires_at.ms};

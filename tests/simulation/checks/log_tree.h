@@ -53,9 +53,8 @@ void ApplyEffect(const engine::RecordView& effect, Value& value);
 class LogTree {
  public:
   // Learn and Compare return what is wrong; empty: nothing.
-  // Learns the records of `engine` from `first` on, which belong to `branch`.
-  std::string Learn(const engine::Engine& engine, const Branch& branch,
-                    uint64_t first);
+  // Learns records that belong to `branch`.
+  std::string Learn(const engine::LogSlice& slice, const Branch& branch);
   // Learns all records that the log still holds, and compares the node's data
   // with the data that `branch` yields.
   std::string Compare(const engine::Engine& engine, const Branch& branch,

@@ -88,6 +88,7 @@ void Process::Start() {
     if (profile.memory_only) options.hash_seed = world_.random.Next() | 1;
   }
   auto parts = std::make_unique<Parts>();
+  parts->tap.Attach(options);
   std::unique_ptr<engine::Storage> storage;
   if (!profile.memory_only)
     storage = std::make_unique<engine::MemoryStorage>(disk_);
@@ -131,11 +132,8 @@ void Process::Start() {
                                    *parts_->member, clock_, machine_at},
       MonitorOptions());
   opening_ = false;
-  const Branch branch = member().branch();
-  world_.checks.writes.OnRecovered(machine_, branch);
-  learned_ = branch.last;
-  had_noted_ = held_noted_ = synced_noted_ = 0;
-  CheckData();
+  world_.checks.writes.OnRecovered(machine_, member().branch());
+  OnDataReplaced();
   parts_->disk->Start();
   member().Start();
   parts_->monitor->Start();
@@ -409,7 +407,7 @@ void Process::BeforeGateCloses() {
 
 void Process::OnDataReplaced() {
   had_noted_ = held_noted_ = synced_noted_ = 0;
-  learned_ = engine().last_index();
+  parts_->tap.SkipToEnd(engine());
   CheckData();
 }
 
@@ -440,12 +438,10 @@ void Process::Observe() {
        [&](const Position& at) { checks.held.OnHeld(id, at); });
   note(synced_noted_, engine().durable_index(),
        [&](const Position& at) { checks.held.OnSynced(id, at); });
-  if (branch.last <= learned_) return;
-  if (std::string wrong = checks.tree.Learn(engine(), branch, learned_ + 1);
-      !wrong.empty()) {
-    checks.Fail(absl::StrCat("2: ", name_, ": ", wrong));
+  for (const engine::LogSlice& slice : parts_->tap.Take(engine())) {
+    if (std::string wrong = checks.tree.Learn(slice, branch); !wrong.empty())
+      checks.Fail(absl::StrCat("2: ", name_, ": ", wrong));
   }
-  learned_ = branch.last;
 }
 
 void Process::CheckData() {

@@ -18,6 +18,7 @@
 #include <string>
 
 #include "replication/protocol/configuration.h"
+#include "tests/simulation/checks/log_tap.h"
 #include "tests/simulation/node/forward_path.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/node/member.h"
@@ -124,6 +125,7 @@ class Process final : public Host {
 
   // Each part uses only those above it.
   struct Parts {
+    LogTap tap;
     std::unique_ptr<engine::Engine> engine;
     std::unique_ptr<DiskWorker> disk;
     std::unique_ptr<Member> member;
@@ -169,9 +171,7 @@ class Process final : public Host {
   bool opening_ = false;
   std::deque<std::function<void()>> held_;  // what is due while it is paused
   std::unique_ptr<Parts> parts_;
-  // How far the log is in the tree, and is noted as what this machine had, held
-  // and synced.
-  uint64_t learned_ = 0;
+  // How far the log is noted as what this machine had, held and synced.
   uint64_t had_noted_ = 0;
   uint64_t held_noted_ = 0;
   uint64_t synced_noted_ = 0;

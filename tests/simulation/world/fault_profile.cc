@@ -251,8 +251,6 @@ bool FaultProfile::Force(std::string_view kind) {
     crash_in_syncs = false;
     failing_disks = false;
     Force("no_fsync");
-    // LogTree must be able to read each message after it was applied.
-    log_memory_bytes = std::max(log_memory_bytes, kSmallLogMemory);
   } else if (kind == "rejoins") {
     rejoins = true;
     Force("memory_only");

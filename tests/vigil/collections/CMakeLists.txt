@@ -1,3 +1,2 @@
 # The handles of all types, on a private store.
-vigil_test(collections_test unit PRIVATE_STORE SOURCES *_test.cc LINK vigil_node
-  ALL_SHARDS Handles.* Keys.*)
+vigil_test(collections_test unit PRIVATE_STORE SOURCES *_test.cc LINK vigil_node)

@@ -1,3 +1,2 @@
 vigil_test(recipes_test unit PRIVATE_STORE SOURCES *_test.cc
-  LINK vigil_recipes vigil_test_group protobuf::libprotobuf
-  ALL_SHARDS *InAGroup.* *DeathTest.* ProtectedDatabase.* *WithTheNode Tables.* Queues.* Locks.*)
+  LINK vigil_recipes vigil_test_group protobuf::libprotobuf)

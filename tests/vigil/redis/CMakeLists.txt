@@ -6,11 +6,11 @@ vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/(threads|c
 
 # Many clients on many threads, over a Unix socket; and the C API. Also for ThreadSanitizer.
 vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc c_api_test.cc
-  LINK vigil_c_parts vigil_redis_parts vigil_node vigil_process vigil_fakes ALL_SHARDS RedisThreads.*Script*)
+  LINK vigil_c_parts vigil_redis_parts vigil_node vigil_process vigil_fakes)
 
 # Append-only files, and a group that follows a scripted Redis.
 vigil_test(redis_replica_test unit PRIVATE_STORE SOURCES replica/*.cc
-  LINK vigil_redis_replica vigil_test_group ALL_SHARDS *)
+  LINK vigil_redis_replica vigil_test_group)
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)

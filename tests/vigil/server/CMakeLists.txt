@@ -1,3 +1,3 @@
 # The parts of vigil-server that need no network. tests/cluster runs the program.
 vigil_test(server_test unit PRIVATE_STORE SOURCES *_test.cc
-  LINK vigil_server_parts vigil_rdb_files vigil_recipes vigil_test_group ALL_SHARDS Modes.AServer*)
+  LINK vigil_server_parts vigil_rdb_files vigil_recipes vigil_test_group)
