@@ -22,8 +22,7 @@ absl::Status Play(vigil::Node& node) {
     std::cout << player << " " << score << "\n";
 
   auto rank = board.Rank("eve", vigil::ScoreEnd::kMax);
-  if (rank.ok() && rank->has_value())
-    std::cout << "eve is in place " << **rank + 1 << "\n";
+  if (rank.ok()) std::cout << "eve is in place " << *rank + 1 << "\n";
   return rank.status();
 }
 

@@ -1,10 +1,11 @@
 set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
 string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_parts|witness)\\.cc$")
+string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
   SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/dashboard/"
-  TOGETHER write+tasks+forward+read+watch node+config+metrics+control rpc+client
+  TOGETHER write+tasks+forward+read+watch node+config+metrics+control
   PUBLIC vigil_replication vigil_sentinel)
 
 # On the API alone.

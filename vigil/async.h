@@ -1,12 +1,17 @@
 // Async: the writes and reads of a Node or Client that wait, without a thread that waits for them.
 //
 //   const vigil::AsyncOperation set =
-//       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum},
-//                         [](absl::StatusOr<vigil::SetResult> result) { ... });
+//       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum})
+//           .Then([](absl::StatusOr<vigil::SetResult> result) { ... });
 //   if (!set.accepted()) return set.status();  // nothing was done
 //
+//   auto value = co_await node->async().Get("cart:42");  // coroutine.h
+//
+// Every asynchronous call, also that of a handle or a recipe, returns a Deferred. The call
+// begins with its Then(done), or when it is awaited.
+//
 // On the master, a call applies the write as the Node method of that name does:
-// on the caller's thread, before it returns. On a replica it sends the write to
+// on the caller's thread, before Then returns. On a replica it sends the write to
 // the master and returns. A call never blocks: if the log is full at the
 // moment, or a max_unreplicated_ bound is reached, the result is
 // kResourceExhausted and nothing was applied. Only the wait for the Ack goes on
@@ -17,7 +22,7 @@
 // `done` is called exactly once, with the result or with any error, on the
 // node's callback thread. The node holds no lock then, and the caller may hold
 // one that `done` takes. Results may arrive in another order than the calls,
-// and even before the call has returned. `done` may be empty, or move-only.
+// and even before Then has returned. `done` may be empty, or move-only.
 //
 // Arguments, options, results and errors are those of the method of the same
 // name in write_commands.h or node.h, with one more error:
@@ -55,7 +60,7 @@
 #include "absl/time/time.h"
 #include "vigil/batch.h"
 #include "vigil/freshness.h"
-#include "vigil/internal/requests.h"
+#include "vigil/items.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/transaction.h"
@@ -63,6 +68,7 @@
 
 namespace vigil {
 class Cancellable;
+class HookedAsync;
 }  // namespace vigil
 
 #pragma GCC visibility push(default)
@@ -91,206 +97,113 @@ class [[nodiscard]] AsyncOperation {
   // if the call already has its answer. A pop still delivers what it has taken.
   void Cancel() const;
 
-  // For the library: a call that is refused or cannot be cancelled, and one that can.
-  explicit AsyncOperation(absl::Status status) : status_(std::move(status)) {}
-  AsyncOperation(std::weak_ptr<Cancellable> waits, uint64_t number)
-      : waits_(std::move(waits)), number_(number) {}
-
  private:
+  friend struct internal::Access;
+
   absl::Status status_;
   std::weak_ptr<Cancellable> waits_;
   uint64_t number_ = 0;
 };
 
+// Takes the result of an asynchronous call.
+template <typename T>
+using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
+
+// A call that has not begun: what async() returns in place of absl::StatusOr<T>. It has a copy
+// of the arguments. Lifetime: it must not be begun after its store has ended.
+template <typename T>
+class [[nodiscard]] Deferred {
+ public:
+  // begin(done) begins another Deferred.
+  template <std::invocable<Done<T>> Begin>
+  Deferred(Begin begin) : begin_(std::move(begin)) {}  // NOLINT
+
+  // Begins the call. Then(nullptr) does so without asking for its result.
+  AsyncOperation Then(Done<T> done) const { return begin_(std::move(done)); }
+
+ private:
+  std::function<AsyncOperation(Done<T>)> begin_;
+};
+
 class Async : public Collections<Async> {
  public:
-  template <typename Result>
-  using Done = absl::AnyInvocable<void(absl::StatusOr<Result>)>;
+  template <typename T>
+  using Done = vigil::Done<T>;
   using Body = absl::AnyInvocable<absl::Status(Transaction&)>;
   // Begins to fetch a value, and returns. Call `loaded` once, on any thread.
   using Loader = absl::AnyInvocable<void(Done<std::string> loaded)>;
 
-  virtual ~Async() = default;
   Async(const Async&) = delete;
   Async& operator=(const Async&) = delete;
 
-  virtual AsyncOperation Get(std::string_view key, const ReadOptions& options,
-                             Done<Value> done) {
-    return ExecuteAs(internal::Request({.kind = internal::Command::Kind::kRead,
-                                        .rule = "string.get",
-                                        .key = {key, options.database}}),
-                     std::move(done));
-  }
-  virtual AsyncOperation Set(std::string_view key, std::string_view value,
-                             const SetOptions& options, Done<SetResult> done) {
-    return ExecuteAs(internal::SetRequest(key, value, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Delete(std::string_view key,
-                                const DeleteOptions& options,
-                                Done<DeleteResult> done) {
-    return ExecuteAs(internal::DeleteRequest(key, options), std::move(done));
-  }
+  Deferred<Value> Get(std::string_view key, const ReadOptions& options = {});
+  Deferred<SetResult> Set(std::string_view key, std::string_view value,
+                          const SetOptions& options = {});
+  Deferred<Receipt> SetMany(
+      Items<std::pair<std::string_view, std::string_view>> entries,
+      const SetManyOptions& options = {});
+  Deferred<DeleteResult> Delete(std::string_view key,
+                                const DeleteOptions& options = {});
   template <std::same_as<Ack::Level> Level>  // as in WriteCommands
-  void Delete(std::string_view, std::initializer_list<Level>,
-              Done<DeleteResult>) = delete;
-  virtual AsyncOperation DeleteMany(Items<std::string_view> keys,
-                                    const WriteOptions& options,
-                                    Done<DeleteManyResult> done) {
-    return ExecuteAs(internal::DeleteManyRequest(keys, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Increment(std::string_view key, int64_t delta,
-                                   const IncrementOptions& options,
-                                   Done<IncrementResult> done) {
-    return ExecuteAs(internal::IncrementRequest(key, delta, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation IncrementFloat(std::string_view key, double delta,
-                                        const WriteOptions& options,
-                                        Done<IncrementFloatResult> done) {
-    return ExecuteAs(internal::IncrementFloatRequest(key, delta, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Append(std::string_view key, std::string_view value,
-                                const WriteOptions& options,
-                                Done<SizeResult> done) {
-    return ExecuteAs(internal::AppendRequest(key, value, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation SetRange(std::string_view key, uint64_t offset,
-                                  std::string_view value,
-                                  const WriteOptions& options,
-                                  Done<SizeResult> done) {
-    return ExecuteAs(internal::SetRangeRequest(key, offset, value, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Rename(std::string_view key, std::string_view new_key,
-                                const RenameOptions& options,
-                                Done<ChangeResult> done) {
-    return ExecuteAs(internal::RenameRequest(key, new_key, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Expire(std::string_view key, Duration ttl,
-                                const ExpireOptions& options,
-                                Done<ChangeResult> done) {
-    return ExecuteAs(
-        internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options),
-        std::move(done));
-  }
-  virtual AsyncOperation ExpireAt(std::string_view key, absl::Time at,
-                                  const ExpireOptions& options,
-                                  Done<ChangeResult> done) {
-    return ExecuteAs(
-        internal::ExpireRequest(key, absl::InfiniteDuration(), at, options),
-        std::move(done));
-  }
-  virtual AsyncOperation Persist(std::string_view key,
-                                 const WriteOptions& options,
-                                 Done<ChangeResult> done) {
-    return ExecuteAs(internal::PersistRequest(key, options), std::move(done));
-  }
-  virtual AsyncOperation Publish(std::string_view channel,
-                                 std::string_view message,
-                                 const WriteOptions& options,
-                                 Done<Receipt> done) {
-    return ExecuteAs(internal::PublishRequest(channel, message, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation Write(const Batch& batch, const WriteOptions& options,
-                               Done<BatchResult> done) {
-    return ExecuteAs(batch.RequestWith(options), std::move(done));
-  }
+  void Delete(std::string_view, std::initializer_list<Level>) = delete;
+  Deferred<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
+                                        const WriteOptions& options = {});
+  Deferred<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
+                                      const IncrementOptions& options = {});
+  Deferred<IncrementFloatResult> IncrementFloat(
+      std::string_view key, double delta, const WriteOptions& options = {});
+  Deferred<SizeResult> Append(std::string_view key, std::string_view value,
+                              const WriteOptions& options = {});
+  Deferred<SizeResult> SetRange(std::string_view key, uint64_t offset,
+                                std::string_view value,
+                                const WriteOptions& options = {});
+  Deferred<ChangeResult> Rename(std::string_view key, std::string_view new_key,
+                                const RenameOptions& options = {});
+  Deferred<ChangeResult> Expire(std::string_view key, Duration ttl,
+                                const ExpireOptions& options = {});
+  Deferred<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
+                                  const ExpireOptions& options = {});
+  Deferred<ChangeResult> Persist(std::string_view key,
+                                 const WriteOptions& options = {});
+  Deferred<Receipt> Publish(std::string_view channel, std::string_view message,
+                            const WriteOptions& options = {});
+  Deferred<BatchResult> Write(const Batch& batch,
+                              const WriteOptions& options = {});
   // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
-  AsyncOperation Call(std::string_view name, Items<KeyName> keys,
-                      std::string_view argument, const CallOptions& options,
-                      Done<CallResult> done) {
-    return ExecuteAs(internal::CallRequest(name, keys, argument, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation FlushDatabase(const WriteOptions& options,
-                                       Done<Receipt> done) {
-    return ExecuteAs(internal::FlushRequest(/*all=*/false, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation FlushAll(const WriteOptions& options,
-                                  Done<Receipt> done) {
-    return ExecuteAs(internal::FlushRequest(/*all=*/true, options),
-                     std::move(done));
-  }
-  virtual AsyncOperation SwapDatabases(int a, int b,
-                                       const WriteOptions& options,
-                                       Done<Receipt> done) {
-    return ExecuteAs(internal::SwapRequest(a, b, options), std::move(done));
-  }
-  virtual AsyncOperation Wait(const Receipt& receipt, Ack ack, Duration timeout,
-                              Done<Receipt> done) {
-    return ExecuteAs(internal::WaitRequest(receipt, ack, timeout),
-                     std::move(done));
-  }
+  Deferred<CallResult> Call(std::string_view name, Items<KeyName> keys,
+                            std::string_view argument,
+                            const CallOptions& options = {});
+  Deferred<Receipt> FlushDatabase(const WriteOptions& options = {});
+  Deferred<Receipt> FlushAll(const WriteOptions& options = {});
+  Deferred<Receipt> SwapDatabases(int a, int b,
+                                  const WriteOptions& options = {});
+  Deferred<Receipt> Wait(const LogPosition& write, Ack ack,
+                         Duration timeout = absl::Seconds(5));
 
-  // On the master `body` runs before the call returns; on a replica it runs on the
+  // On the master `body` runs before Then returns; on a replica it runs on the
   // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.
-  virtual AsyncOperation Update(Items<KeyName> keys, Body body,
-                                const TransactOptions& options,
-                                Done<Receipt> done) = 0;
+  Deferred<Receipt> Update(Items<KeyName> keys, Body body,
+                           const TransactOptions& options = {});
 
   // `loader` is called on the callback thread. Asynchronous calls share their loads with
   // each other; with blocking ones only by once_per_group. Cancel() and the time-out, which
   // may be half a second late, also end the wait for the call's own loader. `loaded` may
   // outlive the node. kAborted: it was destroyed without being called.
-  virtual AsyncOperation GetOrLoad(std::string_view key, Loader loader,
-                                   const LoadOptions& options,
-                                   Done<std::string> done) = 0;
+  Deferred<std::string> GetOrLoad(std::string_view key, Loader loader,
+                                  const LoadOptions& options = {});
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
   // may be reported 100 ms late, or a second late while the disk of this
   // node hangs. kUnknown: `read` threw an exception.
-  virtual AsyncOperation Read(const Freshness& freshness,
-                              std::function<void()> read, Duration timeout,
-                              Done<ReadPoint> done) = 0;
+  Deferred<ReadPoint> Read(const Freshness& freshness,
+                           std::function<void()> read,
+                           Duration timeout = absl::Seconds(5));
 
- protected:
+ private:
+  friend class HookedAsync;  // every Async is one
+
   Async() = default;
-
- private:
-  friend struct internal::Sender;
-
-  // The entry point of all writes. Not pure, as in WriteCommands.
-  virtual AsyncOperation ExecuteCommand(const internal::Command&,
-                                        Done<internal::Outcome>) {
-    return AsyncOperation(
-        absl::UnimplementedError("this object executes no commands"));
-  }
-
-  template <typename Result>
-  AsyncOperation ExecuteAs(internal::Request&& request, Done<Result> done) {
-    if (!done) return ExecuteCommand(request.command(), nullptr);
-    return ExecuteCommand(
-        request.command(),
-        [done = std::move(done)](
-            const absl::StatusOr<internal::Outcome>& outcome) mutable {
-          outcome.ok() ? done(outcome->As<Result>()) : done(outcome.status());
-        });
-  }
-};
-
-// A call that has not begun: what a handle or a recipe returns from its async() in place of
-// absl::StatusOr<T>. It has a copy of the arguments. Then() begins it, as any call of Async.
-// A coroutine can await it instead (coroutine.h).
-template <typename T>
-class [[nodiscard]] Deferred {
- public:
-  // begin(done) makes a call of Async.
-  template <std::invocable<Async::Done<T>> Begin>
-  Deferred(Begin begin) : begin_(std::move(begin)) {}  // NOLINT
-
-  AsyncOperation Then(Async::Done<T> done) const {
-    return begin_(std::move(done));
-  }
-
- private:
-  std::function<AsyncOperation(Async::Done<T>)> begin_;
+  ~Async() = default;
 };
 
 }  // namespace vigil

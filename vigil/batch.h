@@ -29,7 +29,6 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "vigil/internal/requests.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -42,118 +41,66 @@ struct BatchSetOptions {
   bool keep_ttl = false;
   When when = When::kAlways;
   std::optional<uint64_t> if_version = {};
+  int database = 0;
 };
 
 // As in IncrementOptions.
 struct BatchIncrementOptions {
   Duration ttl = absl::InfiniteDuration();
   int64_t max = INT64_MAX;
+  int database = 0;
 };
 
 // Of a Delete or an Expire in a batch: as in SetOptions.
 struct BatchCondition {
   std::optional<uint64_t> if_version = {};
+  int database = 0;
+};
+
+// As in RenameOptions.
+struct BatchRenameOptions {
+  bool only_if_absent = false;
+  int database = 0;
 };
 
 // Each method adds an operation that does what the method of the same name of
 // Node does. Node::Write checks them, and returns their errors.
 class Batch {
  public:
-  // Chooses the database of the operations that follow; 0 at first.
-  Batch& In(int database) {
-    database_ = database;
-    return *this;
-  }
-
   Batch& Set(std::string_view key, std::string_view value,
-             const BatchSetOptions& options = {}) {
-    return Add(internal::SetRequest(key, value,
-                                    {.ttl = options.ttl,
-                                     .expires_at = options.expires_at,
-                                     .keep_ttl = options.keep_ttl,
-                                     .when = options.when,
-                                     .if_version = options.if_version,
-                                     .database = database_}));
-  }
-  Batch& Delete(std::string_view key, const BatchCondition& condition = {}) {
-    return Add(internal::DeleteRequest(
-        key, {.if_version = condition.if_version, .database = database_}));
-  }
+             const BatchSetOptions& options = {});
+  Batch& Delete(std::string_view key, const BatchCondition& condition = {});
   Batch& Increment(std::string_view key, int64_t delta = 1,
-                   const BatchIncrementOptions& options = {}) {
-    return Add(internal::IncrementRequest(
-        key, delta,
-        {.ttl = options.ttl, .max = options.max, .database = database_}));
-  }
-  Batch& IncrementFloat(std::string_view key, double delta) {
-    return Add(internal::IncrementFloatRequest(key, delta, Here()));
-  }
-  Batch& Append(std::string_view key, std::string_view value) {
-    return Add(internal::AppendRequest(key, value, Here()));
-  }
-  Batch& SetRange(std::string_view key, uint64_t offset,
-                  std::string_view value) {
-    return Add(internal::SetRangeRequest(key, offset, value, Here()));
-  }
+                   const BatchIncrementOptions& options = {});
+  Batch& IncrementFloat(std::string_view key, double delta,
+                        const KeyOptions& options = {});
+  Batch& Append(std::string_view key, std::string_view value,
+                const KeyOptions& options = {});
+  Batch& SetRange(std::string_view key, uint64_t offset, std::string_view value,
+                  const KeyOptions& options = {});
   // The batch fails if `key` does not exist.
   Batch& Rename(std::string_view key, std::string_view new_key,
-                bool only_if_absent = false) {
-    return Add(internal::RenameRequest(
-        key, new_key,
-        {.only_if_absent = only_if_absent, .database = database_}));
-  }
-  Batch& Expire(std::string_view key, absl::Time at,
-                const BatchCondition& condition = {}) {
-    return Add(internal::ExpireRequest(
-        key, absl::InfiniteDuration(), at,
-        {.if_version = condition.if_version, .database = database_}));
-  }
-  Batch& Persist(std::string_view key) {
-    return Add(internal::PersistRequest(key, Here()));
-  }
-
-  Batch& Publish(std::string_view channel, std::string_view message) {
-    return Add(internal::PublishRequest(channel, message, Here()));
-  }
+                const BatchRenameOptions& options = {});
+  Batch& Expire(std::string_view key, Duration ttl,
+                const BatchCondition& condition = {});
+  Batch& ExpireAt(std::string_view key, absl::Time at,
+                  const BatchCondition& condition = {});
+  Batch& Persist(std::string_view key, const KeyOptions& options = {});
+  Batch& Publish(std::string_view channel, std::string_view message);
 
   // These change nothing, but the batch fails unless the key has this version
   // (0: does not exist), exists, or does not exist. A key that the batch itself
   // has changed before has the version UINT64_MAX, as in a transaction.
-  Batch& Check(std::string_view key, uint64_t version) {
-    return Add(
-        internal::CheckRequest({key, database_}, When::kAlways, version));
-  }
-  Batch& CheckExists(std::string_view key) {
-    return Add(internal::CheckRequest({key, database_}, When::kIfPresent, {}));
-  }
-  Batch& CheckAbsent(std::string_view key) {
-    return Add(internal::CheckRequest({key, database_}, When::kIfAbsent, {}));
-  }
+  Batch& Check(std::string_view key, uint64_t version,
+               const KeyOptions& options = {});
+  Batch& CheckExists(std::string_view key, const KeyOptions& options = {});
+  Batch& CheckAbsent(std::string_view key, const KeyOptions& options = {});
 
   size_t size() const { return size_; }
 
  private:
-  friend class Async;
-  friend class LockGuard;
-  friend class WriteCommands;
+  friend struct internal::Access;
 
-  WriteOptions Here() const { return {.database = database_}; }
-  Batch& Add(internal::Request&& request) {
-    internal::TupleWriter(commands_).Add(request.command());
-    ++size_;
-    return *this;
-  }
-  internal::Request RequestWith(WriteOptions options) const {
-    if (IsQuorum(fence_ack_) && options.ack.level != Ack::kReplicas) {
-      const bool durable =
-          options.ack == Ack::kDisk || options.ack == Ack::kQuorumDurable;
-      options.ack = durable ? Ack::kQuorumDurable : fence_ack_;
-    }
-    return internal::Request(
-        internal::CommandOf(internal::kBatchRule, options, {}, commands_));
-  }
-
-  int database_ = 0;
   size_t size_ = 0;
   Ack fence_ack_ = Ack::kMemory;  // see LockGuard::Fenced
   std::string commands_;

@@ -27,16 +27,6 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A place in the log of a group: after the record `index`, which was written in
-// the epoch (`epoch`, `leader`). Valid on every node of the group, and after
-// restarts. {} is the place before the first record.
-struct LogPosition {
-  uint64_t epoch = 0;
-  uint64_t leader = 0;  // its master: tells epochs of the same number apart
-  uint64_t index = 0;
-  friend bool operator==(const LogPosition&, const LogPosition&) = default;
-};
-
 // Each kind is one bit, so that they can be joined by |.
 enum class ChangeKind : uint32_t {
   kSet = 1,      // now has this value and expiry; see also kPatched
@@ -186,7 +176,7 @@ struct WatchOptions {
   std::optional<int> database = {};
 
   // Begin with the first change after this position, for example the last
-  // ChangeBatch::position received. {} is the beginning of the log, which
+  // ChangeBatch::position received, or a Receipt. {} is the beginning of the log, which
   // usually gives a gap; so does a position from another node, if this one is
   // still behind it, and a position from before the last SwapDatabases.
   // Default: now, for the whole group. Nothing that was written before the call

@@ -145,7 +145,7 @@ class Client : public Store {
   virtual Topology topology() const = 0;  // does not wait
   // How often a callback of ClientOptions has thrown.
   virtual uint64_t callback_exceptions() const = 0;
-  virtual absl::StatusOr<NodeStatus> Status(
+  virtual absl::StatusOr<NodeStatus> status(
       const std::string& node = {}) const = 0;
   // Up to 256, the oldest first.
   virtual absl::StatusOr<std::vector<Event>> RecentEvents(
@@ -161,7 +161,7 @@ class Client : public Store {
   virtual Admin& admin(const std::string& node = {}) = 0;
 
  protected:
-  Client() = default;
+  explicit Client(Ack default_ack) : Store(default_ack) {}
 };
 
 }  // namespace vigil

@@ -2,12 +2,18 @@
 //
 //   auto job = co_await queue.async().Pop(absl::Minutes(1));
 //   auto size = co_await vigil::Await(store.async().List("l").Size(), stop_token);
-//   auto set = co_await vigil::Await<vigil::SetResult>(
-//       [&](auto done) { return store.async().Set("k", "v", {}, std::move(done)); });
+//   auto set = co_await store.async().Set("k", "v", {.ttl = 30s});
 //
 // In a coroutine of asio, pass its completion token:
 //
 //   auto job = co_await vigil::Await(queue.async().Pop(wait), asio::use_awaitable);
+//
+// g++ 12 has two faults in co_await expressions that a library cannot mend. It does not compile
+// a list in braces, such as {"a", "b"}. And it destroys twice what a lambda captures by value,
+// such as a std::string. In both cases, make the call first and await it in the next statement:
+//
+//   auto update = store.async().Update({"a", "b"}, [text](vigil::Transaction& t) { ... });
+//   auto receipt = co_await update;
 //
 // Cancellation is that of AsyncOperation::Cancel. Lifetime: do not destroy a coroutine while it
 // awaits a call; cancel the call.
@@ -49,7 +55,10 @@ class [[nodiscard]] Awaiter {
           if (met_.exchange(true))
             resume ? resume(coroutine) : coroutine.resume();
         });
-    if (!begun.accepted()) return result_ = begun.status(), false;
+    if (!begun.accepted()) {
+      result_ = begun.status();
+      return false;
+    }
     on_cancel_.emplace(cancel_, [begun] { begun.Cancel(); });
     return !met_.exchange(true);
   }

@@ -12,9 +12,12 @@
 namespace vigil {
 
 // What a read, or several reads together, have seen: the log up to `index`.
-struct ReadPoint {
-  uint64_t epoch = 0;  // in which the record `index` was written
-  uint64_t index = 0;
+struct ReadPoint : LogPosition {
+  ReadPoint() = default;
+  ReadPoint(uint64_t in_epoch, uint64_t at_index,
+            absl::Duration of_age = absl::InfiniteDuration())
+      : LogPosition(in_epoch, at_index), age(of_age) {}
+
   // The read saw every write that was acknowledged at least this long ago.
   // While the master is in reach this is about a second more than this node lags
   // behind it. Infinite: not known, because this node has not caught up with a
@@ -54,10 +57,7 @@ struct Freshness {
     freshness.max_staleness = age;
     return freshness;
   }
-  static Freshness AtLeast(const Receipt& receipt) {
-    return {.level = kAtLeast, .epoch = receipt.epoch, .index = receipt.index};
-  }
-  static Freshness AtLeast(const ReadPoint& seen) {
+  static Freshness AtLeast(const LogPosition& seen) {
     return {.level = kAtLeast, .epoch = seen.epoch, .index = seen.index};
   }
   static Freshness Linearizable() { return {.level = kLinearizable}; }

@@ -1,3 +1,5 @@
+// Types of parameters and options.
+//
 // Items: a parameter that takes a list in braces, or any container of what converts to T.
 //
 //   store.GetMany({"a", "b"});
@@ -14,6 +16,7 @@
 #include <iterator>
 #include <memory>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "absl/types/span.h"
@@ -52,6 +55,31 @@ class Items : public absl::Span<const T> {
   using View = absl::Span<const T>;
 
   std::shared_ptr<const std::vector<T>> converted_;
+};
+
+// A std::string, std::vector or std::optional as a member of options. Use it as a T.
+//
+// Within a co_await expression, g++ 12 copies the members of a temporary aggregate bit by bit,
+// and then destroys both copies (GCC bug 99576). An Owned knows its own address, so the second
+// copy frees nothing. For the same reason it is copied, and never moved.
+template <typename T>
+class Owned : public T {
+ public:
+  using T::T;
+  using T::operator=;
+  Owned() = default;
+  Owned(T value) : T(std::move(value)) {}  // NOLINT
+  Owned(const Owned& other) : T(static_cast<const T&>(other)) {}
+  Owned& operator=(const Owned& other) {
+    T::operator=(static_cast<const T&>(other));
+    return *this;
+  }
+  ~Owned() {
+    if (self_ != this) std::construct_at(static_cast<T*>(this));
+  }
+
+ private:
+  const Owned* self_ = this;
 };
 
 }  // namespace vigil

@@ -112,19 +112,19 @@ class Node : public Store {
   //   others               the body's, and those of all writes
   // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
   // unknown: this node lost its role and regained it during the call.
-  virtual absl::StatusOr<TransactResult> Transact(
-      Items<KeyName> keys, Transaction::Body body,
-      const TransactOptions& options = {}) = 0;
+  absl::StatusOr<TransactResult> Transact(Items<KeyName> keys,
+                                          Transaction::Body body,
+                                          const TransactOptions& options = {});
 
   // Lets Call() run `procedure` while this node is master (procedure.h), until the
   // subscription ends. kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
-  virtual absl::StatusOr<Subscription> RegisterProcedure(
-      std::string_view name, Procedure procedure) = 0;
+  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                 Procedure procedure);
 
   // How many other members (no read replicas) are known to hold this write: the
   // answer of Redis' WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
   // master, and has the write.
-  virtual int CountReplicas(const Receipt& receipt) const = 0;
+  int CountReplicas(const LogPosition& write) const;
 
   // --- Reads, with the guarantees and errors of those of Store.
 
@@ -134,33 +134,31 @@ class Node : public Store {
       const ReadOptions& options = {},
       Duration timeout = absl::Seconds(5)) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
-  virtual absl::StatusOr<PinnedValue> GetPinned(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
+  absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
+                                        const ReadOptions& options = {}) const;
   // Marks the key as used, for eviction, and returns whether it exists. Exists,
   // Inspect and TimeToLive do not mark it, as in Redis. A replica tells the
   // master a moment later.
-  virtual absl::StatusOr<bool> Touch(std::string_view key,
-                                     const ReadOptions& options = {}) const = 0;
+  absl::StatusOr<bool> Touch(std::string_view key,
+                             const ReadOptions& options = {}) const;
 
   absl::Status Scan(const ScanOptions& options,
                     const PageVisitor& visit) const override;
   // One page of such a scan, and a cursor for the next call.
   // A cursor is valid on this node only, until the node is destroyed; elsewhere
   // it points to an arbitrary place.
-  virtual absl::StatusOr<ScanPage> Scan(
-      const ScanOptions& options = {}) const = 0;
+  absl::StatusOr<ScanPage> Scan(const ScanOptions& options = {}) const;
   // Returns any key, each with about the same probability. kNotFound: the
   // database is empty. For a small database in a store with millions of keys it
   // takes up to milliseconds, and returns some keys far more often than others.
-  virtual absl::StatusOr<std::string> RandomKey(
-      const ReadOptions& options = {}) const = 0;
+  absl::StatusOr<std::string> RandomKey(const ReadOptions& options = {}) const;
 
   // Calls `visit`, under no lock, for every key that exists during the whole
   // call, in no order. Keys written meanwhile may or may not be visited, also
   // those of one batch: like Scan, this is no snapshot.
-  virtual absl::Status ForEach(
+  absl::Status ForEach(
       const std::function<void(std::string_view key, const Value&)>& visit,
-      const ReadOptions& options = {}) const = 0;
+      const ReadOptions& options = {}) const;
 
   // Waits until this node's data are as fresh as `freshness` asks for, and
   // calls `read`, which may read anything on this node. Returns what `read`
@@ -175,9 +173,9 @@ class Node : public Store {
   //   kResourceExhausted  thousands of such reads are waiting already, because
   //                       a disk hangs
   //   kCancelled          the node is being destroyed
-  [[nodiscard]] virtual absl::StatusOr<ReadPoint> Read(
+  [[nodiscard]] absl::StatusOr<ReadPoint> Read(
       const Freshness& freshness, const std::function<void()>& read,
-      Duration timeout = absl::Seconds(5)) const = 0;
+      Duration timeout = absl::Seconds(5)) const;
 
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
@@ -185,14 +183,14 @@ class Node : public Store {
   // data_dir it does nothing.
   //   kResourceExhausted  the volume is full; the node hands them over once there is space
   //   others              as NodeStatus::health
-  [[nodiscard]] virtual absl::Status PersistLog() = 0;
+  [[nodiscard]] absl::Status PersistLog();
 
   // --- The node and its group.
 
   // Waits until this node has the data of its group, and is the master or is linked to it.
   //   kDeadlineExceeded  the message says what is missing
   //   kCancelled         the node is closed
-  virtual absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30)) = 0;
+  absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));
 
   // Ends the node as the destructor does. OK: all that it holds is synced, if it has a
   // data_dir. Other threads may go on calling it: reads see its last data, and writes are
@@ -200,11 +198,11 @@ class Node : public Store {
   //   kDeadlineExceeded    the disk did not answer within close_timeout
   //   kFailedPrecondition  called from a callback; the node stays open
   //   others               the disk failed, or is full
-  virtual absl::Status Close() = 0;
+  absl::Status Close();
 
   // What an operator calls: members, handover, recovery, backups, options and
   // certificates (admin.h). Lifetime: the node's.
-  virtual NodeAdmin& admin() = 0;
+  NodeAdmin& admin();
 
   // Tells the group whether the application in this process works. While `health`
   // is not OK, this node hands over if it is master, and is not chosen as one. It
@@ -212,31 +210,31 @@ class Node : public Store {
   // take over, it stays or becomes master all the same. Does not wait. The error
   // is logged. A node is opened healthy, and does not take the role back when it
   // is healthy again. No effect in a private store.
-  virtual void SetHealth(const absl::Status& health) = 0;
+  void SetHealth(const absl::Status& health);
 
   // This node's role, and who the master is. Does not wait. OnRole reports each
   // change. Do not elect a leader with it: a master that is cut off still says master
   // after the others have replaced it. Use WhileLeader (vigil/recipes/leader.h).
-  virtual RoleView role() const = 0;
+  RoleView role() const;
   // Everything that the node reports about itself, each part true at this
   // moment. Made for people and monitoring, a few times a second: it looks at
   // every shard and every histogram.
-  virtual NodeStatus status() const = 0;
+  NodeStatus status() const;
 
   // Calls `listener` with the present view at once and with the latest view
   // after each change, one call at a time, on the node's callback thread, under
   // no lock. Level-triggered: a slow listener misses views in between, never
   // the last one.
-  [[nodiscard]] virtual Subscription OnRole(
-      std::function<void(const RoleView&)> listener) = 0;
+  [[nodiscard]] Subscription OnRole(
+      std::function<void(const RoleView&)> listener);
 
   // Calls `listener` with each event from now on, as Options::on_event is called.
-  [[nodiscard]] virtual Subscription OnEvent(
-      std::function<void(const Event&)> listener) = 0;
+  [[nodiscard]] Subscription OnEvent(
+      std::function<void(const Event&)> listener);
 
  private:
   friend class HookedNode;  // every node is one (internal/hooks.h)
-  Node() = default;
+  explicit Node(Ack default_ack) : Store(default_ack) {}
 };
 
 }  // namespace vigil

@@ -2,16 +2,22 @@
 #ifndef VIGIL_OPERATION_H_
 #define VIGIL_OPERATION_H_
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "vigil/duration.h"
+
+namespace vigil::internal {
+struct Access;  // the library's way to what is private in the API
+struct Command;
+struct Outcome;
+}  // namespace vigil::internal
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -40,7 +46,8 @@ inline constexpr int kProtectedDatabase = 126;
 // A node *holds* a write once it has handed it to the operating system: the
 // write then survives if the process is killed. A node without a data_dir holds
 // writes in memory only.
-struct Ack {
+class Ack {
+ public:
   enum Level : int {
     // Applied on the master. A crash of the master may lose the write.
     kMemory,
@@ -57,75 +64,107 @@ struct Ack {
     // Synced to disk by a majority of the members. Survives all that kQuorum
     // does, and a power cut of all machines at once.
     kQuorumDurable,
+    // The default_ack of the Node or Client that is called.
+    kDefault,
   };
 
   // kReplicas by itself means one replica.
-  constexpr Ack(Level of = kMemory)  // NOLINT: a level is an Ack.
-      : level(of), replicas(of == kReplicas ? 1 : 0) {}
+  constexpr Ack(Level level)  // NOLINT: a level is an Ack.
+      : level_(level), replicas_(level == kReplicas ? 1 : 0) {}
   // Range: 1 to the number of the other members.
   static constexpr Ack Replicas(int count) {
     Ack ack(kReplicas);
-    ack.replicas = count;
+    ack.replicas_ = count;
     return ack;
   }
 
-  // Stands for the default_ack of the Node or Client that is called.
-  static constexpr Ack Default() {
-    Ack ack;
-    ack.is_default = true;
-    return ack;
-  }
-  constexpr Ack Or(Ack default_ack) const {
-    return is_default ? default_ack : *this;
-  }
+  constexpr Level level() const { return level_; }
+  constexpr int replicas() const { return replicas_; }  // of kReplicas
+  friend constexpr bool operator==(const Ack&, const Ack&) = default;
 
-  Level level;
-  int replicas;             // of kReplicas
-  bool is_default = false;  // where there is no default_ack, it equals kMemory
-  friend constexpr bool operator==(const Ack& a, const Ack& b) {
-    return a.level == b.level && a.replicas == b.replicas;
-  }
+ private:
+  friend struct internal::Command;
+
+  Level level_;
+  int replicas_;
 };
 
 inline bool IsQuorum(const Ack& ack) {
-  return ack == Ack::kQuorum || ack == Ack::kQuorumDurable;
+  return ack.level() == Ack::kQuorum || ack.level() == Ack::kQuorumDurable;
 }
 
-// Identifies a write by its place in the log. It means something only while
-// NodeStatus::lineage is the same, and the group was not restored from a backup:
-// a group that begins again gives the same places to other writes.
-struct Receipt {
-  uint64_t epoch = 0;  // number of the epoch in which it was written
+// A place in the log of a group: after the record `index`, which was written in the epoch
+// `epoch`. {} is the place before the first record. A write, a read and a Watch each return
+// one, and Wait, Freshness::AtLeast and WatchOptions::after take any of them.
+//
+// It is valid on every node of the group, and after restarts. But it means something only
+// while NodeStatus::lineage is the same, and the group was not restored from a backup: a
+// group that begins again gives the same places to other writes.
+struct LogPosition {
+  LogPosition() = default;
+  LogPosition(uint64_t in_epoch, uint64_t at_index)
+      : epoch(in_epoch), index(at_index) {}
+  LogPosition(uint64_t in_epoch, uint64_t of_leader, uint64_t at_index)
+      : epoch(in_epoch), leader(of_leader), index(at_index) {}
+
+  uint64_t epoch = 0;
+  // The master of that epoch; 0: not told. A Watch tells it. It keeps apart the two epochs of
+  // one number that a forced recovery can leave.
+  uint64_t leader = 0;
   uint64_t index = 0;
+
+  // As text, such as "3-1207", for a URL, a header, a cookie or a file.
+  std::string ToString() const;
+  // The reverse, for any input; nullopt: not such a text. A position grants nothing: an
+  // invented one can at worst make the call that is given it wait for its time-out, or read
+  // as if it had none.
+  static std::optional<LogPosition> Parse(std::string_view text);
+
+  // Leaders count only if both are told, so that a receipt equals the position of its change.
+  friend bool operator==(const LogPosition& a, const LogPosition& b) {
+    return a.epoch == b.epoch && a.index == b.index &&
+           (a.leader == b.leader || a.leader == 0 || b.leader == 0);
+  }
+};
+
+// The position of a write, and how safe the write is.
+struct Receipt : LogPosition {
+  Receipt() = default;
+  Receipt(uint64_t in_epoch, uint64_t at_index, Ack has_reached = Ack::kMemory)
+      : LogPosition(in_epoch, at_index), reached(has_reached) {}
+
   // The Ack that the write is known to have reached: the one that was asked for
   // (kDisk for kMemory with Fsync::kAlways); in an error, perhaps a weaker one.
   Ack reached = Ack::kMemory;
   friend bool operator==(const Receipt&, const Receipt&) = default;
-
-  // The place as text, such as "3-1207", for a URL, a header or a cookie.
-  std::string ToString() const;
-  // The reverse, for any input; nullopt: not such a text. `reached` is kMemory. A
-  // receipt grants nothing: an invented one can at worst make the call that is given
-  // it wait for its time-out, or read as if it had no receipt.
-  static std::optional<Receipt> Parse(std::string_view text);
 };
 
+// A database is named in one way everywhere: by the option `database`.
+//
+//   store.Get("stock", {.database = 3});
+//   store.Hash("cart", {.database = 3}).Set("tea", "1");
+//
 // Databases are numbered from 0 to Options::databases - 1, as in Redis. With
 // another number a write is kInvalidArgument, and a read finds nothing.
-struct ReadOptions {
+struct KeyOptions {
   int database = 0;
 };
+using ReadOptions = KeyOptions;
 
-// A key with its database: `"stock"`, or `{"stock", 3}` for database 3. It does not own
+// A key with its database: `"stock"`, or `{"stock", {.database = 3}}`. It does not own
 // its bytes.
 struct KeyName {
   // A string is a name, so these are implicit.
-  constexpr KeyName(std::string_view key, int in = 0)  // NOLINT
-      : name(key), database(in) {}
-  KeyName(const std::string& key, int in = 0)  // NOLINT
-      : name(key), database(in) {}
-  constexpr KeyName(const char* key, int in = 0)  // NOLINT
-      : name(key), database(in) {}
+  constexpr KeyName(std::string_view key, KeyOptions options = {})  // NOLINT
+      : name(key), database(options.database) {}
+  KeyName(const std::string& key, KeyOptions options = {})  // NOLINT
+      : name(key), database(options.database) {}
+  constexpr KeyName(const char* key, KeyOptions options = {})  // NOLINT
+      : name(key), database(options.database) {}
+  // Or the list {"stock", 0} would have a null pointer as its second key.
+  template <std::integral Number>
+  KeyName(Number) = delete;
+  KeyName(std::nullptr_t) = delete;
 
   std::string_view name;
   int database;
@@ -133,7 +172,7 @@ struct KeyName {
 
 struct DeleteOptions {
   std::optional<uint64_t> if_version = {};  // as in SetOptions
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
@@ -143,13 +182,13 @@ struct IncrementOptions {
   Duration ttl = absl::InfiniteDuration();
   // A condition: the sum is at most this.
   int64_t max = INT64_MAX;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct WriteOptions {
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   // How long the call may wait: under back-pressure (a full log, or a
   // max_unreplicated_ bound), and for the Ack. If the Ack is not reached by
   // then, the outcome is unknown. Zero or less: the call does not wait.
@@ -190,12 +229,19 @@ struct SetOptions {
   // version is not used again. The same holds for Batch::Check.
   std::optional<uint64_t> if_version = {};
   bool return_previous = false;  // works even if the condition does not hold
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
-// Of Node::GetOrLoad.
+struct SetManyOptions {
+  Duration ttl = absl::InfiniteDuration();  // of each key, as in SetOptions
+  Ack ack = Ack::kDefault;
+  Duration timeout = absl::Seconds(5);
+  int database = 0;
+};
+
+// Of Store::GetOrLoad.
 struct LoadOptions {
   Duration ttl = absl::InfiniteDuration();  // of the loaded value
   // Calls with this option on other nodes wait for this call's loader, too, and read what
@@ -213,10 +259,6 @@ struct Value {
   std::string data;
   uint64_t version = 0;  // index of the write that set it
   absl::Time expires_at = absl::InfiniteFuture();
-
-  static auto Members(auto& self) {
-    return std::tie(self.data, self.version, self.expires_at);
-  }
 };
 
 // The types of Redis. All but kString are collections (handle.h). The numbers are
@@ -245,6 +287,13 @@ struct KeyInfo {
 
 // --- Results of writes. If a write changed nothing, its receipt is the end of
 // the log.
+
+// What a write of a handle returns, or the body of an Update.
+template <typename T>
+struct WriteResult {
+  T value = {};
+  Receipt receipt = {};
+};
 
 struct SetResult {
   bool applied = true;            // false: the condition did not hold
@@ -294,11 +343,6 @@ struct OperationResult {
   double real = 0;       // IncrementFloat: the value after it
   uint64_t size = 0;     // Append, SetRange: the size of the value after it
   absl::Time expires_at = absl::InfiniteFuture();  // Increment: of the key
-
-  static auto Members(auto& self) {
-    return std::tie(self.applied, self.size, self.integer, self.expires_at,
-                    self.real);
-  }
 };
 
 struct BatchResult {
@@ -306,24 +350,27 @@ struct BatchResult {
   Receipt receipt;                       // if nothing changed: the log's end
 };
 
-// Whether the key's present expiry may be replaced. kAlways: yes. kNever: only
-// if the key never expires so far (Redis' NX). kAlready: only if it has an
-// expiry already (XX). kGreater: only by a later one (GT). kLess: only by an
-// earlier one (LT). A key without an expiry counts as one that expires last.
-enum class ExpireIf { kAlways, kNever, kAlready, kGreater, kLess };
+// When a new expiry is set. A key without an expiry counts as one that expires last.
+enum class ExpireIf {
+  kAlways,
+  kNoExpiry,   // the key has none so far (Redis' NX)
+  kHasExpiry,  // it has one (XX)
+  kGreater,    // the new one is later (GT)
+  kLess,       // the new one is earlier (LT)
+};
 
 struct ExpireOptions {
   ExpireIf when = ExpireIf::kAlways;
   // As in SetOptions. If the expiry changes, the index of the receipt is the new version.
   std::optional<uint64_t> if_version = {};
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct RenameOptions {
   bool only_if_absent = false;  // do nothing if the new name is taken
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };

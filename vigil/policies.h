@@ -4,6 +4,7 @@
 #define VIGIL_POLICIES_H_
 
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -72,19 +73,14 @@ enum class OnUnreplicated {
 struct AutopilotOptions {
   // A node that has joined gets a vote when it has kept up with the master for this
   // long, in place of a member that is down if there is one. Range: 0 to 1 h.
-  absl::Duration stabilization_time = absl::Seconds(1);
+  Duration stabilization_time = absl::Seconds(1);
 
   // A member that has been down for this long loses its vote. If it returns, it gets one
   // again. Range: 100 ms to 30 days.
-  absl::Duration remove_after = absl::Minutes(1);
+  Duration remove_after = absl::Minutes(1);
 
   // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.
   int min_members = 3;
-
-  // Nodes that join a single member are read replicas until a Witness watches the group, as
-  // Redis does not fail over without sentinels. With this, read replicas count for
-  // min_replicas_to_write, and are removed after remove_after, too.
-  bool await_witness = false;
 };
 
 }  // namespace vigil

@@ -26,8 +26,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "vigil/freshness.h"
-#include "vigil/internal/command.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -42,12 +40,9 @@ using Procedure = std::function<absl::StatusOr<std::string>(
 struct CallOptions {
   // As in TransactOptions.
   bool all_keys = false;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   Duration busy_after = absl::Seconds(5);
-  // If the argument has versions of keys: where they were read (Node::Read). The call is
-  // kAborted if a failover or SwapDatabases may have given them to other values.
-  ReadPoint read_at = {};
 };
 
 struct CallResult {
@@ -56,30 +51,6 @@ struct CallResult {
   Receipt receipt;
 };
 
-namespace internal {
-
-inline Request CallRequest(std::string_view name,
-                           absl::Span<const KeyName> keys,
-                           std::string_view argument,
-                           const CallOptions& options) {
-  Request request({.kind = Command::Kind::kCall,
-                   .value = argument,
-                   .ack = options.ack,
-                   .receipt = {options.read_at.epoch, options.read_at.index},
-                   .timeout = options.timeout},
-                  name, options.all_keys, options.busy_after);
-  for (const KeyName& key : keys) request.AddKey(key);
-  return request;
-}
-
-template <>
-inline void Outcome::ReadInto(CallResult& result) const {
-  TupleReader in(tuple.view());
-  const bool changed = in.Bool();
-  result = {std::string(in.rest()), changed, receipt};
-}
-
-}  // namespace internal
 }  // namespace vigil
 #pragma GCC visibility pop
 

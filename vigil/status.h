@@ -1,5 +1,9 @@
 // What a node reports about itself: plain snapshots, true at the time of the
 // call. The layers count in these structs themselves, so this is a leaf header.
+//
+// Not frozen: unlike the rest of the API, any release may add, rename or remove members of
+// these structs. A program that uses them must be compiled again for each release. The names
+// in InfoText and Metrics (metrics.h) are the stable way to monitor a node.
 #ifndef VIGIL_STATUS_H_
 #define VIGIL_STATUS_H_
 
@@ -9,7 +13,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -331,11 +334,6 @@ struct QueueStatus {
   absl::Duration oldest_age =
       {};  // the longest that one of the ready jobs has been ready
   std::string name = {};
-
-  static auto Members(auto& self) {
-    return std::tie(self.ready, self.running, self.delayed, self.dead,
-                    self.oldest_age);
-  }
 };
 
 // A Lock or LeaderElection that has a holder or waiters (vigil/recipes/lock.h).
@@ -347,11 +345,6 @@ struct LockStatus {
   absl::Duration silence = {};
   absl::Duration ttl = {};
   std::string name = {};
-
-  static auto Members(auto& self) {
-    return std::tie(self.holder, self.token, self.waiters, self.silence,
-                    self.ttl);
-  }
 };
 
 // One of the largest entries found by the last walk over the keys.

@@ -7,6 +7,14 @@
 //
 // Writes, collections and Call are those of WriteCommands (write_commands.h).
 //
+// One rule says how a call reports that something is missing:
+//   - A call that returns one thing is kNotFound if there is none: Get, Hash().Get,
+//     List().PopFront, SortedSet().Score, Queue::Pop.
+//   - A call that returns several is OK. Its list is empty, or has nullopt for each missing one:
+//     GetMany, List().Range, List().PopMany.
+//   - So is a call whose result already says whether anything was there: Exists, Size, Delete.
+// The reads of a Transaction that return no status give nullopt in place of kNotFound.
+//
 // Thread-safety: all methods may be called from any thread, including from callbacks.
 // Callbacks and lifetime: see node.h and client.h.
 #ifndef VIGIL_STORE_H_
@@ -24,6 +32,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/async.h"
 #include "vigil/change.h"
 #include "vigil/freshness.h"
 #include "vigil/items.h"
@@ -31,7 +40,6 @@
 #include "vigil/reason.h"
 #include "vigil/subscription.h"
 #include "vigil/transaction.h"
-#include "vigil/types/handle.h"
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 
@@ -212,8 +220,12 @@ class Store : public WriteCommands {
   // not at exit(). If the store is closed already, it is called at once.
   virtual Subscription OnClose(std::function<void()> listener) = 0;
 
- protected:
-  Store() = default;
+ private:
+  // For a test, open a private store (node.h) or a testing::Group in place of a subclass.
+  friend class Client;
+  friend class Node;
+
+  explicit Store(Ack default_ack) : WriteCommands(default_ack) {}
 };
 
 // The name and address of the master, from a status that says "not the master";

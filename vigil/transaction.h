@@ -73,7 +73,7 @@ struct TransactOptions {
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
   // It runs on any node, on that node's data, and `ack` must be kMemory.
   bool read_only = false;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   // Of Update, for all its attempts and the Ack. Transact never waits.
   Duration timeout = absl::Seconds(5);
   // How long one run of the body may take (Redis' busy-reply-threshold). If it is
@@ -91,8 +91,6 @@ struct TransactResult {
   // wait for the last of several receipts of one epoch covers them all.
   bool pending = false;
   Ack ack = Ack::kMemory;  // the strongest of the options and the writes
-  bool popped =
-      false;  // it took elements out of a collection, and returned them
 };
 
 // What Transaction::Watch saw of a key. Copyable. Lifetime: may outlive the node.
@@ -100,7 +98,7 @@ class WatchedKey {
  public:
   // To declare it in the transaction that asks whether it has changed. Valid as
   // long as this object is neither moved nor destroyed.
-  KeyName key() const { return {name_, database_}; }
+  KeyName key() const { return {name_, {database_}}; }
 
  private:
   friend class TransactionImpl;
@@ -125,9 +123,6 @@ class Transaction : public WriteCommands {
   // Like Get, for a key of any type. The data of a collection are empty.
   virtual std::optional<ValueView> Find(std::string_view key,
                                         const ReadOptions& options = {}) = 0;
-  // Ends all views that Get has returned. The view of a value that the transaction
-  // has written itself is a copy, so call this between the steps of a long body.
-  virtual void ReleaseViews() = 0;
   // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it
   // does not copy the rest of a value that the transaction has written.
   virtual std::optional<std::string> GetRange(
@@ -154,9 +149,6 @@ class Transaction : public WriteCommands {
   virtual WatchedKey Watch(std::string_view key,
                            const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
-
-  // Whether it has taken elements out of a collection, and returned them.
-  virtual bool popped() const = 0;
 
  protected:
   Transaction() = default;

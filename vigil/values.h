@@ -7,7 +7,6 @@
 #ifndef VIGIL_VALUES_H_
 #define VIGIL_VALUES_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,12 +17,10 @@
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 
-namespace vigil {
-class NodeImpl;
-}
-
 #pragma GCC visibility push(default)
 namespace vigil {
+
+class Node;
 
 struct ValueView {
   std::string_view data;
@@ -36,8 +33,7 @@ class Values {
  public:
   using const_iterator = std::vector<std::optional<ValueView>>::const_iterator;
 
-  // For `size` keys, none of them found yet.
-  explicit Values(size_t size = 0) : views_(size) {}
+  Values() = default;
 
   size_t size() const { return views_.size(); }
   bool empty() const { return views_.empty(); }
@@ -48,30 +44,13 @@ class Values {
   const_iterator begin() const { return views_.begin(); }
   const_iterator end() const { return views_.end(); }
 
-  // Stores a copy of what was found for key i. Other views stay valid.
-  void Put(size_t i, const ValueView& found) {
-    std::optional<ValueView>& view = views_[i];
-    view = found;
-    view->data = {Copy(found.data), found.data.size()};
-  }
-
  private:
-  // Each further block is as large as all blocks before it.
-  static constexpr size_t kFirstBlock = 4096;
+  friend struct internal::Access;
 
-  const char* Copy(std::string_view bytes) {
-    if (bytes.size() > free_) {
-      free_ = std::max({bytes.size(), allocated_, kFirstBlock});
-      allocated_ += free_;
-      blocks_.push_back(std::make_unique_for_overwrite<char[]>(free_));
-      next_ = blocks_.back().get();
-    }
-    char* const copy = next_;
-    std::copy(bytes.begin(), bytes.end(), copy);
-    next_ += bytes.size();
-    free_ -= bytes.size();
-    return copy;
-  }
+  // For `size` keys, none of them found yet.
+  explicit Values(size_t size) : views_(size) {}
+  // Stores a copy of what was found for key i. Other views stay valid.
+  void Put(size_t i, const ValueView& found);
 
   std::vector<std::optional<ValueView>> views_;
   std::vector<std::unique_ptr<char[]>> blocks_;
@@ -92,7 +71,7 @@ class PinnedValue {
   absl::Time expires_at() const { return expires_at_; }
 
  private:
-  friend class NodeImpl;
+  friend class Node;
   std::shared_ptr<const void> keep_;
   std::string_view data_;
   uint64_t version_ = 0;

@@ -33,7 +33,6 @@
 #include "vigil/types/hyperloglog.h"     // IWYU pragma: export
 #include "vigil/types/key.h"             // IWYU pragma: export
 #include "vigil/types/list.h"            // IWYU pragma: export
-#include "vigil/types/members.h"         // IWYU pragma: export
 #include "vigil/types/set.h"             // IWYU pragma: export
 #include "vigil/types/sorted_set.h"      // IWYU pragma: export
 #include "vigil/types/stream.h"          // IWYU pragma: export

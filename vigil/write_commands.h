@@ -1,5 +1,4 @@
-// WriteCommands: the blocking writes of a Node. Each builds a Command and passes
-// it to ExecuteCommand(), so an implementation provides only that.
+// WriteCommands: the blocking writes of a Node, a Client or a Transaction.
 //
 // Thread-safety: all methods may be called from any thread.
 #ifndef VIGIL_WRITE_COMMANDS_H_
@@ -9,12 +8,13 @@
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/batch.h"
-#include "vigil/internal/requests.h"
+#include "vigil/items.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/types/collections.h"
@@ -84,26 +84,22 @@ class WriteCommands : public Collections<WriteCommands> {
   // evicts nothing, unless another writer causes that after room was made.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
-  [[gnu::flatten]] virtual absl::StatusOr<SetResult> Set(
-      std::string_view key, std::string_view value,
-      const SetOptions& options = {}) {
-    return ExecuteAs<SetResult>(internal::SetRequest(key, value, options));
-  }
+  absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,
+                                const SetOptions& options = {});
+  // Sets all keys at once, as a batch, whose limits apply (Write, MSET).
+  absl::StatusOr<Receipt> SetMany(
+      Items<std::pair<std::string_view, std::string_view>> entries,
+      const SetManyOptions& options = {});
   // A key that does not exist is not an error: `existed` is false.
-  virtual absl::StatusOr<DeleteResult> Delete(
-      std::string_view key, const DeleteOptions& options = {}) {
-    return ExecuteAs<DeleteResult>(internal::DeleteRequest(key, options));
-  }
+  absl::StatusOr<DeleteResult> Delete(std::string_view key,
+                                      const DeleteOptions& options = {});
   // Write `{.ack = Ack::kQuorum}`: without its name, the level would be taken for a version.
   template <std::same_as<Ack::Level> Level>
   void Delete(std::string_view key, std::initializer_list<Level>) = delete;
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
-  virtual absl::StatusOr<DeleteManyResult> DeleteMany(
-      Items<std::string_view> keys, const WriteOptions& options = {}) {
-    return ExecuteAs<DeleteManyResult>(
-        internal::DeleteManyRequest(keys, options));
-  }
+  absl::StatusOr<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
+                                              const WriteOptions& options = {});
 
   // Adds `delta` to the decimal number in the value. A key that does not exist
   // counts as 0. Keeps the expiry.
@@ -111,19 +107,13 @@ class WriteCommands : public Collections<WriteCommands> {
   //                     it or `delta` is not a number (IncrementFloat)
   //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
   //                     nothing was applied
-  virtual absl::StatusOr<IncrementResult> Increment(
+  absl::StatusOr<IncrementResult> Increment(
       std::string_view key, int64_t delta = 1,
-      const IncrementOptions& options = {}) {
-    return ExecuteAs<IncrementResult>(
-        internal::IncrementRequest(key, delta, options));
-  }
+      const IncrementOptions& options = {});
   // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
   // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
-  virtual absl::StatusOr<IncrementFloatResult> IncrementFloat(
-      std::string_view key, double delta, const WriteOptions& options = {}) {
-    return ExecuteAs<IncrementFloatResult>(
-        internal::IncrementFloatRequest(key, delta, options));
-  }
+  absl::StatusOr<IncrementFloatResult> IncrementFloat(
+      std::string_view key, double delta, const WriteOptions& options = {});
 
   // Append writes at the end of the value, SetRange from byte `offset` on; a
   // gap before `offset` is filled with zero bytes. Both keep the expiry, and
@@ -131,28 +121,20 @@ class WriteCommands : public Collections<WriteCommands> {
   // changes nothing and creates no key. Of a value of more than 2 KiB, the log
   // and the replicas get only the change, as they do of a new expiry. A value that
   // grows is still copied in memory.
-  virtual absl::StatusOr<SizeResult> Append(std::string_view key,
-                                            std::string_view value,
-                                            const WriteOptions& options = {}) {
-    return ExecuteAs<SizeResult>(internal::AppendRequest(key, value, options));
-  }
-  virtual absl::StatusOr<SizeResult> SetRange(
-      std::string_view key, uint64_t offset, std::string_view value,
-      const WriteOptions& options = {}) {
-    return ExecuteAs<SizeResult>(
-        internal::SetRangeRequest(key, offset, value, options));
-  }
+  absl::StatusOr<SizeResult> Append(std::string_view key,
+                                    std::string_view value,
+                                    const WriteOptions& options = {});
+  absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset,
+                                      std::string_view value,
+                                      const WriteOptions& options = {});
 
   // Renames the key, and replaces the key that has the new name, if any. The
   // value keeps its expiry and gets a new version. Renaming a key to its own
   // name changes nothing, and `applied` is true (false with only_if_absent).
   // kNotFound: `key` does not exist.
-  virtual absl::StatusOr<ChangeResult> Rename(
-      std::string_view key, std::string_view new_key,
-      const RenameOptions& options = {}) {
-    return ExecuteAs<ChangeResult>(
-        internal::RenameRequest(key, new_key, options));
-  }
+  absl::StatusOr<ChangeResult> Rename(std::string_view key,
+                                      std::string_view new_key,
+                                      const RenameOptions& options = {});
 
   // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
   // or less, or `at` is past; never if it is infinite. `applied` is false if
@@ -160,35 +142,24 @@ class WriteCommands : public Collections<WriteCommands> {
   // expires and the new expiry is infinite, too. A new expiry gives the value a
   // new version. Setting the same expiry again changes nothing, and `applied`
   // is true. Unit: milliseconds, rounded up.
-  virtual absl::StatusOr<ChangeResult> Expire(
-      std::string_view key, Duration ttl, const ExpireOptions& options = {}) {
-    return ExecuteAs<ChangeResult>(
-        internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
-  }
-  virtual absl::StatusOr<ChangeResult> ExpireAt(
-      std::string_view key, absl::Time at, const ExpireOptions& options = {}) {
-    return ExecuteAs<ChangeResult>(
-        internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
-  }
+  absl::StatusOr<ChangeResult> Expire(std::string_view key, Duration ttl,
+                                      const ExpireOptions& options = {});
+  absl::StatusOr<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
+                                        const ExpireOptions& options = {});
   // Removes the expiry. `applied` is false if the key has none or does not
   // exist.
-  virtual absl::StatusOr<ChangeResult> Persist(
-      std::string_view key, const WriteOptions& options = {}) {
-    return ExecuteAs<ChangeResult>(internal::PersistRequest(key, options));
-  }
+  absl::StatusOr<ChangeResult> Persist(std::string_view key,
+                                       const WriteOptions& options = {});
 
   // Sends `message` to the subscribers of `channel` on all nodes
   // (Node::Subscribe). It changes no key, but is a record of the log like any
   // write: in order with the others, and as safe as its Ack. A channel may be as
   // long as a key, a message as long as a value.
-  virtual absl::StatusOr<Receipt> Publish(std::string_view channel,
-                                          std::string_view message,
-                                          const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(
-        internal::PublishRequest(channel, message, options));
-  }
+  absl::StatusOr<Receipt> Publish(std::string_view channel,
+                                  std::string_view message,
+                                  const WriteOptions& options = {});
 
-  // Applies all of `batch` or nothing. Batch::In chooses the databases;
+  // Applies all of `batch` or nothing. Each operation names its own database, so
   // options.database must be 0.
   //   kAborted   a condition does not hold; nothing was applied
   //   kNotFound  the key of a Rename does not exist; nothing was applied
@@ -196,10 +167,8 @@ class WriteCommands : public Collections<WriteCommands> {
   // All changes together are one record of the log. It may have 32 times value_bytes_max,
   // but 512 MiB at most, and no more than max_memory unless that is below four such values.
   // More is kInvalidArgument with Reason::kTooLarge.
-  virtual absl::StatusOr<BatchResult> Write(const Batch& batch,
-                                            const WriteOptions& options = {}) {
-    return ExecuteAs<BatchResult>(batch.RequestWith(options));
-  }
+  absl::StatusOr<BatchResult> Write(const Batch& batch,
+                                    const WriteOptions& options = {});
 
   // Runs the procedure `name` on the master, as one transaction over `keys` (procedure.h).
   // Errors, with nothing applied:
@@ -210,26 +179,16 @@ class WriteCommands : public Collections<WriteCommands> {
   // Beyond those, the errors of all writes.
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument,
-                                  const CallOptions& options = {}) {
-    return ExecuteAs<CallResult>(
-        internal::CallRequest(name, keys, argument, options));
-  }
+                                  const CallOptions& options = {});
 
   // Empties the database of `options`, or all of them. All keys disappear at
   // once; their memory is freed in the background.
-  virtual absl::StatusOr<Receipt> FlushDatabase(
-      const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::FlushRequest(/*all=*/false, options));
-  }
-  virtual absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::FlushRequest(/*all=*/true, options));
-  }
+  absl::StatusOr<Receipt> FlushDatabase(const WriteOptions& options = {});
+  absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {});
   // Exchanges the keys of two databases at once. A write that runs at the same
   // time may go to either.
-  virtual absl::StatusOr<Receipt> SwapDatabases(
-      int a, int b, const WriteOptions& options = {}) {
-    return ExecuteAs<Receipt>(internal::SwapRequest(a, b, options));
-  }
+  absl::StatusOr<Receipt> SwapDatabases(int a, int b,
+                                        const WriteOptions& options = {});
 
   // Waits until an earlier write has reached `ack`, and returns its receipt
   // with that Ack in `reached`. A replica asks the master.
@@ -238,31 +197,22 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kUnavailable  also: this node is still master of an older epoch than the
   //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
-  [[nodiscard]] virtual absl::StatusOr<Receipt> Wait(
-      const Receipt& receipt, Ack ack, Duration timeout = absl::Seconds(5)) {
-    return ExecuteAs<Receipt>(internal::WaitRequest(receipt, ack, timeout));
-  }
+  [[nodiscard]] absl::StatusOr<Receipt> Wait(
+      const LogPosition& write, Ack ack, Duration timeout = absl::Seconds(5));
 
  protected:
-  WriteCommands() = default;
+  explicit WriteCommands(Ack default_ack = Ack::kMemory)
+      : default_ack_(default_ack) {}
 
  private:
-  friend struct internal::Sender;
+  friend struct internal::Access;
 
-  // Not pure, so that an application's test double need only override the
-  // methods above. `outcome` means something only if it returns OK.
-  virtual absl::Status ExecuteCommand(const internal::Command&,
-                                      internal::Outcome&) {
-    return absl::UnimplementedError("this object executes no commands");
-  }
+  // Every write, and every call of a handle, is a command. `outcome` means something only if it
+  // returns OK.
+  virtual absl::Status ExecuteCommand(const internal::Command& command,
+                                      internal::Outcome& outcome) = 0;
 
-  template <typename Result>
-  absl::StatusOr<Result> ExecuteAs(internal::Request&& request) {
-    internal::Outcome outcome;
-    absl::Status status = ExecuteCommand(request.command(), outcome);
-    if (!status.ok()) return status;
-    return outcome.AsStatusOr<Result>();
-  }
+  const Ack default_ack_;
 };
 
 }  // namespace vigil

@@ -14,8 +14,8 @@
 #include <string>
 #include <string_view>
 
-#include "vigil/internal/bytes.h"
-#include "vigil/internal/tuple.h"
+#include "engine/base/bytes.h"
+#include "engine/base/tuple.h"
 
 namespace vigil::engine {
 

@@ -21,9 +21,9 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/entry.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

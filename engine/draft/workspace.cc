@@ -5,8 +5,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/command/requests.h"
 #include "engine/log/log.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 
@@ -133,7 +133,7 @@ std::string Workspace::EncodeProposal() const {
   std::string commands;
   for (const auto& [key, version] : rare_->versions_read) {
     TupleWriter(commands).Add(
-        internal::CheckRequest({key.second, numbers.Logical(key.first)},
+        internal::CheckRequest({key.second, {numbers.Logical(key.first)}},
                                When::kAlways, version)
             .command());
   }

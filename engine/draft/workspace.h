@@ -20,11 +20,11 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "engine/draft/draft.h"
 #include "engine/draft/transaction_scope.h"
 #include "engine/stats/operation_timer.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

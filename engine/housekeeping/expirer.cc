@@ -43,8 +43,8 @@ void Expirer::ExpireDeferred() {
   const CellCopy& cell = deferred_.back();
   if (IsPageDatabase(cell.database)) {
     const DatabaseNumbers numbers(data_.MapBytes());
-    if (expire_fields_(
-            {cell.entry.value, numbers.Logical(HeadDatabaseOf(cell.database))}))
+    if (expire_fields_({cell.entry.value,
+                        {numbers.Logical(HeadDatabaseOf(cell.database))}}))
       return;
   } else {
     expired_ += lazy_free_.DeleteHead(cell, Cause::kExpired);

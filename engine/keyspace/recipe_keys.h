@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "vigil/internal/command.h"
+#include "engine/command/command.h"
 
 namespace vigil::engine {
 

@@ -44,7 +44,7 @@ absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
   std::vector<KeyName> exempt(declared.begin(), declared.end());
   absl::flat_hash_set<std::pair<int, std::string_view>> collections;
   for (const ChangedKey& key : changed_) {
-    exempt.push_back({key.name, key.database});
+    exempt.push_back({key.name, {key.database}});
     if (key.grows) collections.emplace(key.database, key.name);
   }
   absl::Status freed = memory.EvictFor(need_, exempt, deadline);

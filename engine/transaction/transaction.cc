@@ -61,7 +61,7 @@ std::optional<std::string> Transaction::GetRange(std::string_view key,
     std::string_view key, int database, bool lasting) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kGet,
                        static_cast<uint8_t>(database), key);
-  const KeyRef at = Locate({key, database});
+  const KeyRef at = Locate({key, {database}});
   KeyState state = Read(at);
   timer.Found(state.exists);
   if (!state.exists) return std::nullopt;
@@ -80,7 +80,7 @@ std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
                                             int database) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kTtl,
                        static_cast<uint8_t>(database), key);
-  const KeyRef at = Locate({key, database});
+  const KeyRef at = Locate({key, {database}});
   const KeyState state = Read(at);
   timer.Found(state.exists);
   if (!state.exists) return std::nullopt;

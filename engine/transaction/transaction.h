@@ -15,10 +15,10 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "engine/command/command.h"
 #include "engine/draft/workspace.h"
 #include "engine/transaction/read_path.h"
 #include "engine/transaction/scanner.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

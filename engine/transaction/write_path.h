@@ -35,12 +35,12 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "engine/draft/dedup_entry.h"
 #include "engine/draft/limits.h"
 #include "engine/draft/transaction_scope.h"
 #include "engine/stats/operation_timer.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

@@ -26,9 +26,9 @@ absl::Status CheckCopied(size_t bytes, size_t logged) {
 // optional time ─▶ the result of each command, as a string
 void RunBatch(Invocation& op) {
   if (const int database = op.command().key.database; database != 0) {
-    return op.Fail(absl::InvalidArgumentError(
-        absl::StrCat("database is ", database,
-                     "; allowed for a batch: 0 (use Batch::In() instead)")));
+    return op.Fail(absl::InvalidArgumentError(absl::StrCat(
+        "database is ", database,
+        "; allowed for a batch: 0 (each operation names its own)")));
   }
   const bool replays = op.in.More();
   if (replays) op.workspace().Replay({std::max<int64_t>(op.in.Integer(), 1)});

@@ -127,7 +127,7 @@ bool Invocation::Require(bool condition) {
                             !BytesEqual(name.name, lasting.name)))) {
     auto& [owned, other] = OtherNamed(name, replaces);
     slot = &other;
-    lasting = {std::get<std::string>(owned), name.database};
+    lasting = {std::get<std::string>(owned), {name.database}};
   }
   if (!*slot) {
     if (call_.rule->has(Rule::kWrites)) draft().SetSavepoint();

@@ -43,7 +43,8 @@ void KeyExpire(Invocation& op) {
 // Keys: the old name and the new. Condition of the latter ─▶ whether it holds
 void KeyRename(Invocation& op) {
   const KeyRef from = op.Locate(0);
-  const KeyRef to = op.workspace().Locate({op.key(1).name, op.key(0).database});
+  const KeyRef to =
+      op.workspace().Locate({op.key(1).name, {op.key(0).database}});
   const KeyState source = op.Peek(from), target = op.Peek(to);
   if (!source.exists)
     return op.Fail(absl::NotFoundError("there is no such key"));

@@ -17,9 +17,9 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "engine/command/command.h"
 #include "engine/draft/limits.h"
 #include "engine/stats/operation_timer.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

@@ -56,7 +56,7 @@ OptionalText Resolve(Invocation& op, std::string_view pattern,
   if (star == kNowhere) return std::nullopt;
   const size_t arrow = pattern.substr(0, pattern.size() - 1).find("->", star);
   std::string name(pattern.substr(0, arrow));
-  const KeyName key{name.replace(star, 1, element), op.key(0).database};
+  const KeyName key{name.replace(star, 1, element), {op.key(0).database}};
   const KeyState state = op.Find(key);
   if (!state.exists ||
       state.type != (arrow == kNowhere ? ValueType::kString : ValueType::kHash))

@@ -41,9 +41,9 @@ bool MayExpire(ExpireIf when, WallTime present, WallTime next) {
   switch (when) {
     case ExpireIf::kAlways:
       return true;
-    case ExpireIf::kNever:
+    case ExpireIf::kNoExpiry:
       return never;
-    case ExpireIf::kAlready:
+    case ExpireIf::kHasExpiry:
       return !never;
     case ExpireIf::kGreater:
       return !never && (next_never || next > present);

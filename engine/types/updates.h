@@ -20,7 +20,7 @@ std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present,
 std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
                                       std::optional<long double> delta);
 
-// These two read an *expiry* (vigil/internal/requests.h), and return its time; zero: never.
+// These two read an *expiry* (engine/command/requests.h), and return its time; zero: never.
 // The second is for a new value, which may `keep` the old expiry instead. It fails the rule
 // if more than one is given, or if the ttl is not positive.
 WallTime ReadExpiry(Invocation& op);

@@ -22,7 +22,7 @@ std::vector<ConfigurationChange> Autopilot::Propose(
     changes.push_back(*std::move(change));
   std::erase_if(probations_,
                 [&](const auto& each) { return !links_.contains(each.first); });
-  const bool awaits = options_.autopilot->await_witness;
+  const bool awaits = options_.await_witness;
   const bool gives_votes = !awaits || watched_ || members.size() > 1;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;

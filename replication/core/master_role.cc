@@ -17,7 +17,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state,
       membership_(options, state, core_, links_),
       interim_(promotion.interim),
       witnessed_(promotion.witnessed) {
-  if (options.autopilot && options.autopilot->await_witness)
+  if (options.autopilot && options.await_witness)
     core_.CountReadReplicasAsGood();
 }
 

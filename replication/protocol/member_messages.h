@@ -138,8 +138,8 @@ struct DrainRequest {
     kBegin,       // pause the writes, until `successor` has the whole log
     kCancel,      // take writes again
     kEndInterim,  // no successor was found: become an ordinary master
-    kWatched,  // a witness watches the group: see AutopilotOptions::await_witness
-    kTakeOver,  // record TakenOver(), without a quorum
+    kWatched,     // a witness watches the group: see Options::await_witness
+    kTakeOver,    // record TakenOver(), without a quorum
   };
   Kind kind = Kind::kBegin;
   Epoch epoch;

@@ -62,6 +62,10 @@ struct Options {
   // was opened with `join`.
   std::vector<Member> listed;
   std::optional<AutopilotOptions> autopilot = {};
+  // With the autopilot: nodes that join a single member are read replicas until a witness
+  // watches the group, as Redis does not fail over without sentinels. Then read replicas count
+  // for min_replicas_to_write, and are removed after remove_after, too.
+  bool await_witness = false;
   Policy policy = {};  // that this node asks for
   // The interval of heartbeats on a quiet stream, in both directions. If the two
   // ends differ, the slower one answers the heartbeats of the other.

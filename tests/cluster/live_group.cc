@@ -49,7 +49,7 @@ int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
     if (master < 0) return false;
     Node& node = **nodes[static_cast<size_t>(master)];
     const NodeStatus status = node.status();
-    const Receipt end{.epoch = status.role.epoch, .index = status.last_index};
+    const Receipt end{status.role.epoch, status.last_index};
     return node.CountReplicas(end) + 1 == std::ssize(nodes);
   });
   return complete ? master : -1;

@@ -11,6 +11,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "engine/command/requests.h"
 #include "engine/engine.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
@@ -85,14 +86,14 @@ void Hashes(Node& node) {
   const auto hash = node.Hash("hash"), small = node.Hash("small");
   Grow("hash_set",
        [&](size_t i) { return hash.Set(kNames[i], kNames[i]).ok(); });
-  Use("hash_get", [&](size_t i) { return hash.Get(kNames[i])->has_value(); });
+  Use("hash_get", [&](size_t i) { return hash.Get(kNames[i]).ok(); });
   Repeat(0, kSmall,
          [&](size_t i) { return small.Set(kNames[i], kNames[i]).ok(); });
   Use("small_hash_set", [&](size_t i) {
     return small.Set(kNames[i % kSmall], kNames[i + kSmall]).ok();
   });
   Use("small_hash_get",
-      [&](size_t i) { return small.Get(kNames[i % kSmall])->has_value(); });
+      [&](size_t i) { return small.Get(kNames[i % kSmall]).ok(); });
 }
 
 void OtherCollections(Node& node) {
@@ -110,7 +111,7 @@ void OtherCollections(Node& node) {
     return sorted.Add(kNames[i], static_cast<double>(score)).ok();
   });
   Use("sorted_set_score",
-      [&](size_t i) { return sorted.Score(kNames[i])->has_value(); });
+      [&](size_t i) { return sorted.Score(kNames[i]).ok(); });
 
   const auto stream = node.Stream("stream");
   Grow("stream_add", [&](size_t i) {
@@ -195,7 +196,7 @@ void Replica() {
   Apply("apply_hash_set", [](size_t i) {
     const std::string_view name = kNames[i];
     return internal::Request({.rule = "hash.set", .key = "hash"},
-                             SetFieldOptions(),
+                             /*has options*/ false,
                              std::array{std::pair(name, name)});
   });
 }

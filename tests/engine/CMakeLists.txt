@@ -7,7 +7,7 @@ vigil_library(vigil_engine_model
 # Long cases in which a sanitizer has little to find that the others do not show it.
 if(VIGIL_SANITIZE STREQUAL "thread")
   set(long_cases HashTable.* Eviction.* *.TheNextWriterDoesNotEvict* *.ABatchThatIsRefused*
-    *.HotKeysStay* CollectionModel.* EngineCollections.AHot*)
+    *.HotKeysStay* *.KeysThatWereHot* CollectionModel.* EngineCollections.AHot*)
 elseif(VIGIL_SANITIZE)
   set(second_seed */RocksDbCrash.*/1)
 endif()

@@ -7,8 +7,8 @@
 #include <thread>
 #include <vector>
 
+#include "engine/command/requests.h"
 #include "tests/engine/engine_fixture.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {

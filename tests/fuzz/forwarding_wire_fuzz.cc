@@ -42,18 +42,19 @@ std::vector<std::string> Seeds() {
   const SetOptions set{
       .ttl = absl::Seconds(1), .if_version = 4, .return_previous = true};
   const std::string batch =
-      EncodeCommand(internal::SetRequest("a", "1", {}).command()) +
+      EncodeCommand(
+          internal::SetRequest("a", "1", {.ack = Ack::kMemory}).command()) +
       EncodeCommand(internal::CheckRequest("b", When::kIfAbsent, {}).command());
   internal::Request requests[] = {
       internal::SetRequest("k", "v", set),
-      internal::IncrementRequest("n", -1, {.ttl = absl::Hours(1), .max = 7}),
+      internal::IncrementRequest(
+          "n", -1, {.ttl = absl::Hours(1), .max = 7, .ack = Ack::kMemory}),
       internal::RenameRequest("k", "l", {.only_if_absent = true}),
       internal::DeleteManyRequest({"a", "b"}, {}),
       internal::Request(
           internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
       internal::SwapRequest(1, 2, {.ack = Ack::Replicas(2)}),
-      internal::WaitRequest({.epoch = 1, .index = 2}, Ack::kDisk,
-                            absl::Seconds(1))};
+      internal::WaitRequest({1, 2}, Ack::kDisk, absl::Seconds(1))};
   std::vector<std::string> seeds;
   for (internal::Request& request : requests) {
     seeds.push_back(Bytes<v1::ForwardRequest>(
@@ -65,11 +66,11 @@ std::vector<std::string> Seeds() {
                        .command = CopyCommand(request.command()),
                        .time_left = absl::Seconds(1)}));
   }
-  seeds.push_back(Bytes<v1::ForwardReply>(
-      ForwardReply{.kind = ForwardReply::Kind::kDone,
-                   .duplicate = true,
-                   .receipt = {.epoch = 1, .index = 2, .reached = Ack::kQuorum},
-                   .outcome = "outcome"}));
+  seeds.push_back(
+      Bytes<v1::ForwardReply>(ForwardReply{.kind = ForwardReply::Kind::kDone,
+                                           .duplicate = true,
+                                           .receipt = {1, 2, Ack::kQuorum},
+                                           .outcome = "outcome"}));
   seeds.push_back(Bytes<v1::ForwardReply>(
       ForwardReply{.kind = ForwardReply::Kind::kRefused,
                    .status = absl::UnavailableError("why")}));

@@ -1,8 +1,8 @@
 // What a replica's Redis port asks the master to run: any bytes get an answer or an error.
 #include <tuple>
 
+#include "engine/base/tuple.h"
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/internal/tuple.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/dispatch/service.h"

@@ -15,7 +15,7 @@ void TryOne(std::string_view bytes) {
         ReceiptOf(WithReceipt(absl::UnavailableError(""), *receipt));
     Require(again == receipt, "a receipt comes back as it was");
   }
-  if (const auto parsed = Receipt::Parse(bytes))
+  if (const auto parsed = LogPosition::Parse(bytes))
     Require(parsed->ToString() == bytes, "a receipt has one text");
   if (const auto master = MasterOf(status)) {
     RoleView view;

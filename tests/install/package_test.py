@@ -14,6 +14,7 @@ import sys
 import time
 import unittest
 
+import abi
 import documents
 import programs
 
@@ -24,10 +25,7 @@ CMAKE = CACHE["CMAKE_COMMAND"]
 COMPILER = CACHE["CMAKE_CXX_COMPILER"]
 LIBRARIES = CACHE.get("CMAKE_PREFIX_PATH", "/usr")  # where gRPC and the others are
 SHARED = CACHE.get("BUILD_SHARED_LIBS") == "ON"
-HEADERS = [*ROOT.glob("vigil/*.h"), *ROOT.glob("vigil/types/*.h"), *ROOT.glob("vigil/redis/*.h"),
-           *(ROOT / f"vigil/internal/{name}.h" for name in ("bytes", "command", "requests", "tuple")),
-           *(path for path in ROOT.glob("vigil/recipes/*.h")
-             if "visibility push" in path.read_text())]
+HEADERS = abi.HEADERS
 
 
 def run(*command, **options):
@@ -106,6 +104,16 @@ class Installed(PackageTest):
             self.assertIn("status", run(self.prefix / "bin/vigil-cli", "--help"))
             if CACHE["VIGIL_BUILD_REDIS"] == "ON":
                 self.assertIn("--sentinel", run(self.prefix / "bin/vigil-server", "--help"))
+
+    def test_a_program_that_was_linked_to_the_last_release_finds_what_it_needs(self):
+        [library] = {path.resolve() for path in self.prefix.rglob("libvigil.*")}
+        frozen, present = abi.FROZEN.read_text().splitlines(), abi.describe(library)
+        self.assertEqual([line for line in frozen if line not in present], [])
+        self.assertEqual([line for line in present
+                          if line.startswith("virtual") and line not in frozen], [])
+        # No header shows how a command is encoded, so no program has a copy of that.
+        for path in HEADERS:
+            self.assertNotRegex(abi.code_of(path), r"Tuple|RuleId|std::tie", path)
 
     def test_the_documents_compile_and_the_program_of_the_readme_runs(self):
         build = self.configure(prefix=self.prefix)

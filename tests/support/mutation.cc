@@ -2,8 +2,8 @@
 
 #include <cstdlib>
 
+#include "engine/command/requests.h"
 #include "engine/transaction/transaction.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::internal {
 
@@ -32,8 +32,8 @@ Request RuleRequest(const Mutation& m) {
   TupleReader in(m.value);
   const auto rule = internal::RuleId::Of(in.String());
   std::vector<KeyName> more_keys;
-  while (in.More()) more_keys.push_back({in.String(), in.Read<int>()});
-  Request request({.rule = rule, .key = {m.key, m.database}},
+  while (in.More()) more_keys.push_back({in.String(), {in.Read<int>()}});
+  Request request({.rule = rule, .key = {m.key, {m.database}}},
                   internal::EncodedArguments{in.rest()});
   for (const KeyName& key : more_keys) request.AddKey(key);
   return request;
@@ -90,7 +90,7 @@ Request RequestOf(const Mutation& m) {
           m.key, m.value,
           {.only_if_absent = when == When::kIfAbsent, .database = m.database});
     case Kind::kCheck:
-      return internal::CheckRequest({m.key, m.database}, when, m.version);
+      return internal::CheckRequest({m.key, {m.database}}, when, m.version);
     case Kind::kPublish:
       return internal::PublishRequest(m.key, m.value, here);
     case Kind::kRule:

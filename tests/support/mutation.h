@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "engine/command/command.h"
 #include "engine/engine.h"
 #include "engine/record/patch.h"
-#include "vigil/internal/command.h"
 
 namespace vigil::engine {
 

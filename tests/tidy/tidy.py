@@ -9,6 +9,9 @@ one. Every rule has a seeded violation in tidy_test.py: a rule that finds nothin
 fails that test.
 """
 
+import ast
+import fnmatch
+import functools
 import pathlib
 import re
 import subprocess
@@ -23,13 +26,10 @@ USERS = ["tests", "examples"]
 LEAF_HEADERS = [
     "vigil/change.h",
     "vigil/duration.h",
-    "vigil/internal/bytes.h",
-    "vigil/internal/command.h",
-    "vigil/internal/requests.h",
-    "vigil/internal/tuple.h",
     "vigil/items.h",
     "vigil/operation.h",
     "vigil/policies.h",
+    "vigil/procedure.h",
     "vigil/reason.h",
     "vigil/status.h",
 ]
@@ -39,19 +39,19 @@ TOOLS = ("vigil/cli/", "vigil/server/")
 ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/", "vigil/c/")
 # What they may include: each other, the API, and what knows no data.
 BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
-                  r'|engine/(base/|concurrency/|record/glob\.h)|sentinel/protocol/event_names\.h)')
+                  r'|engine/(base/|concurrency/|command/|record/glob\.h)|sentinel/protocol/event_names\.h)')
 API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
-    "engine": ["base", "concurrency", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
+    "engine": ["base", "concurrency", "command", "memory", "record", "stats", "storage", "keyspace", "log", "draft",
                "tree", "types", "types/sorted_set", "types/stream", "types/recipes", "options.h",
                "rocksdb/files", "rocksdb/wal", "rocksdb", "snapshot", "housekeeping",
                "transaction", "replica", ""],
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
-              "internal/read", "internal/watch", "internal/metrics", "internal/control",
+              "internal/read", "internal/api", "internal/watch", "internal/metrics", "internal/control",
               "internal/rpc", "internal/client", "internal/node", "recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
@@ -111,7 +111,13 @@ NOT_IN_THE_LIBRARY = [
 # Classes that have the same job in each layer that defines them.
 IN_SEVERAL_LAYERS = ["Options", "OptionsChanged", "Topology", "Transaction", "Transport"]
 
-SLEEP = r"\b(sleep_for|sleep_until|SleepFor|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\("
+# The unit tests, and all that they share.
+UNIT_TEST = (r"tests/((engine|replication|sentinel|vigil|fuzz|support)/"
+             r"|benchmarks/harness/\w+_test|cluster/(\w+_parts|chaos/checker)_test)")
+SLEEP = r"\b(sleep_for|sleep_until|Sleep(For)?|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\("
+# Eventually() sleeps between two checks of a condition, and SlowLink to limit a bandwidth.
+MAY_SLEEP = ["tests/support/nodes.h", "tests/support/fakes/slow_link.cc"]
+REGRESSIONS_FILE = "tests/regressions.md"
 UNFINISHED = r"\b(TODO|FIXME|XXX|HACK)\b"
 DISABLED = r"\bDISABLED_"
 # What this machine cannot run is skipped: under a condition, and with the reason.
@@ -119,7 +125,7 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
         r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
 PUBLIC_INCLUDE = re.compile(
-    r'<[a-z_0-9]+>|<std(def|int)\.h>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/|internal/)?[a-z_]+\.h"'
+    r'<[a-z_0-9]+>|<std(def|int)\.h>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/)?[a-z_]+\.h"'
     r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
 
 
@@ -212,6 +218,31 @@ class Tree:
                 seen.add(path)
                 queue += [include[1:-1] for _, include in self.sources[path].includes]
         return seen
+
+    @functools.cached_property
+    def test_names(self):
+        """What regressions.md may name: suites, cases, files, and entries of ctest."""
+        names = set()
+        for source in self.sources.values():
+            if source.folder != "tests" or source.path.startswith("tests/tidy/"):
+                continue
+            names.update([source.name, source.path.removeprefix("tests/")])
+            if source.name == "CMakeLists.txt":
+                names.update(re.findall(r"add_test\(NAME ([\w.]+) ", source.text))
+            for suite, case in cases_of(source):
+                names.update([suite, f"{suite}.{case}"])
+        return names
+
+
+def cases_of(source):
+    """(suite, case) of each test of GoogleTest or unittest."""
+    if source.is_cpp:
+        yield from re.findall(r"\b(?:TYPED_)?TEST(?:_[FP])?\(\s*(\w+),\s*(\w+)\)", source.code)
+    elif source.extension == "py":
+        for suite in ast.parse(source.text).body:
+            if isinstance(suite, ast.ClassDef):
+                yield from ((suite.name, case.name) for case in suite.body
+                            if isinstance(case, ast.FunctionDef) and case.name.startswith("test_"))
 
 
 # Each rule yields (line number, what) of its violations in one source of a tree.
@@ -348,10 +379,10 @@ def disabled_test(_tree, source):
 
 
 def sleep_in_unit_test(_tree, source):
-    if not re.match(r"tests/(engine|replication|sentinel|vigil)/", source.path):
+    if not source.is_cpp or not re.match(UNIT_TEST, source.path) or source.path in MAY_SLEEP:
         return
     for number, found in source.find(SLEEP):
-        yield number, f"{found}: a unit test lives in virtual time"
+        yield number, f"{found}: advance a virtual clock, or wait for a signal or with Eventually()"
 
 
 def thread_name(tree, source):
@@ -414,9 +445,24 @@ def broken_link(tree, source):
                 yield number, f"{target.name} has no heading #{anchor}"
 
 
+def missing_regression_test(tree, source):
+    if source.path != REGRESSIONS_FILE:
+        return
+    for number, row in list(source.find(r"^\| .*", source.text))[1:]:  # but the heading
+        names = re.findall(r"`(.+?)`", row.split("|")[-2])
+        if not names:
+            yield number, "name the test that fails without the fix"
+        suite = ""
+        for name in names:
+            pattern = (suite + name if name[0] == "." else name).replace("...", "*")
+            suite = pattern.partition(".")[0]
+            if not fnmatch.filter(tree.test_names, pattern):
+                yield number, f"there is no test {name}"
+
+
 RULES = [include_direction, leaf_header, folder_order, edge_include, pure_core,
          library_manners, public_header, unfinished, disabled_test, sleep_in_unit_test,
-         thread_name, one_definition, comma_in_return, broken_link]
+         thread_name, one_definition, comma_in_return, broken_link, missing_regression_test]
 
 
 def check(root):

@@ -104,11 +104,18 @@ SEEDED = {
         ("docs/operations.md", "[reads](guide.md#reads)\n", 1),
         ("docs/operations.md", "# Backups\n[below](#restoring)\n", 2),
     ],
+    "missing-regression-test": [
+        ("tests/regressions.md", f"| Bug | Test |\n|---|---|\n| A bug | {names} |\n", 3)
+        for names in ["`Log.Append`", "`Ring.Appends...`", "`Log.Appends`, `.Gone...`", "`Log.Dropped`",
+                      "`Ports.test_gone`", "`gone_test.py`", "the same"]],
     "sleep-in-unit-test": [
         ("tests/engine/log/log_test.cc", "\nstd::this_thread::sleep_for(x);\n", 2),
         ("tests/sentinel/step_test.cc", "absl::SleepFor(x);\n", 1),
         ("tests/vigil/node_test.cc", "usleep(1);\n", 1),
         ("tests/vigil/node_test.cc", "sleep(1);\n", 1),
+        ("tests/vigil/node_test.cc", "process->Sleep(x);\n", 1),
+        ("tests/support/group.h", "absl::SleepFor(x);\n", 1),
+        ("tests/cluster/demo_parts_test.cc", "absl::SleepFor(x);\n", 1),
     ],
 }
 
@@ -140,6 +147,11 @@ CLEAN = {
                                         'char kPass[] = "vigil-pass-bin";\n'),
     "tests/cluster/kill_test.cc": '#include "vigil/node.h"\nabsl::SleepFor(x);\n',
     "tests/cluster/root_test.cc": 'if (auto s = Enter(); !s.ok())\n  GTEST_SKIP() << s;\n',
+    "tests/engine/append_test.cc": "TEST_F(Log,\n       Appends) {}\n// TEST(Log, Dropped) {}\n",
+    "tests/cluster/ports_test.py": "class Ports:\n    def test_one(self): pass\n",
+    "tests/regressions.md": ("| Bug | Test |\n|---|---|\n| `Get` hung | `Log.App...`, `.Appends` |\n"
+                             "| A bug | `Ports.test_one`, `Log`, `cluster/ports_test.py` |\n"),
+    "tests/support/nodes.h": "absl::SleepFor(x);\n",
     "tests/engine/rocksdb_test.cc": "#include <rocksdb/db.h>\n",
 }
 

@@ -7,12 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "vigil/internal/access.h"
+
 namespace vigil {
 namespace {
 
 TEST(Values, WhatWasNotFoundIsNotThere) {
-  Values values(2);
-  values.Put(1, {.data = "one", .version = 7});
+  Values values = internal::Access::NewValues(2);
+  internal::Access::Put(values, 1, {.data = "one", .version = 7});
   ASSERT_EQ(values.size(), 2u);
   EXPECT_FALSE(values[0].has_value());
   EXPECT_EQ(values[1]->data, "one");
@@ -28,11 +30,11 @@ TEST(Values, AViewStaysWhateverIsAddedOrMoved) {
   for (size_t i = 0; i < 500; ++i)
     expected.emplace_back(i % 97, static_cast<char>('a' + i % 26));
   expected[250].assign(100'000, 'x');
-  Values values(expected.size());
+  Values values = internal::Access::NewValues(expected.size());
   std::vector<ValueView> views;
   for (size_t i = 0; i < expected.size(); ++i) {
     std::string gone = expected[i];
-    values.Put(i, {.data = gone});
+    internal::Access::Put(values, i, {.data = gone});
     views.push_back(*values[i]);
   }
   const Values moved = std::move(values);

@@ -79,7 +79,7 @@ int WithNode(vigil_node* node, bool valid, vigil_error* error, auto work) {
 }
 
 absl::StatusOr<Ack> AckOf(int number) {
-  constexpr Ack kAcks[] = {Ack::Default(), Ack::kMemory, Ack::kDisk,
+  constexpr Ack kAcks[] = {Ack::kDefault, Ack::kMemory, Ack::kDisk,
                            Ack::kQuorum, Ack::kQuorumDurable};
   if (number >= 0 && number < std::ssize(kAcks)) return kAcks[number];
   return absl::InvalidArgumentError("ack is none of VIGIL_ACK_...");

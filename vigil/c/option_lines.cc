@@ -63,7 +63,7 @@ Allowed ParseOption(const std::string& name, const std::string& text,
   ForEachOption(options, unused,
                 [&]<typename Member>(const OptionRow<Member>& row) {
                   if (row.name() != name) return;
-                  typename OptionRow<Member>::Value value{};
+                  auto value = row.Placeholder();
                   allowed = option_text::Parse(text, value);
                   row.member = std::move(value);
                 });

@@ -31,7 +31,7 @@ absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
                                              absl::Duration timeout) {
   const absl::Time end = SteadyNow() + timeout;
   for (bool first = true; timeout > absl::ZeroDuration(); first = false) {
-    const absl::StatusOr<NodeStatus> master = client.Status();
+    const absl::StatusOr<NodeStatus> master = client.status();
     if (!master.ok()) return master.status();
     if (master->server.node_id == name ||
         std::ranges::count(master->replicas, name, &ReplicaStatus::name) != 0)
@@ -60,7 +60,7 @@ absl::StatusOr<Event> LastPromotionBy(const Client& client,
 
 absl::StatusOr<std::string> AnyMemberInReach(const Client& client) {
   for (const TopologyNode& node : client.topology().nodes) {
-    const absl::StatusOr<NodeStatus> status = client.Status(node.name);
+    const absl::StatusOr<NodeStatus> status = client.status(node.name);
     if (status.ok() && status->kind != MemberKind::kReadReplica &&
         status->kind != MemberKind::kNewcomer)
       return node.name;
@@ -126,7 +126,7 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
     warning = absl::StrCat(
         "A group of two takes no writes, and no other move, until '", name,
         "' runs at ", arguments.other, ".");
-  } else if (name != before.master && client.Status(name).ok()) {
+  } else if (name != before.master && client.status(name).ok()) {
     warning = absl::StrCat(
         "'", name,
         "' is running, and will count as down until you restart it at ",
@@ -143,7 +143,7 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
 }
 
 Answer Failover(Client& client, const Arguments& arguments) {
-  const absl::StatusOr<NodeStatus> old = client.Status();
+  const absl::StatusOr<NodeStatus> old = client.status();
   if (!old.ok()) return old.status();
   const std::string& from = old->server.node_id;
   const absl::StatusOr<Event> earlier = LastPromotionBy(client, from);

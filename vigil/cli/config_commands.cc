@@ -25,7 +25,7 @@ absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client,
   if (!arguments.node.empty()) names = {arguments.node};
   ChosenNodes chosen;
   for (const std::string& name : names) {
-    const absl::StatusOr<NodeStatus> status = client.Status(name);
+    const absl::StatusOr<NodeStatus> status = client.status(name);
     if (status.ok()) {
       chosen.in_reach.push_back(*status);
       continue;

@@ -84,7 +84,7 @@ std::string TextOf(const ElementChange& change) {
 // A row for each file of the node.
 absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client,
                                            const std::string& node) {
-  const absl::StatusOr<NodeStatus> status = client.Status(node);
+  const absl::StatusOr<NodeStatus> status = client.status(node);
   if (!status.ok()) return status.status();
   absl::StatusOr<std::vector<DroppedFile>> files =
       client.ListDroppedFiles(node);
@@ -108,7 +108,7 @@ absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client,
 }  // namespace
 
 Answer MakeBackup(Client& client, const Arguments& arguments) {
-  const absl::StatusOr<NodeStatus> chosen = client.Status(arguments.node);
+  const absl::StatusOr<NodeStatus> chosen = client.status(arguments.node);
   if (!chosen.ok()) return chosen.status();
   const std::string& node = chosen->server.node_id;
   std::packaged_task<absl::Status()> backup([&] {
@@ -119,7 +119,7 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
   if (!thread.ok()) return thread.status();
   for (ProgressLine progress; made.wait_for(std::chrono::milliseconds(250)) !=
                               std::future_status::ready;) {
-    const NodeStatus status = client.Status(node).value_or(NodeStatus{});
+    const NodeStatus status = client.status(node).value_or(NodeStatus{});
     for (const WorkStatus& work : status.works) {
       if (work.what == "backup") progress.Show(work);
     }

@@ -231,7 +231,7 @@ Answer ShowStatus(Client& client, const Arguments& arguments) {
 }
 
 Answer ShowInfo(Client& client, const Arguments& arguments) {
-  const absl::StatusOr<NodeStatus> status = client.Status(arguments.node);
+  const absl::StatusOr<NodeStatus> status = client.status(arguments.node);
   if (!status.ok()) return status.status();
   const std::string text = InfoText(*status, arguments.other);
   if (text.empty()) {
@@ -244,13 +244,13 @@ Answer ShowInfo(Client& client, const Arguments& arguments) {
 }
 
 Answer ShowMetrics(Client& client, const Arguments& arguments) {
-  const absl::StatusOr<NodeStatus> status = client.Status(arguments.node);
+  const absl::StatusOr<NodeStatus> status = client.status(arguments.node);
   if (status.ok()) std::cout << Metrics(*status);
   return Yes(status.status());
 }
 
 Answer ShowQueues(Client& client, const Arguments&) {
-  const absl::StatusOr<NodeStatus> status = client.Status();
+  const absl::StatusOr<NodeStatus> status = client.status();
   if (!status.ok()) return status.status();
   std::vector<Row> rows = {
       {"QUEUE", "READY", "RUNNING", "DELAYED", "DEAD", "OLDEST"}};
@@ -263,7 +263,7 @@ Answer ShowQueues(Client& client, const Arguments&) {
 }
 
 Answer ShowLocks(Client& client, const Arguments&) {
-  const absl::StatusOr<NodeStatus> status = client.Status();
+  const absl::StatusOr<NodeStatus> status = client.status();
   if (!status.ok()) return status.status();
   std::vector<Row> rows = {{"LOCK", "TOKEN", "WAITERS", "HOLDER"}};
   for (const LockStatus& each : status->locks) {
@@ -345,7 +345,7 @@ Answer ServePage(Client& client, const Arguments& arguments) {
   while (true) {
     // By name, so that it does not wait for a master that is down.
     if (const std::string master = client.topology().master; !master.empty())
-      page.NoteFailover(client.Status(master).value_or(NodeStatus{}));
+      page.NoteFailover(client.status(master).value_or(NodeStatus{}));
     http->ServeFor(absl::Seconds(1),
                    [&](const dashboard::HttpRequest& request) {
                      const auto refusal = RefuseRebinding(request);

@@ -146,7 +146,7 @@ Answer GetKey(Client& client, const Arguments& arguments) {
       if (!key.ok()) return key.status();
       PrintDetails(key->version, key->expires_at);
     }
-    return Yes(PrintCollection(client, {arguments.key, arguments.database}));
+    return Yes(PrintCollection(client, {arguments.key, {arguments.database}}));
   }
   if (!value.ok()) return value.status();
   if (arguments.details) PrintDetails(value->version, value->expires_at);
@@ -175,7 +175,7 @@ Answer SetKey(Client& client, const Arguments& arguments) {
 
 Ack AckOf(Client& client, const Arguments& arguments) {
   if (arguments.ack) return *arguments.ack;
-  const absl::StatusOr<NodeStatus> master = client.Status();
+  const absl::StatusOr<NodeStatus> master = client.status();
   return master.ok() && master->failover_mode == "available" ? Ack::kMemory
                                                              : Ack::kQuorum;
 }

@@ -16,13 +16,22 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
+// A TransactResult, and whether the transaction took elements out of a collection, and returned them.
+struct CommitResult {
+  Receipt receipt;
+  bool changed = false;
+  bool pending = false;
+  Ack ack = Ack::kMemory;
+  bool popped = false;
+};
+
 // Every node that Node::Open returns is one.
 class HookedNode : public Node {
  public:
   // As Transact. `manual_flush`: the caller will soon call PersistLog, perhaps once for many
   // transactions, so the node need not wake a thread to do that (RocksDB's manual_wal_flush).
   // If nobody does, a write with Ack::kMemory reaches the operating system after some 200 ms.
-  virtual absl::StatusOr<TransactResult> TransactInLoop(
+  virtual absl::StatusOr<CommitResult> TransactInLoop(
       Items<KeyName> keys, Transaction::Body body,
       const TransactOptions& options, bool manual_flush) = 0;
 
@@ -62,9 +71,19 @@ class HookedNode : public Node {
 
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;
+
+ protected:
+  explicit HookedNode(Ack default_ack) : Node(default_ack) {}
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+
+// As Async::Call, for an argument that has versions of keys. They were read at `read_at`. The
+// call is kAborted if a failover or SwapDatabases may have given them to other values.
+Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at,
+                            std::string_view name, Items<KeyName> keys,
+                            std::string_view argument,
+                            const CallOptions& options);
 
 // ThisThreadSlot() of engine/concurrency/thread_slot.h, whose state only libvigil has.
 int OwnThreadSlot();
@@ -74,7 +93,16 @@ int OwnThreadSlot();
 // the receipt is empty. Nullopt: not now, for example because another thread waits for a lock.
 // The body must then return at once, and what it has done since the last commit ends as usual:
 // so it may run again, and must then go on from there.
-std::optional<TransactResult> CommitAndContinue(Transaction& transaction);
+std::optional<CommitResult> CommitAndContinue(Transaction& transaction);
+
+// Ends all views that Get has returned. The view of a value that the transaction has written
+// itself is a copy, so call this between the steps of a long body.
+// REQUIRES: it is a node's transaction, not a client's.
+void ReleaseViews(Transaction& transaction);
+
+// Whether it has taken elements out of a collection, and returned them.
+// REQUIRES: it is a node's transaction, not a client's.
+bool HasPopped(Transaction& transaction);
 
 // Whether this node is a master that holds more than Options::max_memory and may not
 // evict, as after the limit was lowered. A transaction that adds data is then likely
@@ -130,6 +158,9 @@ class SharedPort {
 
 // As Node::Open, but the node opens no port, unless `port` is null. Its address in
 // Options::members must lead to `port`; Options::listen only names it in the status.
+//
+// Such a node is a server. With SentinelOptions::takeover_after, the nodes that join it are read
+// replicas until a Witness watches the group, as Redis does not fail over without sentinels.
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
     std::shared_ptr<SharedPort> port, const Options& options,
     const WorkOptions& work);

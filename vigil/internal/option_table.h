@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -63,6 +64,15 @@ struct OptionRow {
     return *this;
   }
 
+  // A value to parse into. An Ack has no default constructor.
+  static Value Placeholder() {
+    if constexpr (std::is_same_v<Value, Ack>) {
+      return Ack::kMemory;
+    } else {
+      return {};
+    }
+  }
+
   // In OptionTexts: "down_after".
   std::string name() const {
     return std::string(path.substr(path.rfind('.') + 1));
@@ -92,7 +102,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   std::string listed = Format(o.members);
   std::string join = absl::StrJoin(o.join, ",");
   bool autopilot = o.autopilot.has_value();
-  const Ack::Level ack = o.default_ack.level;
+  const Ack::Level ack = o.default_ack.level();
   const bool on_disk = ack == Ack::kDisk || ack == Ack::kQuorumDurable;
 
   // clang-format off
@@ -154,8 +164,9 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("refuse_writes_when_isolated", o.refuse_writes_when_isolated));
   visit(OptionRow("forward_writes", o.forward_writes));
   visit(OptionRow("default_ack", o.default_ack)
-      .Where(!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty())),
-             "in a private store kMemory or kQuorum; with a data_dir also "
+      .Where(ack != Ack::kDefault &&
+                 (!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty()))),
+             "not kDefault; in a private store kMemory or kQuorum; with a data_dir also "
              "kDisk or kQuorumDurable"));
   visit(OptionRow("serve_during_full_sync", o.serve_during_full_sync));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));

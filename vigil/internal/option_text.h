@@ -58,7 +58,8 @@ std::string Format(Enumeration auto value) {
   return i < names.size() ? names[i] : Format(static_cast<int>(value));
 }
 inline std::string Format(Ack ack) {
-  return ack.level == Ack::kReplicas ? Format(ack.replicas) : Format(ack.level);
+  return ack.level() == Ack::kReplicas ? Format(ack.replicas())
+                                       : Format(ack.level());
 }
 inline std::string Format(const Labels& labels) {
   return absl::StrJoin(labels, ",", absl::PairFormatter("="));
@@ -123,10 +124,15 @@ Allowed Parse(const std::string& text, Enum& value) {
 }
 
 inline Allowed Parse(const std::string& text, Ack& ack) {
-  ack = Ack::kReplicas;
-  if (!Parse(text, ack.replicas).has_value()) return std::nullopt;
-  ack.replicas = 0;
-  return Parse(text, ack.level);
+  if (int replicas = 0; !Parse(text, replicas).has_value()) {
+    ack = Ack::Replicas(replicas);
+    return std::nullopt;
+  }
+  Ack::Level level = Ack::kMemory;
+  Allowed allowed = Parse(text, level);
+  // The word "replicas" names no number, which makes it an Ack that is refused.
+  ack = level == Ack::kReplicas ? Ack::Replicas(0) : Ack(level);
+  return allowed;
 }
 
 inline Allowed Parse(const std::string& text, Labels& labels) {

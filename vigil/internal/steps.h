@@ -8,16 +8,19 @@
 #define VIGIL_INTERNAL_STEPS_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/fork.h"
 #include "vigil/async.h"
-#include "vigil/internal/command.h"
+#include "vigil/internal/access.h"
 
 namespace vigil {
 
@@ -72,16 +75,45 @@ class Cancellable {
   const ForkDetector origin_;
 };
 
+// An asynchronous call that is refused, or has its answer already; and one that `waits` cancels.
+inline AsyncOperation OperationOf(absl::Status status) {
+  return internal::Access::Operation(std::move(status));
+}
+inline AsyncOperation OperationOf(std::weak_ptr<Cancellable> waits,
+                                  uint64_t number) {
+  return internal::Access::Operation(std::move(waits), number);
+}
+
 // The async() of every node and client is one. Thread-safe.
 class HookedAsync : public Async {
  public:
-  // One attempt, whatever command.wait says.
-  virtual AsyncOperation Execute(const internal::Command& command,
-                                 Done<internal::Outcome> done,
-                                 AckDelivery delivery) = 0;
+  virtual ~HookedAsync() = default;
+
+  Ack Resolve(Ack ack) const { return internal::Resolve(ack, default_ack_); }
+
+  // The entry point of all asynchronous commands: one attempt, whatever command.wait says.
+  AsyncOperation Execute(internal::Command command,
+                         Done<internal::Outcome> done, AckDelivery delivery) {
+    command.ack = Resolve(command.ack);
+    return Begin(command, std::move(done), delivery);
+  }
+  // As many attempts as command.wait asks for.
+  AsyncOperation Call(const internal::Command& command,
+                      Done<internal::Outcome> done);
+
+  // These begin the calls Update, GetOrLoad and Read.
+  virtual AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
+                                     const TransactOptions& options,
+                                     Done<Receipt> done) = 0;
+  virtual AsyncOperation BeginLoad(std::string_view key, Loader loader,
+                                   const LoadOptions& options,
+                                   Done<std::string> done) = 0;
+  virtual AsyncOperation BeginRead(const Freshness& freshness,
+                                   std::function<void()> read, Duration timeout,
+                                   Done<ReadPoint> done) = 0;
+
   // For a kAwait or a kPause. kUnavailable: no node could be asked until the end.
-  virtual AsyncOperation Await(const CallStep& step, Done<bool> done,
-                               AckDelivery delivery) = 0;
+  AsyncOperation Await(CallStep step, Done<bool> done, AckDelivery delivery);
   // Of the node; empty: it has none.
   virtual std::string name() const { return {}; }
 
@@ -98,10 +130,22 @@ class HookedAsync : public Async {
   // Stopped before the listeners of Store::OnClose are called.
   std::stop_source closing;
 
+ protected:
+  explicit HookedAsync(Ack default_ack) : default_ack_(default_ack) {}
+
  private:
-  AsyncOperation ExecuteCommand(const internal::Command& command,
-                                Done<internal::Outcome> done) final;
+  virtual AsyncOperation Begin(const internal::Command& command,
+                               Done<internal::Outcome> done,
+                               AckDelivery delivery) = 0;
+  virtual AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
+                                    AckDelivery delivery) = 0;
+
+  const Ack default_ack_;
 };
+
+inline HookedAsync& Hooks(Async& async) {
+  return static_cast<HookedAsync&>(async);
+}
 
 }  // namespace vigil
 

@@ -64,9 +64,6 @@ foreach(folder IN ITEMS vigil vigil/types vigil/redis)
   file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.h)
   install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${folder})
 endforeach()
-# The inline functions of the API need these.
-install(FILES ../internal/bytes.h ../internal/command.h ../internal/requests.h ../internal/tuple.h
-  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/internal)
 foreach(recipe IN ITEMS leader lock queue rate_limiter table target)
   install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)
 endforeach()

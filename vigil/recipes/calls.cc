@@ -7,18 +7,10 @@ constexpr absl::Duration kClosePatience = absl::Seconds(5);
 
 }  // namespace
 
-absl::StatusOr<HookedAsync*> HooksOf(Store& store) {
-  if (auto* const hooks = dynamic_cast<HookedAsync*>(&store.async()))
-    return hooks;
-  return absl::UnimplementedError(
-      "this call of a recipe needs a Node or a Client");
-}
-
 // All guards of a store are stopped before the first is waited for.
-CloseGuard::CloseGuard(Store& store, HookedAsync& hooks,
-                       const std::stop_token& cancel)
+CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
     : on_cancel_(cancel, [this] { stop_.request_stop(); }),
-      on_closing_(hooks.closing.get_token(),
+      on_closing_(HooksOf(store).closing.get_token(),
                   [this] {
                     if (const MutexLock lock(mu_); open_until_ == MonoTime{})
                       open_until_ = SystemClock().Mono() + kClosePatience;

@@ -35,8 +35,7 @@ inline absl::Status InvalidOption(const std::string& option,
                                     "; allowed: " + allowed);
 }
 
-// kUnimplemented: `store` is of a class of the application.
-absl::StatusOr<HookedAsync*> HooksOf(Store& store);
+inline HookedAsync& HooksOf(Store& store) { return Hooks(store.async()); }
 
 // One command, or why there is none; and what makes a result of its outcome.
 template <typename T>
@@ -44,7 +43,7 @@ struct OneCall {
   absl::StatusOr<T> Run(WriteCommands& target) const {
     if (!command.ok()) return command.status();
     Outcome outcome;
-    if (absl::Status s = internal::Sender::Execute(target, **command, outcome);
+    if (absl::Status s = internal::Access::Execute(target, **command, outcome);
         !s.ok())
       return s;
     return convert(outcome);
@@ -52,16 +51,14 @@ struct OneCall {
   // REQUIRES: `store` is null only if there is no command.
   Deferred<T> Defer(Store* store) const {
     return [store, call = *this](Async::Done<T> done) {
-      const auto hooks =
-          call.command.ok() ? HooksOf(*store) : call.command.status();
-      if (!hooks.ok()) return AsyncOperation(hooks.status());
+      if (!call.command.ok()) return OperationOf(call.command.status());
       auto answer = [call, done = std::move(done)](
                         absl::StatusOr<Outcome> outcome) mutable {
         if (done)
           done(outcome.ok() ? call.convert(*outcome) : outcome.status());
       };
-      return (*hooks)->Execute(**call.command, std::move(answer),
-                               AckDelivery::kPosted);
+      return HooksOf(*store).Execute(**call.command, std::move(answer),
+                                     AckDelivery::kPosted);
     };
   }
 
@@ -74,7 +71,7 @@ struct OneCall {
 // the work can give up its lock or its job.
 class CloseGuard {
  public:
-  CloseGuard(Store& store, HookedAsync& hooks, const std::stop_token& cancel);
+  CloseGuard(Store& store, const std::stop_token& cancel);
   ~CloseGuard();
 
   std::stop_token token() const { return stop_.get_token(); }

@@ -34,12 +34,12 @@ struct LockCommands {
   // Fills in the keys and the Ack, and the time-out unless `command` has one.
   SharedCommand Make(Command command, const auto&... arguments) const {
     const std::string key = internal::kLockPrefix + name;
-    command.key = {key, kProtectedDatabase};
+    command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
     if (command.timeout == absl::ZeroDuration())
       command.timeout = options.timeout;
     internal::Request request(command, arguments...);
-    request.AddKey({internal::kOwnerPrefix + name, kProtectedDatabase});
+    request.AddKey({internal::kOwnerPrefix + name, {kProtectedDatabase}});
     return CopyCommand(request.command());
   }
 

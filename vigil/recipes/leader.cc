@@ -6,9 +6,7 @@ namespace vigil {
 
 absl::Status LeaderElection::WhileLeader(const Job& job,
                                          const std::stop_token& cancel) const {
-  const absl::StatusOr<HookedAsync*> hooks = recipes::HooksOf(*store_);
-  if (!hooks.ok()) return hooks.status();
-  const recipes::CloseGuard ending(*store_, **hooks, cancel);
+  const recipes::CloseGuard ending(*store_, cancel);
   while (!ending.token().stop_requested()) {
     const auto guard = lock_.Acquire(absl::InfiniteDuration(), ending.token());
     if (!guard.ok()) return guard.status();
@@ -25,7 +23,7 @@ absl::Status LeaderElection::WhileLeader(const Job& job,
 }
 
 absl::StatusOr<std::string> LeaderElection::Leader() const {
-  absl::StatusOr<LockStatus> status = lock_.Status();
+  absl::StatusOr<LockStatus> status = lock_.status();
   if (!status.ok()) return status.status();
   if (status->silence >= status->ttl)
     return absl::NotFoundError("nobody leads");

@@ -15,7 +15,6 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "vigil/recipes/lock.h"
@@ -27,8 +26,9 @@ class LeaderElection {
  public:
   using Job = std::function<absl::Status(std::stop_token stop, uint64_t token)>;
 
-  LeaderElection(Store& store, std::string_view name, LockOptions options = {})
-      : store_(&store), lock_(store, name, std::move(options)) {}
+  LeaderElection(Store& store, std::string_view name,
+                 const LockOptions& options = {})
+      : store_(&store), lock_(store, name, options) {}
 
   // Waits until the caller is the leader, and runs `job` on this thread, with the fencing
   // token. If the lead may be lost, `stop` is requested a fifth of the ttl before another

@@ -52,7 +52,7 @@ class LeaseKeeper {
   struct Renewals {
     std::vector<Id> ids;
     std::string commands;
-    Ack ack;
+    Ack ack = Ack::kMemory;
     absl::Duration timeout;
   };
 

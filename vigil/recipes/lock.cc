@@ -48,7 +48,7 @@ class Holder {
     const OneCall<Receipt> call = End();
     if (!call.command.ok() || !cancel_.stop_possible())
       return call.Run(store_).status();
-    const auto outcome = (*HooksOf(store_))->Finish(**call.command, cancel_);
+    const auto outcome = HooksOf(store_).Finish(**call.command, cancel_);
     return outcome.ok() ? call.convert(*outcome).status() : outcome.status();
   }
 
@@ -58,7 +58,7 @@ class Holder {
 
   absl::Status Keep() {
     const auto id = keeper_.Add(
-        {grant_.lease, *HooksOf(store_), commands_.Renew(grant_.grant), lost_});
+        {grant_.lease, &HooksOf(store_), commands_.Renew(grant_.grant), lost_});
     if (!id.ok()) {
       OneCall<bool>{ReleaseCommand(), &Outcome::As<bool>}
           .Run(store_)
@@ -105,15 +105,14 @@ absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store,
                          "100ms to 24h");
   if (options.holder.size() > 256)
     return InvalidOption("holder", "too long", "up to 256 bytes");
+  options.ack = HooksOf(store).Resolve(options.ack);
   if (!IsQuorum(options.ack))
     return InvalidOption("ack", "one that a failover can lose",
                          "kQuorum, kQuorumDurable");
   if (options.timeout <= absl::ZeroDuration())
     return InvalidOption("timeout", absl::FormatDuration(options.timeout),
                          "more than 0");
-  const absl::StatusOr<HookedAsync*> hooks = HooksOf(store);
-  if (!hooks.ok()) return hooks.status();
-  if (options.holder.empty()) options.holder = (*hooks)->name();
+  if (options.holder.empty()) options.holder = HooksOf(store).name();
   if (options.holder.empty()) options.holder = ProcessName();
   return std::make_shared<Contender>(std::move(commands), wait,
                                      RandomFromSystem, LeaseKeeper::Now);
@@ -127,12 +126,12 @@ absl::StatusOr<LockGuard> Lock::Acquire(Duration wait,
   const auto contender =
       recipes::NewContender(*store_, {name_, options_}, wait);
   if (!contender.ok()) return contender.status();
-  (*recipes::HooksOf(*store_))->Run(**contender, cancel);
+  recipes::HooksOf(*store_).Run(**contender, cancel);
   return recipes::Holder::Of(*store_, **contender, cancel);
 }
 
 // As a write that changes nothing, so that the master answers, by its clock.
-absl::StatusOr<LockStatus> Lock::Status() const {
+absl::StatusOr<LockStatus> Lock::status() const {
   const recipes::LockCommands commands{
       name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
   const SharedCommand command = commands.Make({.rule = "lock.status"});
@@ -148,14 +147,13 @@ Deferred<LockGuard> AsyncLock::Acquire(Duration wait) const {
     Store& store = *lock.store_;
     const auto made =
         recipes::NewContender(store, {lock.name_, lock.options_}, wait);
-    if (!made.ok()) return AsyncOperation(made.status());
-    return (*recipes::HooksOf(store))
-        ->Start(*made,
-                [&store, contender = *made, done = std::move(done)]() mutable {
-                  absl::StatusOr<LockGuard> guard =
-                      recipes::Holder::Of(store, *contender, {});
-                  if (done) done(std::move(guard));
-                });
+    if (!made.ok()) return OperationOf(made.status());
+    return recipes::HooksOf(store).Start(
+        *made, [&store, contender = *made, done = std::move(done)]() mutable {
+          absl::StatusOr<LockGuard> guard =
+              recipes::Holder::Of(store, *contender, {});
+          if (done) done(std::move(guard));
+        });
   };
 }
 
@@ -168,10 +166,12 @@ Deferred<Receipt> AsyncLock::Release(LockGuard guard) {
 bool LockGuard::held() const { return holder_->keeper_.IsValid(holder_->id_); }
 std::stop_token LockGuard::lost() const { return holder_->lost_.get_token(); }
 uint64_t LockGuard::token() const { return holder_->grant_.token; }
-KeyName LockGuard::key() const { return {holder_->owner_, kProtectedDatabase}; }
+KeyName LockGuard::key() const {
+  return {holder_->owner_, {kProtectedDatabase}};
+}
 Batch LockGuard::Fenced() const {
-  Batch batch = Batch().In(key().database).Check(key().name, token()).In(0);
-  batch.fence_ack_ = holder_->commands_.options.ack;
+  Batch batch = Batch().Check(key().name, token(), {key().database});
+  internal::Access::FenceAck(batch) = holder_->commands_.options.ack;
   return batch;
 }
 absl::Status LockGuard::Release() { return holder_->Release(); }

@@ -41,7 +41,7 @@ struct LockOptions {
   Duration ttl = absl::Seconds(10);
   // The name that others see while this caller holds the lock. Empty: the node_id; for a client
   // or a private store, "HOST/PID". Range: up to 256 bytes.
-  std::string holder = {};
+  Owned<std::string> holder = {};
   // kQuorum; or kQuorumDurable, so that tokens also grow over a power cut of all machines.
   Ack ack = Ack::kQuorum;
   Duration timeout = absl::Seconds(5);  // of each write. Range: positive.
@@ -52,8 +52,6 @@ struct LockOptions {
 // The child of a fork() neither holds nor releases its parent's locks.
 class [[nodiscard]] LockGuard {
  public:
-  explicit LockGuard(std::shared_ptr<recipes::Holder> holder)
-      : holder_(std::move(holder)) {}
   // A guard that was moved from may only be destroyed or assigned to.
   LockGuard(LockGuard&&) noexcept = default;
   LockGuard& operator=(LockGuard&&) noexcept = default;
@@ -69,8 +67,8 @@ class [[nodiscard]] LockGuard {
   uint64_t token() const;
   // A new batch that is applied only while nobody has released or acquired the lock since;
   // otherwise it is kAborted: store.Write(guard->Fenced().Set("k", "v")). It waits for the
-  // lock's Ack at least, because a master that is cut off would not know of the next holder.
-  // (Only an Ack::Replicas is left as it is.)
+  // Ack of the call, and for that of the lock: a master that is cut off would not know of the
+  // next holder.
   Batch Fenced() const;
   // The key whose version is the token, for the same check in a transaction with a quorum Ack.
   KeyName key() const;
@@ -83,6 +81,10 @@ class [[nodiscard]] LockGuard {
 
  private:
   friend class AsyncLock;
+  friend class recipes::Holder;
+
+  explicit LockGuard(std::shared_ptr<recipes::Holder> holder)
+      : holder_(std::move(holder)) {}
 
   std::shared_ptr<recipes::Holder> holder_;
 };
@@ -91,8 +93,8 @@ class AsyncLock;
 
 class Lock {
  public:
-  Lock(Store& store, std::string_view name, LockOptions options = {})
-      : store_(&store), name_(name), options_(std::move(options)) {}
+  Lock(Store& store, std::string_view name, const LockOptions& options = {})
+      : store_(&store), name_(name), options_(options) {}
 
   // `wait`: for a living holder, and through outages; may be infinite. If the last holder seems
   // dead, the call takes up to one ttl more to make sure. `cancel` ends the call at once.
@@ -103,8 +105,10 @@ class Lock {
   //               caller may have to wait as for a dead holder
   absl::StatusOr<LockGuard> Acquire(Duration wait = {},
                                     const std::stop_token& cancel = {}) const;
+  // Acquire without a wait: kAborted if somebody else holds it.
+  absl::StatusOr<LockGuard> TryAcquire() const { return Acquire(); }
   // Who holds it, and how many wait, as the master sees it.
-  absl::StatusOr<LockStatus> Status() const;
+  absl::StatusOr<LockStatus> status() const;
   AsyncLock async() const;
 
  private:
@@ -121,6 +125,7 @@ class AsyncLock {
   explicit AsyncLock(Lock lock) : lock_(std::move(lock)) {}
 
   Deferred<LockGuard> Acquire(Duration wait = {}) const;
+  Deferred<LockGuard> TryAcquire() const { return Acquire(); }
   // The destructor of a guard would block.
   static Deferred<Receipt> Release(LockGuard guard);
 

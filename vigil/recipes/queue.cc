@@ -25,6 +25,34 @@ PushOptions WithId(PushOptions options) {
   return options;
 }
 
+absl::StatusOr<std::vector<SharedCommand>> PushesOf(
+    const QueueCommands& queue, Items<std::string_view> jobs,
+    const PushOptions& options) {
+  if (!queue.valid.ok()) return queue.valid;
+  if (!options.id.empty())
+    return recipes::InvalidOption("id", "set", "for PushMany, none");
+  std::vector<SharedCommand> pushes;
+  for (const std::string_view data : jobs) {
+    const absl::StatusOr<SharedCommand> push =
+        queue.Push(data, WithId(options)).command;
+    if (!push.ok()) return push.status();
+    pushes.push_back(*push);
+  }
+  return pushes;
+}
+
+OneCall<Receipt> PushAsBatch(const QueueCommands& queue,
+                             Items<std::string_view> jobs,
+                             const PushOptions& options) {
+  const auto pushes = PushesOf(queue, jobs, options);
+  if (!pushes.ok()) return {pushes.status(), nullptr};
+  Batch batch;
+  for (const SharedCommand& push : *pushes) internal::Access::Add(batch, *push);
+  return {CopyCommand(internal::Access::CommandOf(
+              batch, {queue.options.ack, queue.options.timeout})),
+          &Outcome::As<Receipt>};
+}
+
 // For the calls that only a store has.
 template <typename T>
 OneCall<T> OnStore(const StoreOrTransaction& target, OneCall<T> call) {
@@ -46,7 +74,7 @@ absl::StatusOr<HookedAsync*> HooksToPop(const StoreOrTransaction& target,
                                         const QueueCommands& queue) {
   if (absl::Status s = target.RequireStore(); !s.ok()) return s;
   if (!queue.valid.ok()) return queue.valid;
-  return recipes::HooksOf(*target.store);
+  return &recipes::HooksOf(*target.store);
 }
 
 // Not beyond those that are dead at first: a job may die again at once.
@@ -137,7 +165,7 @@ Queue Queue::In(Transaction& transaction) const {
   return Queue(transaction, commands_->name, options);
 }
 
-KeyName Queue::key() const { return {commands_->key, kProtectedDatabase}; }
+KeyName Queue::key() const { return {commands_->key, {kProtectedDatabase}}; }
 
 absl::Status Queue::Push(std::string_view data,
                          const PushOptions& options) const {
@@ -147,11 +175,28 @@ absl::Status Queue::Push(std::string_view data,
   return call.Run(target_.commands()).status();
 }
 
+absl::Status Queue::PushMany(Items<std::string_view> jobs,
+                             const PushOptions& options) const {
+  if (target_.store != nullptr)
+    return PushAsBatch(*commands_, jobs, options).Run(*target_.store).status();
+  // One by one, so that a replica leaves each to the master. The transaction makes them one.
+  const auto pushes = PushesOf(*commands_, jobs, options);
+  if (!pushes.ok()) return pushes.status();
+  for (const SharedCommand& push : *pushes) {
+    Outcome outcome;
+    if (absl::Status s =
+            internal::Access::Execute(*target_.transaction, *push, outcome);
+        !s.ok())
+      return s;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Queue::Work(const Handler& handler,
                          const std::stop_token& cancel) const {
   const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
   if (!hooks.ok()) return hooks.status();
-  const recipes::CloseGuard ending(*target_.store, **hooks, cancel);
+  const recipes::CloseGuard ending(*target_.store, cancel);
   while (!ending.token().stop_requested()) {
     recipes::Popper popper(commands_, absl::InfiniteDuration(),
                            RandomFromSystem);
@@ -160,7 +205,10 @@ absl::Status Queue::Work(const Handler& handler,
     if (!job.ok()) return job.status();
     const absl::Status worked = WorkOn(popper, handler, *commands_,
                                        *target_.store, **hooks, ending.token());
-    if (!worked.ok()) return GiveBack(*job).IgnoreError(), worked;
+    if (!worked.ok()) {
+      GiveBack(*job).IgnoreError();
+      return worked;
+    }
   }
   return absl::CancelledError(
       "the call was cancelled, or the store was closed");
@@ -218,7 +266,7 @@ absl::StatusOr<uint64_t> Queue::ClearDeadLetters() const {
   return MoveDeadLetters(target_, *commands_, /*removes=*/true, std::nullopt);
 }
 
-absl::StatusOr<QueueStatus> Queue::Status() const {
+absl::StatusOr<QueueStatus> Queue::status() const {
   auto status = Query<QueueStatus>(
       target_,
       commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.status"}));
@@ -230,7 +278,7 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
   return [queue = queue_, wait](Async::Done<Job> done) {
     const absl::StatusOr<HookedAsync*> hooks =
         HooksToPop(queue.target_, *queue.commands_);
-    if (!hooks.ok()) return AsyncOperation(hooks.status());
+    if (!hooks.ok()) return OperationOf(hooks.status());
     const auto popper = std::make_shared<recipes::Popper>(queue.commands_, wait,
                                                           RandomFromSystem);
     return (*hooks)->Start(popper, [popper, done = std::move(done)]() mutable {
@@ -241,6 +289,10 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
 Deferred<Receipt> AsyncQueue::Push(std::string_view data,
                                    const PushOptions& options) const {
   return Defer(queue_.target_, queue_.commands_->Push(data, WithId(options)));
+}
+Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
+                                       const PushOptions& options) const {
+  return Defer(queue_.target_, PushAsBatch(*queue_.commands_, jobs, options));
 }
 Deferred<Receipt> AsyncQueue::Done(const Job& job) const {
   return Defer(queue_.target_, queue_.commands_->Done(job));

@@ -22,7 +22,6 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -58,11 +57,17 @@ struct QueueOptions {
 struct PushOptions {
   // While the queue has a job with this id, a push adds no other, unless that one is a dead
   // letter. Empty: a random id. Range: up to 256 bytes.
-  std::string id = {};
+  Owned<std::string> id = {};
   // No worker gets the job before this has passed. Range: finite.
   Duration delay = {};
   // Of the ready jobs, those with the highest go first. Range: -100 to 100.
   int priority = 0;
+};
+
+struct RetryOptions {
+  // The next attempt may begin after this. Range: finite.
+  Duration delay = {};
+  Owned<std::string> error = {};  // for Job::error
 };
 
 struct Job {
@@ -71,10 +76,6 @@ struct Job {
   int attempt = 1;
   std::string error = {};  // why the last attempt has failed: its first KiB
   uint64_t token = 0;      // names this attempt
-
-  static auto Members(auto& self) {
-    return std::tie(self.data, self.id, self.attempt, self.error);
-  }
 };
 
 class AsyncQueue;
@@ -89,7 +90,7 @@ class Queue {
   Queue(StoreOrTransaction target, std::string_view name,
         const QueueOptions& options = {});
 
-  // --- Transactions and procedures. Declare key(), and call Push, Done, Retry or GiveBack on
+  // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or GiveBack on
   // In(transaction). They take effect with its other writes, or not at all, and never make it run
   // again, however busy the queue is. If one of them fails on the master, so does the whole
   // transaction: with kNotFound, if the attempt is over. A Push whose id is taken is no failure there.
@@ -99,6 +100,10 @@ class Queue {
   // kAlreadyExists: the id is taken. kInvalidArgument: `data` has more than kJobBytesMax bytes.
   absl::Status Push(std::string_view data,
                     const PushOptions& options = {}) const;
+  // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a
+  // random id, so `options.id` must be empty.
+  absl::Status PushMany(Items<std::string_view> jobs,
+                        const PushOptions& options = {}) const;
 
   // Runs `handler` on this thread for job after job, and extends the lease meanwhile. For more
   // workers, call it on more threads. If the handler returns OK, the job is done. If it returns an
@@ -130,8 +135,11 @@ class Queue {
 
   // Removes the job.
   absl::Status Done(const Job& job) const;
-  // The attempt has failed. The next one may begin after `delay`, which is finite.
-  absl::Status Retry(const Job& job, Duration delay = {},
+  // The attempt has failed: Retry(job, {.delay = 30s}), or for short Retry(job, 30s).
+  absl::Status Retry(const Job& job, const RetryOptions& options = {}) const {
+    return Retry(job, options.delay, options.error);
+  }
+  absl::Status Retry(const Job& job, Duration delay,
                      std::string_view error = {}) const;
   // Makes the job ready again. This attempt does not count.
   absl::Status GiveBack(const Job& job) const;
@@ -154,7 +162,7 @@ class Queue {
   absl::StatusOr<uint64_t> ClearDeadLetters() const;
 
   // Counts the jobs. A read, as Store::Get.
-  absl::StatusOr<QueueStatus> Status() const;
+  absl::StatusOr<QueueStatus> status() const;
   AsyncQueue async() const;
 
  private:
@@ -171,9 +179,15 @@ class AsyncQueue {
 
   Deferred<Receipt> Push(std::string_view data,
                          const PushOptions& options = {}) const;
+  Deferred<Receipt> PushMany(Items<std::string_view> jobs,
+                             const PushOptions& options = {}) const;
   Deferred<Job> Pop(Duration wait = {}) const;
   Deferred<Receipt> Done(const Job& job) const;
-  Deferred<Receipt> Retry(const Job& job, Duration delay = {},
+  Deferred<Receipt> Retry(const Job& job,
+                          const RetryOptions& options = {}) const {
+    return Retry(job, options.delay, options.error);
+  }
+  Deferred<Receipt> Retry(const Job& job, Duration delay,
                           std::string_view error = {}) const;
   Deferred<Receipt> GiveBack(const Job& job) const;
   Deferred<Receipt> Extend(const Job& job) const;

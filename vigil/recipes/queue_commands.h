@@ -16,6 +16,14 @@
 #include "vigil/recipes/calls.h"
 #include "vigil/recipes/queue.h"
 
+namespace vigil {
+
+auto TupleMembers(MaybeConst<Job> auto& s) {
+  return std::tie(s.data, s.id, s.attempt, s.error);
+}
+
+}  // namespace vigil
+
 namespace vigil::recipes {
 
 struct QueueCommands {
@@ -35,7 +43,7 @@ struct QueueCommands {
   absl::StatusOr<SharedCommand> Make(Command command,
                                      const auto&... arguments) const {
     if (!valid.ok()) return valid;
-    command.key = {key, kProtectedDatabase};
+    command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
     if (command.timeout == absl::ZeroDuration())
       command.timeout = options.timeout;
@@ -69,7 +77,8 @@ class Popper final : public StepMachine {
   CallStep OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) override;
   CallStep OnWaited(bool ready, MonoTime now) override;
   CallStep Abort(absl::Status why) override {
-    return result = std::move(why), CallStep{};
+    result = std::move(why);
+    return {};
   }
 
   absl::StatusOr<Job> result = absl::NotFoundError("no job is ready");

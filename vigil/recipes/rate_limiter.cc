@@ -30,7 +30,7 @@ recipes::OneCall<Decision> TakeCall(const std::string& name,
       absl::StrCat(internal::kRatePrefix, window, ":", name.size(), ":", name)
           .append(key);
   internal::Request request({.rule = "rate.take",
-                             .key = {counter, kProtectedDatabase},
+                             .key = {counter, {kProtectedDatabase}},
                              .ack = options.ack,
                              .timeout = options.timeout},
                             cost, limit, options.window);

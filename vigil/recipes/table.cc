@@ -54,17 +54,16 @@ class TtlRenewals {
 void RenewTtl(Store& store, std::string_view name,
               const TableOptions& options) {
   static auto* const renewals = new TtlRenewals;
-  const absl::StatusOr<HookedAsync*> hooks = recipes::HooksOf(store);
   const TtlRenewals::Key key(options.database, name);
-  if (!hooks.ok() || !renewals->Begin(&store, key)) return;
+  if (!renewals->Begin(&store, key)) return;
   const auto done = [of = &store, key](const absl::StatusOr<Outcome>& outcome) {
     renewals->End(of, key, outcome.ok());
   };
   Request expire =
       ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
                     {.timeout = options.timeout, .database = options.database});
-  const AsyncOperation begun =
-      (*hooks)->Execute(expire.command(), done, AckDelivery::kInline);
+  const AsyncOperation begun = recipes::HooksOf(store).Execute(
+      expire.command(), done, AckDelivery::kInline);
   if (!begun.accepted()) done(begun.status());
 }
 

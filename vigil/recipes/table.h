@@ -5,7 +5,7 @@
 //   sessions.Modify(id, [](Session& s) { s.set_visits(s.visits() + 1); });
 //   absl::StatusOr<Session> found = sessions.Get(id);
 //
-// T is a Protocol Buffers message. For another type, give a codec like MessageCodec.
+// T is a Protocol Buffers message, a number or a std::string. For another type, give a codec like MessageCodec.
 //
 // target.h says what all recipes share.
 //
@@ -14,6 +14,7 @@
 #ifndef VIGIL_RECIPES_TABLE_H_
 #define VIGIL_RECIPES_TABLE_H_
 
+#include <charconv>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,7 +39,7 @@ struct TableOptions {
   // Get begins the ttl anew, too. It sends the master the key for that, and does not wait for the
   // answer. So a node that is cut off still returns its value, but renews nothing.
   bool sliding = false;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
@@ -53,9 +54,9 @@ struct MessageCodec {
       requires(const T& message, std::string* bytes) {
         message.SerializeToString(bytes);
       },
-      "vigil::Table<T> needs a codec unless T is a Protocol Buffers message. "
-      "Write "
-      "Table<T, MyCodec>, with: struct MyCodec { static std::string "
+      "vigil::Table<T> needs a codec unless T is a Protocol Buffers message, "
+      "a number or a std::string. Write Table<T, MyCodec>, with: struct "
+      "MyCodec { static std::string "
       "Encode(const T&); "
       "static std::optional<T> Decode(std::string_view); };");
 
@@ -75,14 +76,43 @@ struct MessageCodec {
   }
 };
 
-template <typename T, typename Codec = MessageCodec<T>>
+// As decimal text, so that Increment and Redis' clients understand it.
+template <typename T>
+struct NumberCodec {
+  static std::string Encode(T number) {
+    char text[64];
+    return {text, std::to_chars(text, text + sizeof text, number).ptr};
+  }
+  static std::optional<T> Decode(std::string_view text) {
+    T number;
+    const char* const end = text.data() + text.size();
+    const auto [parsed, error] = std::from_chars(text.data(), end, number);
+    if (error != std::errc() || parsed != end) return std::nullopt;
+    return number;
+  }
+};
+
+struct StringCodec {
+  static std::string Encode(const std::string& text) { return text; }
+  static std::optional<std::string> Decode(std::string_view text) {
+    return std::string(text);
+  }
+};
+
+template <typename T>
+using DefaultCodec = std::conditional_t<
+    std::is_same_v<T, std::string>, StringCodec,
+    std::conditional_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>,
+                       NumberCodec<T>, MessageCodec<T>>>;
+
+template <typename T, typename Codec = DefaultCodec<T>>
 class Table {
   static_assert(sizeof(Codec) > 0);  // so that its error comes first
 
  public:
   // The name of a key, which converts to a KeyName.
   struct Key {
-    operator KeyName() const { return {name, database}; }  // NOLINT
+    operator KeyName() const { return {name, {database}}; }  // NOLINT
     std::string name;
     int database;
   };
@@ -164,7 +194,7 @@ class Table {
       return value;
     }
     const auto updated = target_.store->Update(
-        {KeyName(name, options_.database)}, body,
+        {KeyName(name, {options_.database})}, body,
         {.ack = options_.ack, .timeout = options_.timeout});
     if (!updated.ok()) return updated.status();
     return value;

@@ -121,7 +121,7 @@ absl::StatusOr<std::string> DumpKey(Transaction& transaction,
 struct RestoreKeyOptions {
   absl::Time expires_at = absl::InfiniteFuture();
   bool replace = false;  // overwrite the key if it exists
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
 };
 
 // Gives the key the value of such a payload (RESTORE). Errors, with nothing applied:

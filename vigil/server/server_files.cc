@@ -77,7 +77,7 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   options.min_replicas_to_write =
       std::min(options.min_replicas_to_write, kOtherVotersMax);
   if (!placement_state.seed().empty()) options.join = {placement_state.seed()};
-  options.autopilot = AutopilotOptions{.await_witness = available};
+  options.autopilot = AutopilotOptions{};
   if (available) {
     options.sentinel.takeover_after = kGracePeriod;
     options.sentinel.initial_master = placement_state.initial_master();

@@ -14,6 +14,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/descriptor.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/writer.h"
 #include "vigil/server/process/system.h"
@@ -36,9 +37,9 @@ absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
       for (const std::string& key : page.keys) {
         const auto value = data.Find(key, {scan.database});
         if (!value) continue;
-        if (absl::Status s = add({key, scan.database}, *value); !s.ok())
+        if (absl::Status s = add({key, {scan.database}}, *value); !s.ok())
           return s;
-        data.ReleaseViews();
+        ReleaseViews(data);
       }
       scan.cursor = page.cursor;
     } while (scan.cursor != 0);

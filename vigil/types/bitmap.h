@@ -13,7 +13,6 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "vigil/types/handle.h"
@@ -26,10 +25,6 @@ struct BitRange {
   int64_t first = 0;
   std::optional<int64_t> last = {};
   bool in_bits = false;  // otherwise the ends count bytes
-
-  static auto Members(auto& self) {
-    return std::tie(self.first, self.last, self.in_bits);
-  }
 };
 
 // An integer within a bitmap, highest bit first, and what to do with it.
@@ -47,77 +42,48 @@ struct BitField {
   bool is_signed = false;
   int64_t value = 0;
   Overflow overflow = Overflow::kWrap;
-
-  static auto Members(auto& self) {
-    return std::tie(self.action, self.offset, self.width, self.is_signed,
-                    self.value, self.overflow);
-  }
 };
 
 struct BitFieldResults {
   // One for each field. nullopt: Overflow::kFail has left it as it was.
   std::vector<std::optional<int64_t>> numbers;
   bool changed = false;
-
-  static auto Members(auto& self) {
-    return std::tie(self.numbers, self.changed);
-  }
 };
 
 template <typename Target = WriteCommands>
-class BitmapHandle : public Handle<Target> {
+class BitmapHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  BitmapHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Keys = Items<std::string_view>;
 
   // GETBIT.
-  ReadOf<Target, bool> Get(uint64_t offset) const {
-    return this->Read("bitmap.get", offset);
-  }
+  ReadOf<Target, bool> Get(uint64_t offset) const;
   // Returns what the bit was (SETBIT).
   WriteOf<Target, bool> Set(uint64_t offset, bool bit,
-                            const AckOptions& options = {}) const {
-    return this->Write("bitmap.set", options, offset, bit);
-  }
+                            const AckOptions& options = {}) const;
   // How many bits are 1 (BITCOUNT).
-  ReadOf<Target, uint64_t> Count(const BitRange& range = {}) const {
-    return this->Read("bitmap.count", range);
-  }
+  ReadOf<Target, uint64_t> Count(const BitRange& range = {}) const;
   // The offset of the first such bit, from the front of the string (BITPOS). Without
   // `range.last`, that may be the 0 behind the string. A missing key has a 0 at offset 0.
-  ReadOf<Target, std::optional<uint64_t>> Find(
-      bool bit, const BitRange& range = {}) const {
-    return this->Read("bitmap.find", bit, range);
-  }
+  // kNotFound: there is no such bit.
+  ReadOf<Target, uint64_t> Find(bool bit, const BitRange& range = {}) const;
 
   // BITFIELD_RO. kInvalidArgument: an action is not kGet.
-  ReadOf<Target, std::vector<int64_t>> GetFields(Items<BitField> fields) const {
-    return this->Read("bitmap.get_fields", fields);
-  }
+  ReadOf<Target, std::vector<int64_t>> GetFields(Items<BitField> fields) const;
   // Does the actions in order (BITFIELD).
   WriteOf<Target, BitFieldResults> UpdateFields(
-      Items<BitField> fields, const AckOptions& options = {}) const {
-    return this->Write("bitmap.update_fields", options, fields);
-  }
+      Items<BitField> fields, const AckOptions& options = {}) const;
 
   // These replace this key and its expiry (BITOP). They return its size in bytes, which is
   // that of the longest source. If that is 0, the key is deleted.
   WriteOf<Target, uint64_t> StoreAnd(Keys sources,
-                                     const AckOptions& options = {}) const {
-    return this->Write({"bitmap.and", sources}, options);
-  }
+                                     const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreOr(Keys sources,
-                                    const AckOptions& options = {}) const {
-    return this->Write({"bitmap.or", sources}, options);
-  }
+                                    const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreXor(Keys sources,
-                                     const AckOptions& options = {}) const {
-    return this->Write({"bitmap.xor", sources}, options);
-  }
+                                     const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreNot(std::string_view source,
-                                     const AckOptions& options = {}) const {
-    return this->Write({"bitmap.not", {&source, 1}}, options);
-  }
+                                     const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

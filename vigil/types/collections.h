@@ -3,6 +3,8 @@
 #ifndef VIGIL_TYPES_COLLECTIONS_H_
 #define VIGIL_TYPES_COLLECTIONS_H_
 
+#include <string_view>
+
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -20,29 +22,55 @@ template <typename Target> class HyperLogLogHandle;  // hyperloglog.h
 template <typename Target> class KeyHandle;          // key.h
 // clang-format on
 
-namespace internal {
-struct Sender;
-}
-
 template <typename Target>
 class Collections {
  public:
   HashHandle<Target> Hash(const KeyName& key) { return {self(), key}; }
+  HashHandle<Target> Hash(std::string_view key, const KeyOptions& options) {
+    return Hash({key, options});
+  }
   ListHandle<Target> List(const KeyName& key) { return {self(), key}; }
+  ListHandle<Target> List(std::string_view key, const KeyOptions& options) {
+    return List({key, options});
+  }
   SetHandle<Target> UnorderedSet(const KeyName& key) { return {self(), key}; }
+  SetHandle<Target> UnorderedSet(std::string_view key,
+                                 const KeyOptions& options) {
+    return UnorderedSet({key, options});
+  }
   SortedSetHandle<Target> SortedSet(const KeyName& key) {
     return {self(), key};
   }
+  SortedSetHandle<Target> SortedSet(std::string_view key,
+                                    const KeyOptions& options) {
+    return SortedSet({key, options});
+  }
   StreamHandle<Target> Stream(const KeyName& key) { return {self(), key}; }
+  StreamHandle<Target> Stream(std::string_view key, const KeyOptions& options) {
+    return Stream({key, options});
+  }
   // A sorted set of places.
   GeoHandle<Target> Geo(const KeyName& key) { return {self(), key}; }
+  GeoHandle<Target> Geo(std::string_view key, const KeyOptions& options) {
+    return Geo({key, options});
+  }
   // These two are strings.
   BitmapHandle<Target> Bitmap(const KeyName& key) { return {self(), key}; }
+  BitmapHandle<Target> Bitmap(std::string_view key, const KeyOptions& options) {
+    return Bitmap({key, options});
+  }
   HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) {
     return {self(), key};
   }
+  HyperLogLogHandle<Target> HyperLogLog(std::string_view key,
+                                        const KeyOptions& options) {
+    return HyperLogLog({key, options});
+  }
   // To copy, move or sort a key of any type; and the rarer commands of strings.
   KeyHandle<Target> Key(const KeyName& key) { return {self(), key}; }
+  KeyHandle<Target> Key(std::string_view key, const KeyOptions& options) {
+    return Key({key, options});
+  }
 
  protected:
   ~Collections() = default;

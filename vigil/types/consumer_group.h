@@ -16,7 +16,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include "vigil/types/handle.h"
@@ -29,7 +28,7 @@ struct GroupSeekOptions {
   // The group gets the entries above it: by default all. nullopt: only future ones.
   std::optional<StreamId> after = StreamId{};
   std::optional<int64_t> entries_read = {};  // for ConsumerGroupInfo
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -37,14 +36,14 @@ struct GroupReadOptions {
   uint64_t count = UINT64_MAX;  // at most so many of each stream; not 0
   bool keep_pending = true;     // false: they are acknowledged at once
   Duration wait = absl::ZeroDuration();  // as in PopOptions
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct ReadPendingOptions {
   StreamId after = {};
   uint64_t count = UINT64_MAX;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -55,7 +54,7 @@ struct ClaimOptions {
   std::optional<uint64_t> deliveries = {};
   bool force = false;               // also entries that are not pending
   StreamId last_delivered_id = {};  // the group advances at least to it
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -63,7 +62,7 @@ struct ClaimIdleOptions {
   StreamId cursor = {};
   uint64_t count = 100;   // it looks at up to ten times as many
   bool ids_only = false;  // as in ClaimOptions
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -71,10 +70,6 @@ struct ClaimedEntries {
   std::vector<StreamEntry> entries = {};
   std::vector<StreamId> removed = {};  // were pending, but had left the stream
   StreamId cursor = {};                // for the next call; {} at the end
-
-  static auto Members(auto& self) {
-    return std::tie(self.entries, self.removed, self.cursor);
-  }
 };
 
 struct PendingRange {
@@ -86,102 +81,60 @@ struct PendingRange {
 };
 
 template <typename Target = WriteCommands>
-class ConsumerGroupHandle : public Handle<Target> {
-  using Base = Handle<Target>;
+class ConsumerGroupHandle : public Handle {
   using Entries = std::vector<StreamEntry>;
 
  public:
-  ConsumerGroupHandle(const Base& stream, std::string_view name)
-      : Base(stream), name_(name) {}
+  ConsumerGroupHandle(const Handle& stream, std::string_view name)
+      : Handle(stream), name_(name) {}
 
   // Creates the stream, too. False: the group exists, and stays as it is (XGROUP CREATE).
-  WriteOf<Target, bool> Create(const GroupSeekOptions& options = {}) const {
-    return this->Write("group.create", options, name_, options.after,
-                       options.entries_read);
-  }
+  WriteOf<Target, bool> Create(const GroupSeekOptions& options = {}) const;
   // Returns the id after which the group now reads (XGROUP SETID).
-  WriteOf<Target, StreamId> Seek(const GroupSeekOptions& options) const {
-    return this->Write("group.seek", options, name_, options.after,
-                       options.entries_read);
-  }
+  WriteOf<Target, StreamId> Seek(const GroupSeekOptions& options) const;
   // False: there is no such group (XGROUP DESTROY).
-  WriteOf<Target, bool> Destroy(const AckOptions& options = {}) const {
-    return this->Write("group.destroy", options, name_);
-  }
+  WriteOf<Target, bool> Destroy(const AckOptions& options = {}) const;
   // False: it exists. Its first entry also creates a consumer (XGROUP CREATECONSUMER).
   WriteOf<Target, bool> AddConsumer(std::string_view consumer,
-                                    const AckOptions& options = {}) const {
-    return this->Write("group.add_consumer", options, name_, consumer);
-  }
-  // Returns how many pending entries it had; nobody gets these again. nullopt: there is no
+                                    const AckOptions& options = {}) const;
+  // Returns how many pending entries it had; nobody gets these again. kNotFound: there is no
   // such consumer (XGROUP DELCONSUMER).
-  WriteOf<Target, std::optional<uint64_t>> RemoveConsumer(
-      std::string_view consumer, const AckOptions& options = {}) const {
-    return this->Write("group.remove_consumer", options, name_, consumer);
-  }
+  WriteOf<Target, uint64_t> RemoveConsumer(
+      std::string_view consumer, const AckOptions& options = {}) const;
 
   // Delivers entries that are new to the group; none if the wait has ended (XREADGROUP with >).
   WriteOf<Target, Entries> Read(std::string_view consumer,
-                                const GroupReadOptions& options = {}) const {
-    return this->Write("group.read", options, name_, consumer,
-                       /*with keys*/ false, options.count,
-                       options.keep_pending);
-  }
+                                const GroupReadOptions& options = {}) const;
   // Likewise, and from the groups of this name in the streams `others`.
   WriteOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
       std::string_view consumer, Items<std::string_view> others,
-      const GroupReadOptions& options = {}) const {
-    return this->Write({"group.read", others}, options, name_, consumer,
-                       /*with keys*/ true, options.count, options.keep_pending);
-  }
+      const GroupReadOptions& options = {}) const;
   // Delivers the consumer's pending entries again, as after its restart. Those that have
   // left the stream have no fields (XREADGROUP with an id).
   WriteOf<Target, Entries> ReadPending(
-      std::string_view consumer, const ReadPendingOptions& options = {}) const {
-    return this->Write("group.read_pending", options, name_, consumer,
-                       options.after, options.count);
-  }
+      std::string_view consumer, const ReadPendingOptions& options = {}) const;
   // Returns how many were pending; 0 if there is no such group (XACK).
   WriteOf<Target, uint64_t> Acknowledge(Items<StreamId> ids,
-                                        const AckOptions& options = {}) const {
-    return this->Write("group.acknowledge", options, name_, ids);
-  }
+                                        const AckOptions& options = {}) const;
 
   // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
   // `idle_min` ago. Those that have left the stream cease to be pending (XCLAIM).
   WriteOf<Target, Entries> Claim(std::string_view consumer, Duration idle_min,
                                  Items<StreamId> ids,
-                                 const ClaimOptions& options = {}) const {
-    return this->Write("group.claim", options, name_, consumer, idle_min,
-                       options.ids_only, options.delivered_at,
-                       options.deliveries, options.force,
-                       options.last_delivered_id, ids);
-  }
+                                 const ClaimOptions& options = {}) const;
   // Likewise for any pending entries, by cursor (XAUTOCLAIM).
   WriteOf<Target, ClaimedEntries> ClaimIdle(
       std::string_view consumer, Duration idle_min,
-      const ClaimIdleOptions& options = {}) const {
-    return this->Write("group.claim_idle", options, name_, consumer, idle_min,
-                       options.ids_only, options.cursor, options.count);
-  }
+      const ClaimIdleOptions& options = {}) const;
 
-  ReadOf<Target, bool> Exists() const {
-    return Base::Read("group.exists", name_);
-  }
+  ReadOf<Target, bool> Exists() const;
   // XINFO GROUPS, and XPENDING's summary.
-  ReadOf<Target, ConsumerGroupInfo> Info() const {
-    return Base::Read("group.info", name_);
-  }
+  ReadOf<Target, ConsumerGroupInfo> Info() const;
   // In the order of their names (XINFO CONSUMERS).
-  ReadOf<Target, std::vector<ConsumerInfo>> Consumers() const {
-    return Base::Read("group.consumers", name_);
-  }
+  ReadOf<Target, std::vector<ConsumerInfo>> Consumers() const;
   // XPENDING.
   ReadOf<Target, std::vector<PendingStreamEntry>> Pending(
-      const PendingRange& range = {}) const {
-    return Base::Read("group.pending", name_, range.first, range.last,
-                      range.count, range.idle_min, range.consumer);
-  }
+      const PendingRange& range = {}) const;
 
  private:
   std::string name_;

@@ -11,12 +11,10 @@
 #ifndef VIGIL_TYPES_GEO_H_
 #define VIGIL_TYPES_GEO_H_
 
-#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -31,19 +29,12 @@ struct GeoPoint {
   double latitude = 0;
 
   // Any other point is kInvalidArgument.
-  bool valid() const {
-    return std::abs(longitude) <= 180 && std::abs(latitude) <= 85.05112878;
-  }
-  static auto Members(auto& self) {
-    return std::tie(self.longitude, self.latitude);
-  }
+  bool valid() const;
 };
 
 struct GeoBox {
   double width = 0;  // from west to east
   double height = 0;
-
-  static auto Members(auto& self) { return std::tie(self.width, self.height); }
 };
 
 enum class GeoOrder { kNearestFirst, kFarthestFirst, kUnsorted };
@@ -63,11 +54,6 @@ struct GeoQuery {
   uint64_t count = UINT64_MAX;
   // Faster in a crowded area: it stops at any `count` places, and sorts only those.
   bool any = false;
-
-  static auto Members(auto& self) {
-    return std::tie(self.unit_meters, self.center, self.member, self.radius,
-                    self.box, self.order, self.count, self.any);
-  }
 };
 
 struct GeoMatch {
@@ -75,77 +61,56 @@ struct GeoMatch {
   double distance = 0;
   GeoPoint position;
   double score = 0;  // in the sorted set
-
-  static auto Members(auto& self) {
-    return std::tie(self.member, self.distance, self.position, self.score);
-  }
 };
 
 struct GeoAddOptions {
   When when = When::kAlways;  // of each member
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct GeoAddResult {
   uint64_t added = 0;
   uint64_t moved = 0;
-
-  static auto Members(auto& self) { return std::tie(self.added, self.moved); }
 };
 
 struct GeoStoreOptions {
   // The scores are the distances. The result then is a sorted set, but not one of places.
   bool distances = false;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 template <typename Target = WriteCommands>
-class GeoHandle : public Handle<Target> {
+class GeoHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  GeoHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
   // These add or move places (GEOADD).
   WriteOf<Target, GeoAddResult> Add(std::string_view member, GeoPoint position,
-                                    const GeoAddOptions& options = {}) const {
-    return AddMany({{member, position}}, options);
-  }
+                                    const GeoAddOptions& options = {}) const;
   WriteOf<Target, GeoAddResult> AddMany(
       Items<std::pair<std::string_view, GeoPoint>> places,
-      const GeoAddOptions& options = {}) const {
-    return this->Write("geo.add", options, options.when, places);
-  }
+      const GeoAddOptions& options = {}) const;
 
   // nullopt for a member that does not exist (GEOPOS).
   ReadOf<Target, std::vector<std::optional<GeoPoint>>> Positions(
-      Items<std::string_view> members) const {
-    return this->Read("geo.positions", false, members);
-  }
+      Items<std::string_view> members) const;
   // The same as standard geohashes of 11 characters (GEOHASH).
   ReadOf<Target, std::vector<std::optional<std::string>>> Geohashes(
-      Items<std::string_view> members) const {
-    return this->Read("geo.positions", true, members);
-  }
-  // In meters. nullopt: one of the members does not exist (GEODIST).
-  ReadOf<Target, std::optional<double>> Distance(std::string_view from,
-                                                 std::string_view to) const {
-    return this->Read("geo.distance", from, to);
-  }
+      Items<std::string_view> members) const;
+  // In meters. kNotFound: one of the members does not exist (GEODIST).
+  ReadOf<Target, double> Distance(std::string_view from,
+                                  std::string_view to) const;
 
   // The places in an area. Its time grows with the number of places in and around the area
   // (GEOSEARCH, GEORADIUS).
-  ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const {
-    return this->Read("geo.search", query);
-  }
+  ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const;
   // Replaces this key, of any type, by the places that are found in `source`. Returns their
   // number (GEOSEARCHSTORE).
   WriteOf<Target, uint64_t> StoreSearch(
       std::string_view source, const GeoQuery& query,
-      const GeoStoreOptions& options = {}) const {
-    return this->Write({"geo.store_search", {source}}, options,
-                       options.distances, query);
-  }
+      const GeoStoreOptions& options = {}) const;
 };
 
 }  // namespace vigil

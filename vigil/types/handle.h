@@ -1,13 +1,14 @@
 // What the handles of all types have in common. A handle is only the name of a key on a
 // Node, a Client, a Transaction or Store::async(). To make one reads and creates nothing.
 //
-//   auto cart = node->Hash("cart:42");            // {"cart:42", 3} for database 3
+//   auto cart = node->Hash("cart:42");  // or Hash("cart:42", {.database = 3})
 //   auto set = cart.Set("apple", "3", {.ack = vigil::Ack::kQuorum});
 //   auto sent = node->async().Hash("cart:42").Set("pear", "1").Then([](auto result) { ... });
 //
-// Each call is atomic. A key that does not exist is an empty collection. The first element
-// creates the key, and, except in a stream, the removal of the last deletes it. Delete,
-// Expire and Rename work on a collection as on any key.
+// Each call is atomic. The other keys that it names are in the database of the handle. A key
+// that does not exist is an empty collection; store.h has the rule for a missing element.
+// The first element creates the key, and, except in a stream, the removal of the last deletes
+// it. Delete, Expire and Rename work on a collection as on any key.
 //
 // Reads are as Get of the same object: a node answers from its own memory. Writes are as
 // those of WriteCommands. Beyond their errors, with nothing applied:
@@ -19,17 +20,16 @@
 #ifndef VIGIL_TYPES_HANDLE_H_
 #define VIGIL_TYPES_HANDLE_H_
 
-#include <optional>
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <type_traits>
-#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/types/span.h"
 #include "vigil/async.h"
 #include "vigil/duration.h"
-#include "vigil/internal/command.h"
 #include "vigil/write_commands.h"
 
 #pragma GCC visibility push(default)
@@ -37,7 +37,7 @@ namespace vigil {
 
 // As in WriteOptions. The database is that of the handle.
 struct AckOptions {
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -52,37 +52,42 @@ struct PopOptions {
   // wait outlasts a failover. Its end, or Cancel(), never interrupts a pop that has begun:
   // `timeout` bounds that.
   Duration wait = absl::ZeroDuration();
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
+struct MemberScanOptions {
+  uint64_t cursor = 0;  // 0: from the beginning
+  // Members or fields must match it: * ? [a-z] and \ are as in Redis. At most as long as a key.
+  std::string_view pattern = "*";
+  // How many elements to examine. The rest of their page, about 2 KiB, comes with them.
+  uint64_t count = 10;
+};
+
+// One step of a scan of a hash, a set or a sorted set.
+//
+//   uint64_t cursor = 0;
+//   do {
+//     auto page = node->UnorderedSet("online").Scan({.cursor = cursor});
+//     if (!page.ok()) return page.status();
+//     for (const std::string& user : page->items) Greet(user);
+//     cursor = page->cursor;
+//   } while (cursor != 0);
+//
+// A scan returns every element that is there from its beginning to its end, some perhaps
+// twice. A cursor is valid on every node.
 template <typename T>
-struct WriteResult {
-  T value = {};
-  Receipt receipt = {};
+struct MemberPage {
+  std::vector<T> items = {};  // may be empty before the end
+  uint64_t cursor = 0;        // for the next call; 0: the scan is complete
 };
 
-namespace internal {
-
-// The entry points of WriteCommands and Async, for the rest of the library.
-struct Sender {
-  template <typename Result>
-  static absl::StatusOr<Result> Execute(WriteCommands& target,
-                                        Request&& request) {
-    return target.ExecuteAs<Result>(std::move(request));
-  }
-  template <typename Result>
-  static AsyncOperation Begin(Async& target, Request&& request,
-                              Async::Done<Result> done) {
-    return target.ExecuteAs(std::move(request), std::move(done));
-  }
-  static absl::Status Execute(WriteCommands& target, const Command& command,
-                              Outcome& outcome) {
-    return target.ExecuteCommand(command, outcome);
-  }
+struct SampleOptions {
+  uint64_t count = 1;
+  // False: distinct elements, so at most all. True: each is drawn from all, and more than a
+  // million are Reason::kTooLarge.
+  bool repeat = false;
 };
-
-}  // namespace internal
 
 // What a read of a handle returns, and a write.
 template <typename Target, typename T>
@@ -91,89 +96,30 @@ using ReadOf = std::conditional_t<std::is_same_v<Target, Async>, Deferred<T>,
 template <typename Target, typename T>
 using WriteOf = ReadOf<Target, WriteResult<T>>;
 
-// `Target` is WriteCommands or Async.
-template <typename Target>
+// The base of the handles. Their `Target` is WriteCommands or Async.
 class Handle {
  public:
-  Handle(Target& target, const KeyName& name)
-      : target_(&target), key_(name.name), database_(name.database) {}
-
-  KeyName key() const { return {key_.view(), database_}; }
+  // Valid as long as this object is neither moved nor destroyed.
+  KeyName key() const {
+    const char* const bytes = size_ <= sizeof short_ ? short_ : long_.data();
+    return {std::string_view(bytes, size_), {database_}};
+  }
 
  protected:
-  // A rule, and the keys that it gets after that of the handle.
-  struct Rule {
-    consteval Rule(const char* name) : id(name) {}  // NOLINT
-    Rule(internal::RuleId named, absl::Span<const std::string_view> with,
-         std::optional<int> in = {})
-        : id(named), keys(with), database(in) {}
-    internal::RuleId id;
-    absl::Span<const std::string_view> keys = {};
-    std::optional<int> database = {};  // of `keys`; nullopt: that of the handle
-  };
-
-  // Becomes the result that the calling method declares.
-  class Call {
-   public:
-    template <typename... Arguments>
-    Call(const Handle& handle, internal::Command::Kind kind, const Rule& rule,
-         const PopOptions& options, const Arguments&... arguments)
-        : target_(*handle.target_),
-          request_({.kind = kind,
-                    .rule = rule.id,
-                    .key = handle.key(),
-                    .ack = options.ack,
-                    .timeout = options.timeout,
-                    .wait = options.wait},
-                   arguments...) {
-      for (const std::string_view other : rule.keys)
-        request_.AddKey({other, rule.database.value_or(handle.database_)});
-    }
-
-    template <typename T>
-    operator Deferred<T>() && {  // NOLINT
-      const std::string key(request_.command().key.name);
-      return [&async = target_, key, saved = request_](Async::Done<T> done) {
-        internal::Request request = saved;
-        request.command().key.name = key;
-        return internal::Sender::Begin(async, std::move(request),
-                                       std::move(done));
-      };
-    }
-    template <typename T>
-    [[gnu::flatten]] operator absl::StatusOr<T>() && {  // NOLINT
-      return internal::Sender::Execute<T>(target_, std::move(request_));
-    }
-
-   private:
-    Target& target_;
-    internal::Request request_;
-  };
-
-  template <typename... Arguments>
-  [[gnu::flatten]] Call Read(const Rule& rule,
-                             const Arguments&... arguments) const {
-    return ReadOrWait(rule, absl::ZeroDuration(), arguments...);
-  }
-  template <typename... Arguments>
-  [[gnu::flatten]] Call ReadOrWait(const Rule& rule, Duration wait,
-                                   const Arguments&... arguments) const {
-    return Call(*this, internal::Command::Kind::kRead, rule, {.wait = wait},
-                arguments...);
-  }
-  // Of `options` it takes `ack`, `timeout` and, if there is one, `wait`.
-  template <typename Options, typename... Arguments>
-  [[gnu::flatten]] Call Write(const Rule& rule, const Options& options,
-                              const Arguments&... arguments) const {
-    PopOptions all{.ack = options.ack, .timeout = options.timeout};
-    if constexpr (requires { options.wait; }) all.wait = options.wait;
-    return Call(*this, internal::Command::Kind::kWrite, rule, all,
-                arguments...);
-  }
+  Handle(WriteCommands& target, const KeyName& key);
+  Handle(Async& target, const KeyName& key);
 
  private:
-  Target* target_;
-  internal::SmallBuffer<64> key_;
+  friend struct internal::Access;
+
+  explicit Handle(const KeyName& key);
+
+  WriteCommands* blocking_ = nullptr;  // one of the two is null
+  Async* async_ = nullptr;
+  // A handle is often made for one call, so it allocates only for a long key.
+  char short_[64];
+  std::string long_;
+  size_t size_;
   int database_;
 };
 

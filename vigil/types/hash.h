@@ -11,17 +11,14 @@
 #ifndef VIGIL_TYPES_HASH_H_
 #define VIGIL_TYPES_HASH_H_
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "vigil/types/handle.h"
-#include "vigil/types/members.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -31,23 +28,13 @@ struct SetFieldOptions {
   Duration ttl = absl::InfiniteDuration();
   bool keep_ttl = false;  // in place of `ttl`: each keeps its present expiry
   bool only_if_absent = false;  // a field that exists is left alone (HSETNX)
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
-
-  static auto Members(auto& self) {
-    const auto all = [&] {
-      return std::tuple(self.only_if_absent, self.keep_ttl,
-                        internal::Expiry(self.ttl));
-    };
-    const bool any = self.only_if_absent || self.keep_ttl ||
-                     self.ttl != absl::InfiniteDuration();
-    return any ? std::optional(all()) : std::nullopt;
-  }
 };
 
 struct ExpireFieldOptions {
   ExpireIf when = ExpireIf::kAlways;  // decided for each field
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -60,138 +47,79 @@ enum class FieldExpiry {
 };
 
 template <typename Target = WriteCommands>
-class HashHandle : public Handle<Target> {
+class HashHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  HashHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Names = Items<std::string_view>;
   using Entry = std::pair<std::string, std::string>;  // field and value
 
   // Returns whether the field is new, or how many are (HSET).
   WriteOf<Target, bool> Set(std::string_view field, std::string_view value,
-                            const SetFieldOptions& options = {}) const {
-    return this->Write("hash.set", options, options,
-                       std::array{std::pair(field, value)});
-  }
+                            const SetFieldOptions& options = {}) const;
   WriteOf<Target, uint64_t> SetMany(
       Items<std::pair<std::string_view, std::string_view>> fields,
-      const SetFieldOptions& options = {}) const {
-    return this->Write("hash.set", options, options, fields);
-  }
+      const SetFieldOptions& options = {}) const;
   // Returns whether the field was there, or how many were (HDEL).
   WriteOf<Target, bool> Remove(std::string_view field,
-                               const AckOptions& options = {}) const {
-    return this->Write("hash.remove", options, Names{field});
-  }
+                               const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names fields,
-                                       const AckOptions& options = {}) const {
-    return this->Write("hash.remove", options, fields);
-  }
+                                       const AckOptions& options = {}) const;
   // Removes the fields, and returns their values; nullopt: there was no such field (HGETDEL).
   WriteOf<Target, std::vector<std::optional<std::string>>> PopMany(
-      Names fields, const AckOptions& options = {}) const {
-    return this->Write("hash.pop", options, fields);
-  }
+      Names fields, const AckOptions& options = {}) const;
 
   // These return the sum. A missing field counts as 0, and an expiry stays. The errors are
   // those of WriteCommands::Increment and IncrementFloat (HINCRBY, HINCRBYFLOAT).
   WriteOf<Target, int64_t> Increment(std::string_view field, int64_t delta = 1,
-                                     const AckOptions& options = {}) const {
-    return this->Write("hash.increment", options, field, delta);
-  }
+                                     const AckOptions& options = {}) const;
   WriteOf<Target, double> IncrementFloat(std::string_view field, double delta,
-                                         const AckOptions& options = {}) const {
-    return this->Write("hash.increment_float", options, field, delta);
-  }
+                                         const AckOptions& options = {}) const;
   // With numbers as text, which may have more digits than a double.
   WriteOf<Target, std::string> IncrementDecimal(
       std::string_view field, std::string_view delta,
-      const AckOptions& options = {}) const {
-    return this->Write("hash.increment_decimal", options, field, delta);
-  }
+      const AckOptions& options = {}) const;
 
-  // nullopt: there is no such field (HGET, HMGET, HSTRLEN).
-  ReadOf<Target, std::optional<std::string>> Get(std::string_view field) const {
-    return this->Read("hash.get", field);
-  }
+  // kNotFound, or in a list nullopt: there is no such field (HGET, HMGET, HSTRLEN).
+  ReadOf<Target, std::string> Get(std::string_view field) const;
   ReadOf<Target, std::vector<std::optional<std::string>>> GetMany(
-      Names fields) const {
-    return this->Read("hash.get_many", fields);
-  }
-  ReadOf<Target, std::optional<uint64_t>> ValueSize(
-      std::string_view field) const {
-    return this->Read("hash.value_size", field);
-  }
+      Names fields) const;
+  ReadOf<Target, uint64_t> ValueSize(std::string_view field) const;
   // HEXISTS
-  ReadOf<Target, bool> Contains(std::string_view field) const {
-    return this->Read("hash.value_size", field);
-  }
+  ReadOf<Target, bool> Contains(std::string_view field) const;
   // The number of fields (HLEN).
-  ReadOf<Target, uint64_t> Size() const { return this->Read("hash.size"); }
+  ReadOf<Target, uint64_t> Size() const;
 
   // All at once, in the same order (HGETALL, HKEYS, HVALS). Scan a large hash instead.
-  ReadOf<Target, std::vector<Entry>> GetAll() const {
-    return this->Read("hash.all", kEntries);
-  }
-  ReadOf<Target, std::vector<std::string>> Fields() const {
-    return this->Read("hash.all", kFields);
-  }
-  ReadOf<Target, std::vector<std::string>> Values() const {
-    return this->Read("hash.all", kValues);
-  }
-  // One step of a scan, with values or without; see members.h (HSCAN).
+  ReadOf<Target, std::vector<Entry>> GetAll() const;
+  ReadOf<Target, std::vector<std::string>> Fields() const;
+  ReadOf<Target, std::vector<std::string>> Values() const;
+  // One step of a scan, with values or without; see MemberPage (HSCAN).
   ReadOf<Target, MemberPage<Entry>> Scan(
-      const MemberScanOptions& options = {}) const {
-    return this->Read("hash.scan", kEntries, options);
-  }
+      const MemberScanOptions& options = {}) const;
   ReadOf<Target, MemberPage<std::string>> ScanFields(
-      const MemberScanOptions& options = {}) const {
-    return this->Read("hash.scan", kFields, options);
-  }
+      const MemberScanOptions& options = {}) const;
   // Random fields, with values or without (HRANDFIELD).
   ReadOf<Target, std::vector<Entry>> Sample(
-      const SampleOptions& options = {}) const {
-    return this->Read("hash.sample", kEntries, options);
-  }
+      const SampleOptions& options = {}) const;
   ReadOf<Target, std::vector<std::string>> SampleFields(
-      const SampleOptions& options = {}) const {
-    return this->Read("hash.sample", kFields, options);
-  }
+      const SampleOptions& options = {}) const;
 
   // --- Expiry. There is one result for each field. Times are rounded up to milliseconds,
   // and infinite is never.
 
   // HPEXPIRE, HPEXPIREAT, HPERSIST
   WriteOf<Target, std::vector<FieldExpiry>> Expire(
-      Names fields, Duration ttl,
-      const ExpireFieldOptions& options = {}) const {
-    return this->Write("hash.expire", options, options.when,
-                       internal::Expiry(ttl), fields);
-  }
+      Names fields, Duration ttl, const ExpireFieldOptions& options = {}) const;
   WriteOf<Target, std::vector<FieldExpiry>> ExpireAt(
       Names fields, absl::Time at,
-      const ExpireFieldOptions& options = {}) const {
-    return this->Write("hash.expire", options, options.when,
-                       internal::Expiry(absl::InfiniteDuration(), at), fields);
-  }
+      const ExpireFieldOptions& options = {}) const;
   WriteOf<Target, std::vector<FieldExpiry>> Persist(
-      Names fields, const AckOptions& options = {}) const {
-    return ExpireAt(fields, absl::InfiniteFuture(),
-                    {.ack = options.ack, .timeout = options.timeout});
-  }
+      Names fields, const AckOptions& options = {}) const;
   // nullopt: there is no such field (HPTTL, HPEXPIRETIME).
   ReadOf<Target, std::vector<std::optional<absl::Duration>>> Ttl(
-      Names fields) const {
-    return this->Read("hash.expiries", /*from now*/ true, fields);
-  }
+      Names fields) const;
   ReadOf<Target, std::vector<std::optional<absl::Time>>> ExpiresAt(
-      Names fields) const {
-    return this->Read("hash.expiries", /*from now*/ false, fields);
-  }
-
- private:
-  // Whether a rule is to list names, and whether values.
-  static constexpr std::pair<bool, bool> kEntries{true, true},
-      kFields{true, false}, kValues{false, true};
+      Names fields) const;
 };
 
 }  // namespace vigil

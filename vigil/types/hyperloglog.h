@@ -19,29 +19,21 @@
 namespace vigil {
 
 template <typename Target = WriteCommands>
-class HyperLogLogHandle : public Handle<Target> {
+class HyperLogLogHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  HyperLogLogHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Strings = Items<std::string_view>;
 
   // Returns whether the key was created or changed (PFADD).
   WriteOf<Target, bool> Add(std::string_view element,
-                            const AckOptions& options = {}) const {
-    return AddMany({&element, 1}, options);
-  }
+                            const AckOptions& options = {}) const;
   WriteOf<Target, bool> AddMany(Strings elements,
-                                const AckOptions& options = {}) const {
-    return this->Write("hyperloglog.add", options, elements);
-  }
+                                const AckOptions& options = {}) const;
   // The estimate for the union of this key and `other_keys` (PFCOUNT).
-  ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const {
-    return this->Read({"hyperloglog.count", other_keys});
-  }
+  ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const;
   // Makes this key that union, and returns its estimate (PFMERGE). The expiry stays.
   WriteOf<Target, uint64_t> Merge(Strings other_keys,
-                                  const AckOptions& options = {}) const {
-    return this->Write({"hyperloglog.merge", other_keys}, options);
-  }
+                                  const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

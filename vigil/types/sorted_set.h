@@ -12,17 +12,14 @@
 #ifndef VIGIL_TYPES_SORTED_SET_H_
 #define VIGIL_TYPES_SORTED_SET_H_
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "vigil/types/handle.h"
-#include "vigil/types/members.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -32,7 +29,6 @@ struct ScoredMember {
   double score = 0;
 
   bool operator==(const ScoredMember&) const = default;
-  static auto Members(auto& self) { return std::tie(self.member, self.score); }
 };
 
 template <typename T>
@@ -42,10 +38,6 @@ struct Interval {
   std::optional<T> max = {};
   bool exclude_min = false;
   bool exclude_max = false;
-
-  static auto Members(auto& self) {
-    return std::tie(self.exclude_min, self.min, self.exclude_max, self.max);
-  }
 };
 
 // A part of a sorted set; by default, all. Each field narrows what those above it have left.
@@ -59,11 +51,6 @@ struct SortedRange {
   uint64_t count = UINT64_MAX;  // at most
   // The highest score comes first, also for `first`, `last` and `count`.
   bool reverse = false;
-
-  static auto Members(auto& self) {
-    return std::tie(self.reverse, self.scores, self.members, self.first,
-                    self.last, self.count);
-  }
 };
 
 enum class ScoreIf { kAlways, kGreater, kLess };
@@ -74,7 +61,7 @@ struct ScoreOptions {
   ScoreIf only_if = ScoreIf::kAlways;
   // The scores are added to the present ones.
   bool increment = false;
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
@@ -83,10 +70,6 @@ struct ScoreResult {
   uint64_t updated = 0;  // members that had another score
   // Of the last member. nullopt: a condition did not hold for it.
   std::optional<double> score;
-
-  static auto Members(auto& self) {
-    return std::tie(self.added, self.updated, self.score);
-  }
 };
 
 enum class ScoreEnd { kMin, kMax };
@@ -94,8 +77,6 @@ enum class ScoreEnd { kMin, kMax };
 struct PoppedMembers {
   std::vector<ScoredMember> members;  // empty if all sets were
   std::string key;                    // of the set that had them
-
-  static auto Members(auto& self) { return std::tie(self.members, self.key); }
 };
 
 enum class Aggregate { kSum, kMin, kMax };
@@ -103,162 +84,101 @@ enum class Aggregate { kSum, kMin, kMax };
 // How the scores of several sets are combined.
 struct Weighting {
   // Empty, or for each set a factor for its scores.
-  std::vector<double> weights = {};
+  Owned<std::vector<double>> weights = {};
   // Of the scores that a member has in several sets. What would be NaN is 0.
   Aggregate aggregate = Aggregate::kSum;
-
-  static auto Members(auto& self) {
-    return std::tie(self.weights, self.aggregate);
-  }
 };
 
 template <typename Target = WriteCommands>
-class SortedSetHandle : public Handle<Target> {
+class SortedSetHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  SortedSetHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Names = Items<std::string_view>;
 
   // --- Members
 
   // These add members, or change their scores (ZADD).
   WriteOf<Target, ScoreResult> Add(std::string_view member, double score,
-                                   const ScoreOptions& options = {}) const {
-    return AddMany({{member, score}}, options);
-  }
+                                   const ScoreOptions& options = {}) const;
   WriteOf<Target, ScoreResult> AddMany(
       Items<std::pair<std::string_view, double>> members,
-      const ScoreOptions& options = {}) const {
-    return this->Write("zset.add", options, options.when, options.only_if,
-                       options.increment, members);
-  }
+      const ScoreOptions& options = {}) const;
   // Returns the new score. A new member begins at 0 (ZINCRBY).
   WriteOf<Target, double> Increment(std::string_view member, double delta = 1,
-                                    const AckOptions& options = {}) const {
-    return this->Write("zset.increment", options, delta, member);
-  }
+                                    const AckOptions& options = {}) const;
   // These return whether the member was there, or how many were (ZREM).
   WriteOf<Target, bool> Remove(std::string_view member,
-                               const AckOptions& options = {}) const {
-    return this->Write("zset.remove", options, std::array{member});
-  }
+                               const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names members,
-                                       const AckOptions& options = {}) const {
-    return this->Write("zset.remove", options, members);
-  }
+                                       const AckOptions& options = {}) const;
 
   // ZCARD.
-  ReadOf<Target, uint64_t> Size() const { return this->Read("zset.size"); }
-  // nullopt: there is no such member (ZSCORE, ZMSCORE).
-  ReadOf<Target, std::optional<double>> Score(std::string_view member) const {
-    return this->Read("zset.score", member);
-  }
+  ReadOf<Target, uint64_t> Size() const;
+  // kNotFound, or in a list nullopt: there is no such member (ZSCORE, ZMSCORE).
+  ReadOf<Target, double> Score(std::string_view member) const;
   ReadOf<Target, std::vector<std::optional<double>>> Scores(
-      Names members) const {
-    return this->Read("zset.scores", members);
-  }
-  // How many members are nearer to that end; nullopt: there is no such member (ZRANK, ZREVRANK).
-  ReadOf<Target, std::optional<uint64_t>> Rank(
-      std::string_view member, ScoreEnd from = ScoreEnd::kMin) const {
-    return this->Read("zset.rank", member, from);
-  }
+      Names members) const;
+  // How many members are nearer to that end; kNotFound: there is no such member (ZRANK, ZREVRANK).
+  ReadOf<Target, uint64_t> Rank(std::string_view member,
+                                ScoreEnd from = ScoreEnd::kMin) const;
   // Random members (ZRANDMEMBER).
   ReadOf<Target, std::vector<ScoredMember>> Sample(
-      const SampleOptions& options = {}) const {
-    return this->Read("zset.sample", options);
-  }
-  // In no order; see members.h (ZSCAN).
+      const SampleOptions& options = {}) const;
+  // In no order; see MemberPage (ZSCAN).
   ReadOf<Target, MemberPage<ScoredMember>> Scan(
-      const MemberScanOptions& options = {}) const {
-    return this->Read("zset.scan", options);
-  }
+      const MemberScanOptions& options = {}) const;
 
   // --- Ranges
 
   // ZRANGE and its older forms.
   ReadOf<Target, std::vector<ScoredMember>> Range(
-      const SortedRange& range = {}) const {
-    return this->Read("zset.range", range);
-  }
+      const SortedRange& range = {}) const;
   // The size of the range, without reading it (ZCOUNT, ZLEXCOUNT).
-  ReadOf<Target, uint64_t> Count(const SortedRange& range) const {
-    return this->Read("zset.count", range);
-  }
+  ReadOf<Target, uint64_t> Count(const SortedRange& range) const;
   // Returns how many were removed (ZREMRANGEBYRANK, -SCORE, -LEX). A large part of a set that
   // is itself larger than a batch may be Reason::kTooLarge: remove it in steps, with `count`.
   WriteOf<Target, uint64_t> RemoveRange(const SortedRange& range,
-                                        const AckOptions& options = {}) const {
-    return this->Write("zset.remove_range", options, range);
-  }
+                                        const AckOptions& options = {}) const;
 
-  // --- Popping. It is no error if the set is still empty after `options.wait`.
+  // --- Popping. If the set is still empty after `options.wait`, a call for one member is
+  // kNotFound, and a call for several returns none.
 
   // ZPOPMIN, ZPOPMAX, BZPOPMIN, BZPOPMAX.
-  WriteOf<Target, std::optional<ScoredMember>> PopMin(
-      const PopOptions& options = {}) const {
-    return this->Write("zset.pop", options, ScoreEnd::kMin, 1);
-  }
-  WriteOf<Target, std::optional<ScoredMember>> PopMax(
-      const PopOptions& options = {}) const {
-    return this->Write("zset.pop", options, ScoreEnd::kMax, 1);
-  }
+  WriteOf<Target, ScoredMember> PopMin(const PopOptions& options = {}) const;
+  WriteOf<Target, ScoredMember> PopMax(const PopOptions& options = {}) const;
   // Up to `count` members, the outermost first.
   WriteOf<Target, std::vector<ScoredMember>> PopMany(
-      ScoreEnd end, uint64_t count, const PopOptions& options = {}) const {
-    return this->Write("zset.pop", options, end, count);
-  }
+      ScoreEnd end, uint64_t count, const PopOptions& options = {}) const;
   // Likewise; if this set is empty, from the first of `others` that is not (ZMPOP, BZMPOP).
   WriteOf<Target, PoppedMembers> PopAny(Names others, ScoreEnd end,
                                         uint64_t count,
-                                        const PopOptions& options = {}) const {
-    return this->Write({"zset.pop", others}, options, end, count);
-  }
+                                        const PopOptions& options = {}) const;
 
   // --- Several keys, all in the database of this one. An unordered set has the scores 1.
 
   // Of this set and `others`, in order (ZUNION, ZINTER, ZDIFF).
   ReadOf<Target, std::vector<ScoredMember>> Union(
-      Names others, const Weighting& how = {}) const {
-    return this->Read({"zset.combine", others}, kUnion, how);
-  }
+      Names others, const Weighting& how = {}) const;
   ReadOf<Target, std::vector<ScoredMember>> Intersection(
-      Names others, const Weighting& how = {}) const {
-    return this->Read({"zset.combine", others}, kIntersection, how);
-  }
+      Names others, const Weighting& how = {}) const;
   ReadOf<Target, std::vector<ScoredMember>> Difference(
-      Names others, const Weighting& how = {}) const {
-    return this->Read({"zset.combine", others}, kDifference, how);
-  }
+      Names others, const Weighting& how = {}) const;
   // It stops counting at `limit`, unless that is 0 (ZINTERCARD).
   ReadOf<Target, uint64_t> IntersectionSize(Names others,
-                                            uint64_t limit = 0) const {
-    return this->Read({"zset.count_combined", others}, limit, kIntersection);
-  }
+                                            uint64_t limit = 0) const;
   // These replace this key, of any type, and return its new size. It may be a source, too
   // (ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE; ZRANGESTORE).
   WriteOf<Target, uint64_t> StoreUnion(Names sources, const Weighting& how = {},
-                                       const AckOptions& options = {}) const {
-    return this->Write({"zset.store_combined", sources}, options, kUnion, how);
-  }
+                                       const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreIntersection(
       Names sources, const Weighting& how = {},
-      const AckOptions& options = {}) const {
-    return this->Write({"zset.store_combined", sources}, options, kIntersection,
-                       how);
-  }
+      const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreDifference(
       Names sources, const Weighting& how = {},
-      const AckOptions& options = {}) const {
-    return this->Write({"zset.store_combined", sources}, options, kDifference,
-                       how);
-  }
+      const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreRange(std::string_view source,
                                        const SortedRange& range,
-                                       const AckOptions& options = {}) const {
-    return this->Write({"zset.store_range", {source}}, options, range);
-  }
-
- private:
-  enum Operation { kUnion, kIntersection, kDifference };
+                                       const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

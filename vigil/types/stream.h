@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -28,11 +27,6 @@ struct StreamTrim {
   // Up to 99 more may stay, so that most calls have nothing to remove.
   bool approximate = false;
   uint64_t count_max = UINT64_MAX;  // one call removes no more
-
-  static auto Members(auto& self) {
-    return std::tie(self.size_max, self.id_min, self.approximate,
-                    self.count_max);
-  }
 };
 
 struct StreamAddOptions {
@@ -40,15 +34,13 @@ struct StreamAddOptions {
   bool next_sequence = false;       // of `id`, only the milliseconds count
   bool create = true;               // false: kNotFound if there is no such key
   std::optional<StreamTrim> trim = {};  // after the entry was added
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct StreamAdded {
   StreamId id = {};
   uint64_t trimmed = 0;
-
-  static auto Members(auto& self) { return std::tie(self.id, self.trimmed); }
 };
 
 struct StreamRange {
@@ -67,82 +59,51 @@ struct StreamReadOptions {
 struct StreamLastIdOptions {
   std::optional<uint64_t> entries_added = {};
   std::optional<StreamId> max_deleted_id = {};
-  Ack ack = Ack::Default();
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 template <typename Target = WriteCommands>
-class StreamHandle : public Handle<Target> {
-  using Base = Handle<Target>;
-
+class StreamHandle : public Handle {
  public:
-  using Handle<Target>::Handle;
+  StreamHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
   // Appends an entry (XADD). kOutOfRange: its id would not be above the last one.
   // kInvalidArgument: there are no fields.
   WriteOf<Target, StreamAdded> Add(
       Items<std::pair<std::string_view, std::string_view>> fields,
-      const StreamAddOptions& options = {}) const {
-    return this->Write("stream.add", options, options.create, options.id,
-                       options.next_sequence, options.trim, fields);
-  }
+      const StreamAddOptions& options = {}) const;
   // Both return how many entries they have removed (XTRIM, XDEL).
   WriteOf<Target, uint64_t> Trim(const StreamTrim& trim,
-                                 const AckOptions& options = {}) const {
-    return this->Write("stream.trim", options, trim);
-  }
+                                 const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> Remove(Items<StreamId> ids,
-                                   const AckOptions& options = {}) const {
-    return this->Write("stream.remove", options, ids);
-  }
+                                   const AckOptions& options = {}) const;
   // New entries will be above `id`. Returns whether anything has changed (XSETID).
   // kNotFound: there is no such key. kOutOfRange: the present entries contradict it.
   WriteOf<Target, bool> SetLastId(
-      StreamId id, const StreamLastIdOptions& options = {}) const {
-    return this->Write("stream.set_last_id", options, id, options.entries_added,
-                       options.max_deleted_id);
-  }
+      StreamId id, const StreamLastIdOptions& options = {}) const;
 
   // XRANGE, XREVRANGE.
   ReadOf<Target, std::vector<StreamEntry>> Range(
-      const StreamRange& range = {}) const {
-    return Base::Read("stream.range", range.first, range.last, range.count,
-                      range.reverse);
-  }
+      const StreamRange& range = {}) const;
   // The entries above `after`; none if the wait has ended (XREAD). To follow a stream, begin
   // with {} or Info()->last_id, and go on with the last id that was returned.
   ReadOf<Target, std::vector<StreamEntry>> Read(
-      StreamId after, const StreamReadOptions& options = {}) const {
-    return this->ReadOrWait("stream.read", options.wait, /*with keys*/ false,
-                            options.count, absl::MakeConstSpan(&after, 1));
-  }
+      StreamId after, const StreamReadOptions& options = {}) const;
   // Likewise, and from `others`, each after its own id. It waits until any has an entry.
   ReadOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
       StreamId after, Items<std::pair<std::string_view, StreamId>> others,
-      const StreamReadOptions& options = {}) const {
-    std::vector<std::string_view> keys;
-    std::vector<StreamId> ids = {after};
-    for (const auto& [other, id] : others) {
-      keys.push_back(other);
-      ids.push_back(id);
-    }
-    return this->ReadOrWait({"stream.read", keys}, options.wait,
-                            /*with keys*/ true, options.count, ids);
-  }
+      const StreamReadOptions& options = {}) const;
 
   // XLEN.
-  ReadOf<Target, uint64_t> Size() const { return Base::Read("stream.size"); }
+  ReadOf<Target, uint64_t> Size() const;
   // XINFO STREAM.
-  ReadOf<Target, StreamInfo> Info() const { return Base::Read("stream.info"); }
+  ReadOf<Target, StreamInfo> Info() const;
   // In the order of their names (XINFO GROUPS).
-  ReadOf<Target, std::vector<ConsumerGroupInfo>> Groups() const {
-    return Base::Read("stream.groups");
-  }
+  ReadOf<Target, std::vector<ConsumerGroupInfo>> Groups() const;
 
   // Only a name, too. It may outlive this handle.
-  ConsumerGroupHandle<Target> Group(std::string_view name) const {
-    return {*this, name};
-  }
+  ConsumerGroupHandle<Target> Group(std::string_view name) const;
 };
 
 }  // namespace vigil

@@ -2,13 +2,11 @@
 #ifndef VIGIL_TYPES_STREAM_VALUES_H_
 #define VIGIL_TYPES_STREAM_VALUES_H_
 
-#include <charconv>
 #include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -30,20 +28,11 @@ struct StreamId {
   StreamId Previous() const { return {ms - (sequence == 0), sequence - 1}; }
 
   // "1700000000000-0"
-  std::string ToString() const {
-    return std::to_string(ms) + '-' + std::to_string(sequence);
-  }
+  std::string ToString() const;
   // nullopt: ToString never returns `text`.
-  static std::optional<StreamId> Parse(std::string_view text) {
-    StreamId id;
-    const char* const end = text.data() + text.size();
-    const char* const dash = std::from_chars(text.data(), end, id.ms).ptr;
-    if (dash != end) std::from_chars(dash + 1, end, id.sequence);
-    return id.ToString() == text ? std::optional(id) : std::nullopt;
-  }
+  static std::optional<StreamId> Parse(std::string_view text);
 
   friend auto operator<=>(const StreamId&, const StreamId&) = default;
-  static auto Members(auto& self) { return std::tie(self.ms, self.sequence); }
 };
 
 struct StreamEntry {
@@ -52,13 +41,7 @@ struct StreamEntry {
   std::vector<std::pair<std::string, std::string>> fields = {};
 
   // The first value of that name.
-  std::optional<std::string_view> Find(std::string_view name) const {
-    for (const auto& field : fields)
-      if (field.first == name) return field.second;
-    return std::nullopt;
-  }
-
-  static auto Members(auto& self) { return std::tie(self.id, self.fields); }
+  std::optional<std::string_view> Find(std::string_view name) const;
 };
 
 // An entry, after the key of its stream.
@@ -72,11 +55,6 @@ struct StreamInfo {
   StreamId first_id = {};
   StreamId last_id = {};         // that entry may have been removed
   StreamId max_deleted_id = {};  // by Remove, not by trimming
-
-  static auto Members(auto& self) {
-    return std::tie(self.exists, self.size, self.entries_added, self.groups,
-                    self.first_id, self.last_id, self.max_deleted_id);
-  }
 };
 
 struct ConsumerGroupInfo {
@@ -89,12 +67,6 @@ struct ConsumerGroupInfo {
   StreamId last_delivered_id = {};
   StreamId first_pending_id = {};
   StreamId last_pending_id = {};
-
-  static auto Members(auto& self) {
-    return std::tie(self.name, self.consumers, self.pending, self.entries_read,
-                    self.lag, self.last_delivered_id, self.first_pending_id,
-                    self.last_pending_id);
-  }
 };
 
 struct ConsumerInfo {
@@ -105,10 +77,6 @@ struct ConsumerInfo {
   absl::Time seen_at = {};
   std::optional<absl::Time> active_at =
       {};  // its last Read or claim that got an entry
-
-  static auto Members(auto& self) {
-    return std::tie(self.name, self.pending, self.seen_at, self.active_at);
-  }
 };
 
 struct PendingStreamEntry {
@@ -116,10 +84,6 @@ struct PendingStreamEntry {
   std::string consumer = {};
   absl::Time delivered_at = {};  // the last time
   uint64_t deliveries = 0;
-
-  static auto Members(auto& self) {
-    return std::tie(self.id, self.consumer, self.delivered_at, self.deliveries);
-  }
 };
 
 }  // namespace vigil

@@ -75,7 +75,7 @@ struct Lookup {
 const Lookup kLookups[] = {
     {"hget", &kHash,
      [](Node& node, const std::string& name) {
-       return Must(node.Hash("key").Get(name)).has_value();
+       return node.Hash("key").Get(name).ok();
      }},
     {"sismember", &kSet,
      [](Node& node, const std::string& name) {
@@ -83,10 +83,10 @@ const Lookup kLookups[] = {
      }},
     {"zscore", &kSortedSet,
      [](Node& node, const std::string& name) {
-       return Must(node.SortedSet("key").Score(name)).has_value();
+       return node.SortedSet("key").Score(name).ok();
      }},
     {"zrank", &kSortedSet, [](Node& node, const std::string& name) {
-       return Must(node.SortedSet("key").Rank(name)).has_value();
+       return node.SortedSet("key").Rank(name).ok();
      }}};
 
 Numbers LookupNs(const Lookup& lookup, const Settings& settings) {

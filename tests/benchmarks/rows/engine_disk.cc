@@ -74,14 +74,14 @@ class AsyncWriters {
   void Next() {
     const size_t i = next_++ % keys_.size();
     Must(node_.async()
-             .Set(keys_[i], values_[i], {.ack = Ack::kDisk},
-                  [this](absl::StatusOr<SetResult> result) {
-                    Must(result.status());
-                    ++writes_;
-                    if (!stop_) return Next();
-                    --running_;
-                    running_.notify_all();
-                  })
+             .Set(keys_[i], values_[i], {.ack = Ack::kDisk})
+             .Then([this](absl::StatusOr<SetResult> result) {
+               Must(result.status());
+               ++writes_;
+               if (!stop_) return Next();
+               --running_;
+               running_.notify_all();
+             })
              .status());
   }
 

@@ -118,14 +118,14 @@ class AsyncWriters {
   void Next() {
     const size_t i = next_++;
     Must(node_.async()
-             .Set(keys_[i % keys_.size()], values_[i], kQuorum,
-                  [this](absl::StatusOr<SetResult> result) {
-                    Must(result.status());
-                    ++sets_;
-                    if (!stopped_) return Next();
-                    std::lock_guard lock(mu_);
-                    if (--running_ == 0) ended_.notify_all();
-                  })
+             .Set(keys_[i % keys_.size()], values_[i], kQuorum)
+             .Then([this](absl::StatusOr<SetResult> result) {
+               Must(result.status());
+               ++sets_;
+               if (!stopped_) return Next();
+               std::lock_guard lock(mu_);
+               if (--running_ == 0) ended_.notify_all();
+             })
              .status());
   }
 

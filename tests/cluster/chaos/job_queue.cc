@@ -28,11 +28,11 @@ struct JobKeys {
   }
 
   const std::array<std::string, 5> names;
-  const KeyName list{names[0], JobQueue::kDatabase};
-  const KeyName hash{names[1], JobQueue::kDatabase};
-  const KeyName set{names[2], JobQueue::kDatabase};
-  const KeyName sorted_set{names[3], JobQueue::kDatabase};
-  const KeyName stream{names[4], JobQueue::kDatabase};
+  const KeyName list{names[0], {JobQueue::kDatabase}};
+  const KeyName hash{names[1], {JobQueue::kDatabase}};
+  const KeyName set{names[2], {JobQueue::kDatabase}};
+  const KeyName sorted_set{names[3], {JobQueue::kDatabase}};
+  const KeyName stream{names[4], {JobQueue::kDatabase}};
 };
 
 absl::Status EnterJob(Transaction& t, const JobKeys& keys, uint64_t number) {
@@ -99,18 +99,20 @@ void JobQueue::Push() {
 void JobQueue::Pop() {
   const auto job = node_.List(JobKeys(name_).list)
                        .PopFront({.ack = Ack::kQuorum, .timeout = kJobTimeout});
-  const bool confirmed = job.ok() && job->receipt.reached == Ack::kQuorum;
+  const bool empty = absl::IsNotFound(job.status());
+  const bool confirmed =
+      empty || (job.ok() && job->receipt.reached == Ack::kQuorum);
   pops_in_doubt_ += !confirmed && !absl::IsUnavailable(job.status());
-  if (!job.ok()) return;
+  if (!job.ok() && !empty) return;
   // An empty list has skipped all that were pushed.
-  const uint64_t number = job->value ? std::stoull(*job->value) : pushed_;
+  const uint64_t number = empty ? pushed_ : std::stoull(job->value);
   if (number > popped_) {
-    skipped_ += number - popped_ - job->value.has_value();
+    skipped_ += number - popped_ - (empty ? 0 : 1);
     if (skipped_ > pops_in_doubt_)
       ReportJob(name_, popped_ + 1, "has vanished");
     popped_ = number;
   }
-  if (!confirmed || !job->value) return;
+  if (!confirmed || empty) return;
   if (number <= popped_with_quorum_) ReportJob(name_, number, "came back");
   popped_with_quorum_ = number;
 }

@@ -10,7 +10,7 @@
 namespace vigil::chaos {
 namespace {
 
-constexpr KeyName kOpenJobs{"open jobs", kProtectedDatabase};
+constexpr KeyName kOpenJobs{"open jobs", {kProtectedDatabase}};
 // Short, so that the threads end soon after they are stopped.
 constexpr absl::Duration kQueueTimeout = absl::Milliseconds(500);
 
@@ -56,7 +56,7 @@ void PushJobs(const std::stop_token& stop, Node* node) {
 void WorkOffJobs(const std::stop_token& stop, Node* node) {
   const Queue queue = SharedQueue(*node);
   const auto handler = [&](const Job& job) {
-    const KeyName runs{job.id, kProtectedDatabase};
+    const KeyName runs{job.id, {kProtectedDatabase}};
     const auto finish = [&](Transaction& t) -> absl::StatusOr<int64_t> {
       absl::Status done = CountJob(t, -1);
       done.Update(queue.In(t).Done(job));

@@ -92,7 +92,8 @@ absl::Status AddToBoth(Transaction& t, std::string_view own) {
 }
 
 // Together more than a value, a part of a forwarded write, or a blob of the log may have.
-constexpr KeyName kBallast[] = {{"a", 1}, {"b", 1}, {"c", 1}};
+constexpr KeyName kBallast[] = {
+    {"a", {.database = 1}}, {"b", {.database = 1}}, {"c", {.database = 1}}};
 
 // Makes the transaction's record large. It must find the last such record whole.
 absl::Status ReplaceBallast(Transaction& t, uint64_t number) {

@@ -170,7 +170,7 @@ TEST_F(GetOrLoad, AValueThatIsDeletedMeanwhileIsNotKept) {
       [&] { return node_->Write(Batch().Delete("k")).ok(); },
       [&] { return node_->Expire("k", absl::ZeroDuration()).ok(); },
       [&] { return node_->FlushAll().ok(); },
-      [&] { return node_->async().Delete("k", {}, nullptr).accepted(); }};
+      [&] { return node_->async().Delete("k").Then(nullptr).accepted(); }};
   for (const auto& delete_it : deletes) {
     HeldLoad load(*node_, "k");
     EXPECT_TRUE(delete_it());

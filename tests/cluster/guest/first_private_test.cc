@@ -90,7 +90,7 @@ TEST(PrivateStore, ReachesEveryAckThatOneNodeCan) {
   constexpr StatusCode kOk = StatusCode::kOk;
   constexpr StatusCode kInvalid = StatusCode::kInvalidArgument;
   const struct {
-    Ack ack;
+    Ack ack = Ack::kMemory;
     StatusCode in_memory, on_disk;
   } table[] = {{Ack::kMemory, kOk, kOk},
                {Ack::kDisk, kInvalid, kOk},
@@ -113,8 +113,8 @@ TEST(PrivateStore, HasCallbacksAndLinearizableReads) {
   });
   ASSERT_TRUE(
       node->async()
-          .Set("k", "v", {.ack = Ack::kQuorum},
-               [&](const auto& set) { written.set_value(set.status()); })
+          .Set("k", "v", {.ack = Ack::kQuorum})
+          .Then([&](const auto& set) { written.set_value(set.status()); })
           .accepted());
   EXPECT_TRUE(written.get_future().get().ok());
   EXPECT_EQ(changed.get_future().get(), "k");

@@ -49,7 +49,8 @@ class ProcessExit : public ProcessScenario {
   }
   static void ExitInCallbackOf(Node& node) {
     node.async()
-        .Set("last", "", {}, [](auto) { ExitWithVerdict(); })
+        .Set("last", "")
+        .Then([](auto) { ExitWithVerdict(); })
         .status()
         .IgnoreError();
     for (;;) pause();
@@ -124,7 +125,8 @@ TEST_F(ProcessExit, WhatAReplicaHasAcceptedIsStillSent) {
     const WriteOptions patient{.timeout = absl::Seconds(30)};
     EXPECT_TRUE(replica.Increment("n", 1, patient).ok());
     for (int i = 1; i < 1000; ++i)
-      EXPECT_TRUE(replica.async().Increment("n", 1, patient, {}).accepted());
+      EXPECT_TRUE(
+          replica.async().Increment("n", 1, patient).Then(nullptr).accepted());
     last_words.hold = [&master] {
       return master.Get("n").value().data == "1000";
     };
@@ -166,11 +168,11 @@ TEST_F(ProcessExit, ACallbackThatNeverReturnsDoesNotKeepTheProcess) {
     Node& node = *global_nodes.emplace_back(MustOpen(options));
     static std::promise<void> entered;
     EXPECT_TRUE(node.async()
-                    .Set("k", "", {},
-                         [](auto) {
-                           entered.set_value();
-                           for (;;) pause();
-                         })
+                    .Set("k", "")
+                    .Then([](auto) {
+                      entered.set_value();
+                      for (;;) pause();
+                    })
                     .accepted());
     entered.get_future().wait();
   });

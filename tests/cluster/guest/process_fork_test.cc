@@ -68,8 +68,10 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            node.admin().ReplaceMember("a", "b"),
            node.Watch({}, [](const ChangeBatch&) {}).status(),
            node.status().health,
-           async.Set("k", "child", {}, nullptr).status(),
-           async.Read(Freshness::Linearizable(), nullptr, t, nullptr).status(),
+           async.Set("k", "child").Then(nullptr).status(),
+           async.Read(Freshness::Linearizable(), nullptr, t)
+               .Then(nullptr)
+               .status(),
            node.Exists("k").status(),
            node.Touch("k").status(),
            node.GetMany({"k"}).status(),

@@ -56,9 +56,10 @@ class NewThreads {
 
 absl::Status SetAsync(Node& node, const SetOptions& options) {
   const auto answer = std::make_shared<std::promise<absl::Status>>();
-  const AsyncOperation begun = node.async().Set(
-      "k", "v", options,
-      [answer](const auto& result) { answer->set_value(result.status()); });
+  const AsyncOperation begun =
+      node.async().Set("k", "v", options).Then([answer](const auto& result) {
+        answer->set_value(result.status());
+      });
   return begun.accepted() ? answer->get_future().get() : begun.status();
 }
 

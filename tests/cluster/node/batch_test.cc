@@ -25,21 +25,21 @@ TEST_F(NodeBatch, ABatchHappensAsOne) {
   ASSERT_TRUE(node().Set("n", "5", {.ttl = absl::Hours(1)}).ok());
   ASSERT_TRUE(node().Set("old", "v").ok());
   const uint64_t last = Last();
-  const auto done = node().Write(Batch()
-                                     .CheckExists("n")
-                                     .CheckAbsent("x")
-                                     .Increment("n", 2)
-                                     .Increment("n", 3)
-                                     .Append("x", "ab")
-                                     .SetRange("x", 3, "d")
-                                     .IncrementFloat("f", 1.5)
-                                     .Rename("old", "new")
-                                     .Delete("none")
-                                     .Persist("n")
-                                     .In(4)
-                                     .Set("y", "4")
-                                     .Expire("y", absl::UnixEpoch()),
-                                 {.ack = Ack::kQuorum});
+  const auto done =
+      node().Write(Batch()
+                       .CheckExists("n")
+                       .CheckAbsent("x")
+                       .Increment("n", 2)
+                       .Increment("n", 3)
+                       .Append("x", "ab")
+                       .SetRange("x", 3, "d")
+                       .IncrementFloat("f", 1.5)
+                       .Rename("old", "new")
+                       .Delete("none")
+                       .Persist("n")
+                       .Set("y", "4", {.database = 4})
+                       .ExpireAt("y", absl::UnixEpoch(), {.database = 4}),
+                   {.ack = Ack::kQuorum});
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(Last(), last + 1) << "one record";
   EXPECT_EQ(done->receipt.index, last + 1);
@@ -98,7 +98,8 @@ TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
       {"no number", Batch().Set("a", "1").Increment("k"),
        StatusCode::kInvalidArgument},
       {"no key to rename", begin().Rename("none", "n"), StatusCode::kNotFound},
-      {"a name that is taken", begin().Rename("a", "max", true),
+      {"a name that is taken",
+       begin().Rename("a", "max", {.only_if_absent = true}),
        StatusCode::kAborted},
       {"no ttl", begin().Set("b", "1", {.ttl = absl::Seconds(-1)}),
        StatusCode::kInvalidArgument},

@@ -39,12 +39,12 @@ TEST(Callbacks, WhatThoseOfANodeThrowIsLoggedAndCounted) {
       node.Write(Batch().Publish("news", "1").Publish("news", "2")).ok());
   EXPECT_TRUE(caught(5)) << "each message is a call";
 
-  ASSERT_TRUE(node.async().Set("k", "v", {}, kThrows).accepted());
+  ASSERT_TRUE(node.async().Set("k", "v").Then(kThrows).accepted());
   EXPECT_TRUE(caught(6));
   std::promise<absl::Status> read;
   ASSERT_TRUE(node.async()
-                  .Read(Freshness::Local(), kThrows, absl::Seconds(30),
-                        [&](auto point) { read.set_value(point.status()); })
+                  .Read(Freshness::Local(), kThrows, absl::Seconds(30))
+                  .Then([&](auto point) { read.set_value(point.status()); })
                   .accepted());
   EXPECT_TRUE(absl::IsUnknown(read.get_future().get()));
 

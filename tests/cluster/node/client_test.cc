@@ -69,7 +69,7 @@ TEST(Client, ReadsAndWritesAsANodeDoes) {
   EXPECT_TRUE(absl::IsInvalidArgument(client->Increment("k1").status()));
   EXPECT_TRUE(absl::IsInvalidArgument(
       client->Set("k", std::string(20 << 20, 'x')).status()));
-  EXPECT_TRUE(absl::IsNotFound(client->Status("z").status()));
+  EXPECT_TRUE(absl::IsNotFound(client->status("z").status()));
 
   const auto restart = [&](const std::vector<std::string>&) {
     group.Close(0);
@@ -131,7 +131,7 @@ TEST(Client, FollowsAFailoverAndAppliesEachWriteOnce) {
   writer.join();
   EXPECT_NE(client->topology().master, group.options(first).node_id);
   EXPECT_TRUE(absl::IsUnavailable(
-      client->Status(group.options(first).node_id).status()));
+      client->status(group.options(first).node_id).status()));
 }
 
 TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
@@ -147,7 +147,7 @@ TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
   EXPECT_TRUE(Eventually([&] {
     return client->topology().Find("d")->kind == MemberKind::kReadReplica;
   }));
-  EXPECT_EQ(client->Status("d").value().server.node_id, "d");
+  EXPECT_EQ(client->status("d").value().server.node_id, "d");
 }
 
 TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {

@@ -9,6 +9,8 @@
 
 #include "tests/support/collections/reference_store.h"
 #include "tests/support/group.h"
+#include "vigil/internal/access.h"
+#include "vigil/internal/api/deferred.h"
 
 namespace vigil {
 
@@ -55,7 +57,7 @@ class NodeCollectionModel : public testing::Test {
   }
   static Answer Send(Transaction& to, absl::Span<const KeyName> keys,
                      std::string_view rule) {
-    return TupleOf(internal::Sender::Execute<WholeTuple>(
+    return TupleOf(internal::Access::Execute<WholeTuple>(
         to, RequestOf(keys[0], rule, WriteOptions().timeout)));
   }
   // The zeros at the end of a tuple may be left out.
@@ -81,13 +83,13 @@ class NodeCollectionModel : public testing::Test {
     if (!Writes(rule)) CatchUp(node);
     if (way == 2)
       return TupleOf(
-          internal::Sender::Execute<WholeTuple>(node, RequestOf(key, rule)));
+          internal::Access::Execute<WholeTuple>(node, RequestOf(key, rule)));
     const auto answer = std::make_shared<std::promise<Answer>>();
-    const AsyncOperation begun = internal::Sender::Begin<WholeTuple>(
-        node.async(), RequestOf(key, rule),
-        [answer](absl::StatusOr<WholeTuple> tuple) {
-          answer->set_value(TupleOf(tuple));
-        });
+    const AsyncOperation begun =
+        Defer<WholeTuple>(node.async(), RequestOf(key, rule).command())
+            .Then([answer](absl::StatusOr<WholeTuple> tuple) {
+              answer->set_value(TupleOf(tuple));
+            });
     return begun.accepted() ? answer->get_future().get() : begun.status();
   }
   static void CatchUp(Node& node) {
@@ -102,7 +104,7 @@ class NodeCollectionModel : public testing::Test {
     } while (call.rule() != "set.pop" &&
              !engine::ReferenceStore::Predicts(call));
     const Answer actual = Do(group_[random_.Uniform(2) == 0],
-                             {call.key, call.database}, call.value);
+                             {call.key, {call.database}}, call.value);
     const auto expected = reference_.Do(call, {}, actual.value_or(""));
     ASSERT_EQ(TextOf(actual), TextOf(expected.value()))
         << call.Text() << "\nVIGIL_SEED=" << Seed();

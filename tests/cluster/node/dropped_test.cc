@@ -110,8 +110,10 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   const auto gone = master.Delete("k1");
   ASSERT_TRUE(gone.ok()) << gone.status();
   add(Kind::kDeleted, "k1", "", gone->receipt.index);
-  const auto batch = master.Write(
-      Batch().Set("b1", "alone").In(3).Set("b2", "alone").In(0).Delete("k3"));
+  const auto batch = master.Write(Batch()
+                                      .Set("b1", "alone")
+                                      .Set("b2", "alone", {.database = 3})
+                                      .Delete("k3"));
   ASSERT_TRUE(batch.ok()) << batch.status();
   add(Kind::kSet, "b1", "alone", batch->receipt.index);
   add(Kind::kSet, "b2", "alone", batch->receipt.index, 3);

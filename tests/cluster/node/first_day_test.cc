@@ -34,7 +34,8 @@ TEST(NodeFirstDay, DefaultAckHoldsUnlessAWriteNamesAnother) {
   auto move_only = [to = std::move(promise)](auto set) mutable {
     to.set_value(set->receipt.reached);
   };
-  ASSERT_TRUE(node->async().Set("k", "v", {}, std::move(move_only)).accepted());
+  ASSERT_TRUE(
+      node->async().Set("k", "v").Then(std::move(move_only)).accepted());
   EXPECT_EQ(reached.get(), Ack::kQuorum);
 }
 

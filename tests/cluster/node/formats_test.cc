@@ -25,11 +25,11 @@ constexpr char kFormatsFolder[] =
     VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats";
 constexpr int64_t kFormatsExpiry = 32'503'680'000;  // the year 3000
 constexpr int kFormatsCollections = 4;              // their database
-const KeyName kFormatsJobs{"jobs", kFormatsCollections};
-const KeyName kFormatsHash{"hash", kFormatsCollections};
-const KeyName kFormatsSet{"set", kFormatsCollections};
-const KeyName kFormatsRanks{"ranks", kFormatsCollections};
-const KeyName kFormatsStream{"stream", kFormatsCollections};
+const KeyName kFormatsJobs{"jobs", {kFormatsCollections}};
+const KeyName kFormatsHash{"hash", {kFormatsCollections}};
+const KeyName kFormatsSet{"set", {kFormatsCollections}};
+const KeyName kFormatsRanks{"ranks", {kFormatsCollections}};
+const KeyName kFormatsStream{"stream", {kFormatsCollections}};
 constexpr uint64_t kFormatsFields = 50;  // of 100 bytes: several pages
 
 // The addresses are recorded in the directory, so they cannot be free ports.

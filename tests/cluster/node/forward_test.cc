@@ -60,8 +60,8 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
             Ack::kQuorumDurable);
   std::promise<absl::StatusOr<IncrementResult>> reported;
   EXPECT_TRUE(here.async()
-                  .Increment("n", 3, kPatient,
-                             [&](auto r) { reported.set_value(std::move(r)); })
+                  .Increment("n", 3, kPatient)
+                  .Then([&](auto r) { reported.set_value(std::move(r)); })
                   .accepted());
   EXPECT_EQ(reported.get_future().get()->value, 3);
   EXPECT_EQ(here.Get("n")->data, "3");
@@ -104,11 +104,11 @@ TEST(NodeForward, LargeAndManyValuesPass) {
   constexpr int kMany = 5000;
   for (int i = 0; i < kMany; ++i) {
     EXPECT_TRUE(here.async()
-                    .Increment("n", 1, kPatient,
-                               [&](const auto& result) {
-                                 EXPECT_TRUE(result.ok()) << result.status();
-                                 ++done;
-                               })
+                    .Increment("n", 1, kPatient)
+                    .Then([&](const auto& result) {
+                      EXPECT_TRUE(result.ok()) << result.status();
+                      ++done;
+                    })
                     .accepted());
   }
   EXPECT_TRUE(Eventually([&] { return done == kMany; }));
@@ -147,7 +147,8 @@ TEST(NodeForward, WhatAReplicaHasAcceptedIsSentWhenItIsClosed) {
     const auto count = [&](const auto& result) { confirmed += result.ok(); };
     ASSERT_TRUE(group.live(replica)
                     ->async()
-                    .Increment("n", 1, kPatient, count)
+                    .Increment("n", 1, kPatient)
+                    .Then(count)
                     .accepted());
   }
   group.Close(replica);
@@ -162,8 +163,8 @@ TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
   auto node = Node::Open(options).value();
   absl::Status result;
   ASSERT_TRUE(node->async()
-                  .Set("k", "v", {.timeout = absl::Hours(1)},
-                       [&](const auto& set) { result = set.status(); })
+                  .Set("k", "v", {.timeout = absl::Hours(1)})
+                  .Then([&](const auto& set) { result = set.status(); })
                   .accepted());
   node.reset();
   EXPECT_TRUE(absl::IsCancelled(result)) << result;
@@ -176,10 +177,10 @@ TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
   group.Stop(group.master());
   EXPECT_EQ(here.status().memory.forwarding_bytes, 0u);
   const std::string value(1 << 20, 'v');
-  EXPECT_TRUE(
-      here.async()
-          .Set("k", value, {.timeout = absl::Seconds(60)}, [](const auto&) {})
-          .accepted());
+  EXPECT_TRUE(here.async()
+                  .Set("k", value, {.timeout = absl::Seconds(60)})
+                  .Then([](const auto&) {})
+                  .accepted());
   EXPECT_TRUE(Eventually(
       [&] { return here.status().memory.forwarding_bytes > value.size(); }));
 }

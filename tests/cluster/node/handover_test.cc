@@ -38,10 +38,10 @@ class Incrementers {
         while (!stop.stop_requested()) {
           const auto done = std::make_shared<std::promise<absl::Status>>();
           ASSERT_EQ(node.async()
-                        .Increment("n", 1, options,
-                                   [done](const auto& result) {
-                                     done->set_value(result.status());
-                                   })
+                        .Increment("n", 1, options)
+                        .Then([done](const auto& result) {
+                          done->set_value(result.status());
+                        })
                         .status(),
                     absl::OkStatus());
           ASSERT_EQ(node.Increment("n", 1, options).status(), absl::OkStatus());

@@ -113,8 +113,8 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
   EXPECT_TRUE((*node)
                   ->async()
                   .Set("k", "v",
-                       {.ack = Ack::kDisk, .timeout = absl::InfiniteDuration()},
-                       tell)
+                       {.ack = Ack::kDisk, .timeout = absl::InfiniteDuration()})
+                  .Then(tell)
                   .accepted());
   const absl::Time before = absl::Now();
   node->reset();

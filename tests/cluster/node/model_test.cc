@@ -34,16 +34,21 @@ TEST(NodeModel, AgreesWithTheNode) {
 }
 
 TEST(NodeModel, AgreesWithUpdatesOnAReplica) {
-  const uint64_t seed = ModelSeed();
-  NodeModel run(seed, /*with_replica=*/true);
-  for (int i = 0; i < 4000 && run.violation().empty(); ++i) run.Step();
-  if (run.violation().empty()) run.CompareMessages();
-  ASSERT_EQ(run.violation(), "")
-      << "\nVIGIL_SEED=" << seed
-      << " node_api_test --gtest_filter=NodeModel.AgreesWithUpdatesOnAReplica";
-  EXPECT_GT(run.messages(), 100u);
-  RecordProperty("reruns",
-                 static_cast<int>(run.reruns()));  // depends on timing
+  uint64_t messages = 0, reruns = 0;
+  // Several runs, because each has other options.
+  for (uint64_t seed = ModelSeed(); seed < ModelSeed() + 5; ++seed) {
+    NodeModel run(seed, /*with_replica=*/true);
+    for (int i = 0; i < 800 && run.violation().empty(); ++i) run.Step();
+    if (run.violation().empty()) run.CompareMessages();
+    ASSERT_EQ(run.violation(), "")
+        << "\nVIGIL_SEED=" << seed
+        << " node_api_test "
+           "--gtest_filter=NodeModel.AgreesWithUpdatesOnAReplica";
+    messages += run.messages();
+    reruns += run.reruns();
+  }
+  EXPECT_GT(messages, 100u);
+  RecordProperty("reruns", static_cast<int>(reruns));  // depends on timing
 }
 
 }  // namespace

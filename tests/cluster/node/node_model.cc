@@ -49,19 +49,37 @@ std::string Name(const char* what, std::string_view key) {
                       absl::CHexEscape(std::string(key.substr(0, 20))), "\"");
 }
 
+// Around those that MutationMaker aims at.
+ModelStore::Limits DrawLimits(Random& random) {
+  const auto around = [&](size_t limit) {
+    return limit / 2 + random.Uniform(limit);
+  };
+  return {.key_bytes = around(MutationMaker::kLimits.key_bytes),
+          .value_bytes = around(MutationMaker::kLimits.value_bytes)};
+}
+
+Ack DrawAck(Random& random, bool with_replica) {
+  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kDisk, Ack::kQuorum,
+                           Ack::kQuorumDurable, Ack::Replicas(1)};
+  return kAcks[random.Uniform(with_replica ? 5 : 4)];
+}
+
 }  // namespace
 
 NodeModel::NodeModel(uint64_t seed, bool with_replica)
     : now_ms_(absl::ToUnixMillis(absl::Now())),
+      random_(seed),
+      limits_(DrawLimits(random_)),
+      default_ack_(DrawAck(random_, with_replica)),
       group_(with_replica ? 2 : 1,
-             [](Options& options) {
+             [this](Options& options) {
                // A slow machine must not make the master feel isolated.
                options.sentinel.down_after = absl::Seconds(10);
-               options.key_bytes_max = MutationMaker::kLimits.key_bytes;
-               options.value_bytes_max = MutationMaker::kLimits.value_bytes;
+               options.key_bytes_max = limits_.key_bytes;
+               options.value_bytes_max = limits_.value_bytes;
+               options.default_ack = default_ack_;
              }),
-      model_(engine::kDatabasesMax, MutationMaker::kLimits),
-      random_(seed),
+      model_(engine::kDatabasesMax, limits_),
       maker_(random_, model_) {
   Subscribe();
 }
@@ -78,8 +96,10 @@ void NodeModel::Step() {
     WriteOne(NextMutation(/*in_batch=*/false));
   } else if (kind < 45) {
     Transact();
-  } else if (kind < 60) {
+  } else if (kind < 58) {
     WriteBatch();
+  } else if (kind < 60) {
+    SetMany();
   } else if (kind < 65) {
     DeleteMany();
   } else if (kind < 67) {
@@ -97,6 +117,8 @@ void NodeModel::Step() {
 void NodeModel::Reopen() {
   heard_.reset();
   group_.Close(0);
+  group_.options(0).default_ack = default_ack_ =
+      DrawAck(random_, /*with_replica=*/false);
   group_.Open(0);
   Check("reopen", group_.live(0).AwaitRole(NodeRole::kMaster));
   if (!violation_.empty()) return;
@@ -178,9 +200,16 @@ WriteOptions NodeModel::HowToWrite(int database) {
   return {.ack = how == 0   ? Ack::kDisk
                  : how == 1 ? Ack::kQuorumDurable
                  : how < 10 ? Ack::kQuorum
+                 : how < 20 ? Ack::kDefault
                             : Ack::kMemory,
           .timeout = absl::Seconds(30),
           .database = database};
+}
+
+void NodeModel::CheckAck(const std::string& what, Ack asked,
+                         const Receipt& receipt) {
+  Check(what + ": its Ack",
+        receipt.reached == (asked == Ack::kDefault ? default_ack_ : asked));
 }
 
 absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to,
@@ -290,8 +319,8 @@ void NodeModel::WriteOne(const Mutation& mutation) {
   const uint64_t last = model_.last_index();
   const ModelStore::Answer expected = model_.Mutate(mutation, now_ms_);
   Receipt receipt;
-  const auto actual =
-      Do(node(), mutation, HowToWrite(mutation.database), receipt);
+  const WriteOptions how = HowToWrite(mutation.database);
+  const auto actual = Do(node(), mutation, how, receipt);
   const std::string what = Name("a write", mutation.key);
   if (actual.status().code() != expected.code) {
     return Blame(what, absl::StrCat(actual.status().ToString(), "; expected ",
@@ -302,6 +331,7 @@ void NodeModel::WriteOne(const Mutation& mutation) {
     return;
   }
   const MutationResult& result = expected.results[0];
+  CheckAck(what, how.ack, receipt);
   Check(what + ": applied", actual->applied == result.applied);
   Check(what + ": the sum",
         actual->integer == result.integer && actual->real == result.real);
@@ -318,42 +348,44 @@ void NodeModel::WriteOne(const Mutation& mutation) {
 }
 
 void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
-  batch.In(mutation.database);
+  const KeyOptions in{mutation.database};
+  const BatchCondition condition{ConditionOf(mutation), in.database};
   switch (mutation.kind) {
     case Kind::kSet: {
       BatchSetOptions options{.expires_at = ToTime(mutation.expires_at.ms),
                               .keep_ttl = mutation.keep_expiry,
                               .when = ToWhen(mutation.existence),
-                              .if_version = ConditionOf(mutation)};
+                              .if_version = ConditionOf(mutation),
+                              .database = in.database};
       batch.Set(mutation.key, mutation.value, options);
       return;
     }
     case Kind::kDelete:
-      batch.Delete(mutation.key, {ConditionOf(mutation)});
+      batch.Delete(mutation.key, condition);
       return;
     case Kind::kExpire:
       if (mutation.expires_at == WallTime{} && !mutation.version) {
-        batch.Persist(mutation.key);
+        batch.Persist(mutation.key, in);
       } else {
-        batch.Expire(mutation.key, ToTime(mutation.expires_at.ms),
-                     {ConditionOf(mutation)});
+        batch.ExpireAt(mutation.key, ToTime(mutation.expires_at.ms), condition);
       }
       return;
     case Kind::kIncrement:
-      batch.Increment(mutation.key, mutation.delta, {.max = mutation.max});
+      batch.Increment(mutation.key, mutation.delta,
+                      {.max = mutation.max, .database = in.database});
       return;
     case Kind::kIncrementFloat:
-      batch.IncrementFloat(mutation.key, mutation.delta_float);
+      batch.IncrementFloat(mutation.key, mutation.delta_float, in);
       return;
     case Kind::kAppend:
-      batch.Append(mutation.key, mutation.value);
+      batch.Append(mutation.key, mutation.value, in);
       return;
     case Kind::kSetRange:
-      batch.SetRange(mutation.key, mutation.offset, mutation.value);
+      batch.SetRange(mutation.key, mutation.offset, mutation.value, in);
       return;
     case Kind::kRename:
       batch.Rename(mutation.key, mutation.value,
-                   mutation.existence == Existence::kAbsent);
+                   {mutation.existence == Existence::kAbsent, in.database});
       return;
     case Kind::kPublish:
       batch.Publish(mutation.key, mutation.value);
@@ -362,11 +394,11 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
       return;
     case Kind::kCheck:
       if (mutation.version) {
-        batch.Check(mutation.key, VersionOf(*mutation.version));
+        batch.Check(mutation.key, VersionOf(*mutation.version), in);
       } else if (mutation.existence == Existence::kPresent) {
-        batch.CheckExists(mutation.key);
+        batch.CheckExists(mutation.key, in);
       } else {
-        batch.CheckAbsent(mutation.key);
+        batch.CheckAbsent(mutation.key, in);
       }
   }
 }
@@ -387,7 +419,8 @@ void NodeModel::WriteBatch() {
   }
   const uint64_t last = model_.last_index();
   const ModelStore::Answer expected = model_.MutateMany(mutations, now_ms_);
-  const auto actual = node().Write(batch, HowToWrite(0));
+  const WriteOptions how = HowToWrite(0);
+  const auto actual = node().Write(batch, how);
   if (!actual.ok()) ++refused_;
   if (expected.may_be_too_large && absl::IsInvalidArgument(actual.status()))
     return model_.Undo();
@@ -397,6 +430,7 @@ void NodeModel::WriteBatch() {
                               absl::StatusCodeToString(expected.code)));
   }
   if (!actual.ok()) return;
+  CheckAck("batch", how.ack, actual->receipt);
   Check("batch: as many results",
         actual->results.size() == expected.results.size());
   if (!violation_.empty()) return;
@@ -408,6 +442,29 @@ void NodeModel::WriteBatch() {
               one.real == other.real && one.size == other.size);
   }
   RecordWrite(last, actual->receipt.index);
+}
+
+void NodeModel::SetMany() {
+  const WriteOptions how = HowToWrite(maker_.Database());
+  std::vector<std::pair<std::string_view, std::string_view>> entries(
+      random_.Uniform(4));
+  std::vector<Mutation> sets;
+  for (auto& [key, value] : entries) {
+    key = maker_.Key();
+    value = maker_.Key();
+    sets.push_back({.database = static_cast<uint8_t>(how.database),
+                    .key = key,
+                    .value = value});
+  }
+  const uint64_t last = model_.last_index();
+  const ModelStore::Answer expected = model_.MutateMany(sets, now_ms_);
+  const auto actual = node().SetMany(
+      entries,
+      {.ack = how.ack, .timeout = how.timeout, .database = how.database});
+  Check("SetMany", actual.status().code() == expected.code);
+  if (!actual.ok()) return;
+  CheckAck("SetMany", how.ack, *actual);
+  RecordWrite(last, actual->index);
 }
 
 void NodeModel::DeleteMany() {
@@ -547,7 +604,7 @@ void NodeModel::Transact() {
   std::vector<KeyName> keys;
   std::vector<KeyName> expired;
   for (const auto& [name, database] : transaction.keys()) {
-    keys.emplace_back(name, database);
+    keys.emplace_back(name, KeyOptions{database});
     if (Find(database, name) == nullptr &&
         model_.state().databases[static_cast<size_t>(database)].contains(
             name)) {
@@ -559,13 +616,16 @@ void NodeModel::Transact() {
   const TransactOptions options{
       .all_keys = transaction.all_keys(),
       .read_only = transaction.read_only() && !forwarded,
+      .ack = how.ack == Ack::kDefault ? Ack::kDefault : Ack::kMemory,
       .timeout = how.timeout};
   uint64_t runs = 0;
-  Ack ack;
+  Ack ack = Ack::kMemory;
   const auto body = [&](Transaction& t) {
     Subject subject(*this, t, how.ack);
     const absl::Status verdict = transaction.Run(subject);
-    ack = subject.wrote() ? how.ack : Ack::kMemory;
+    ack = options.read_only ? Ack::kMemory
+          : subject.wrote() ? how.ack
+                            : options.ack;
     reruns_ += runs++ > 0;
     return verdict;
   };
@@ -583,9 +643,10 @@ void NodeModel::Transact() {
           if (absl::Status verdict = body(t); !verdict.ok()) return verdict;
           return "";
         });
-    const auto called =
-        other().Call("model", keys, "",
-                     {.all_keys = options.all_keys, .timeout = how.timeout});
+    const auto called = other().Call("model", keys, "",
+                                     {.all_keys = options.all_keys,
+                                      .ack = options.ack,
+                                      .timeout = how.timeout});
     if (!called.ok()) return called.status();
     return called->receipt;
   };
@@ -596,7 +657,7 @@ void NodeModel::Transact() {
                                      : at.Update(keys, body, options);
   Blame("transaction", transaction.End(receipt.status()));
   if (!receipt.ok()) return;
-  Check("transaction: its Ack", receipt->reached == ack);
+  CheckAck("transaction", ack, *receipt);
   // A replica proposes only the final effects. To delete a key that the
   // transaction itself has made then takes no record.
   if (forwarded && model_.last_index() > last) {

@@ -28,6 +28,7 @@ namespace vigil::test {
 
 class NodeModel {
  public:
+  // The seed also chooses the limits, and a default_ack for each start.
   NodeModel(uint64_t seed, bool with_replica);
 
   void Step();
@@ -62,6 +63,7 @@ class NodeModel {
 
   void WriteOne(const Mutation& mutation);
   void WriteBatch();
+  void SetMany();
   void DeleteMany();
   void WriteDatabases();
   void Transact();
@@ -85,6 +87,8 @@ class NodeModel {
   void AddTo(Batch& batch, const Mutation& mutation) const;
   std::optional<uint64_t> ConditionOf(const engine::Mutation& mutation) const;
   WriteOptions HowToWrite(int database);
+  // That the write has reached what it has asked for, or the default.
+  void CheckAck(const std::string& what, Ack asked, const Receipt& receipt);
 
   // Records the index that the node gave to the model's last record. Does
   // nothing if the model wrote none since `last_before`.
@@ -104,9 +108,11 @@ class NodeModel {
   }
 
   const int64_t now_ms_;  // of the model
+  Random random_;
+  const engine::ModelStore::Limits limits_;
+  Ack default_ack_;
   LiveGroup group_;
   engine::ModelStore model_;
-  Random random_;
   engine::MutationMaker maker_;
   std::vector<uint64_t> index_of_;  // node's indexes by the model's
   uint64_t step_ = 0;

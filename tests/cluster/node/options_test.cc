@@ -100,8 +100,8 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
             StatusCode::kResourceExhausted);
   std::promise<StatusCode> reported;
   EXPECT_TRUE(node.async()
-                  .Set("new", kValue, {},
-                       [&](const auto& set) { reported.set_value(code(set)); })
+                  .Set("new", kValue)
+                  .Then([&](const auto& set) { reported.set_value(code(set)); })
                   .accepted());
   EXPECT_EQ(reported.get_future().get(), StatusCode::kResourceExhausted);
   EXPECT_EQ(node.status().last_index, last);
@@ -196,10 +196,10 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
             Ack::kQuorum);
   std::promise<Ack> reported;
   EXPECT_TRUE(node.async()
-                  .Set("k", "v", {},
-                       [&](absl::StatusOr<SetResult> set) {
-                         reported.set_value(set->receipt.reached);
-                       })
+                  .Set("k", "v")
+                  .Then([&](absl::StatusOr<SetResult> set) {
+                    reported.set_value(set->receipt.reached);
+                  })
                   .accepted());
   EXPECT_EQ(reported.get_future().get(), Ack::kDisk);
 }
@@ -333,12 +333,13 @@ TEST(NodeAsync,
   std::vector<bool> refused(kCalls);
   for (int i = 0; i < kCalls; ++i) {
     const AsyncOperation operation =
-        node.async().Set(absl::StrCat("k", i), "v", {.ack = Ack::kDisk},
-                         [&, i](const absl::StatusOr<SetResult>& set) {
-                           EXPECT_TRUE(set.ok()) << set.status();
-                           ++reported[i];
-                           ++done;
-                         });
+        node.async()
+            .Set(absl::StrCat("k", i), "v", {.ack = Ack::kDisk})
+            .Then([&, i](const absl::StatusOr<SetResult>& set) {
+              EXPECT_TRUE(set.ok()) << set.status();
+              ++reported[i];
+              ++done;
+            });
     if (operation.accepted()) {
       ++accepted;
       continue;
@@ -364,11 +365,13 @@ TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
     Group group(1, OnDisk());
     Node& node = Master(group);
     std::function<void()> begin = [&] {
-      const AsyncOperation operation = node.async().Set(
-          "k", "v", {.ack = Ack::kDisk}, [&](const absl::StatusOr<SetResult>&) {
-            ++reported;
-            begin();
-          });
+      const AsyncOperation operation =
+          node.async()
+              .Set("k", "v", {.ack = Ack::kDisk})
+              .Then([&](const absl::StatusOr<SetResult>&) {
+                ++reported;
+                begin();
+              });
       if (operation.accepted()) ++accepted;
     };
     for (int i = 0; i < 64; ++i) begin();

@@ -130,7 +130,7 @@ TEST_F(NodeSet, WhatIsOutOfRangeChangesNothing) {
            node().SwapDatabases(0, 16).status(),
            node().SwapDatabases(-1, 0).status(),
            node().Write(Batch().Set(long_key, "v")).status(),
-           node().Write(Batch().In(99).Set("k", "v")).status(),
+           node().Write(Batch().Set("k", "v", {.database = 99})).status(),
        }) {
     EXPECT_EQ(status.code(), StatusCode::kInvalidArgument) << status;
     EXPECT_FALSE(ReceiptOf(status).has_value());

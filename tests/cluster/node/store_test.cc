@@ -104,7 +104,7 @@ TEST_P(AnyStore, AnUpdateSeesItsWritesAndIsWholeOrAbsent) {
       Strings{"s", "l", "n"},
       [](Transaction& t) -> absl::StatusOr<std::string> {
         const absl::Time now = t.now();
-        const std::string any = t.UnorderedSet("s").Pop().value().value.value();
+        const std::string any = t.UnorderedSet("s").Pop().value().value;
         EXPECT_FALSE(t.UnorderedSet("s").Contains(any).value());
         EXPECT_TRUE(t.List("l").PushBack(any).ok());
         EXPECT_EQ(ReasonOf(t.Increment("l").status()), Reason::kWrongType);
@@ -272,7 +272,7 @@ TEST_F(ClientStore, WatchesAreBoundedAndKeepNobodyOut) {
   while (all.size() < 256) all.push_back(client_->Subscribe("c", hear).value());
   EXPECT_TRUE(
       absl::IsResourceExhausted(client_->Subscribe("c", hear).status()));
-  EXPECT_TRUE(client_->Status().ok());
+  EXPECT_TRUE(client_->status().ok());
   ASSERT_TRUE(client_->Publish("c", "").ok());
   heard.Expect(256);
 }

@@ -35,14 +35,16 @@ absl::Status AddOne(Transaction& t) {
 TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   const auto node = *Node::Open({});
   const auto set = node->Set("", "v", {.ttl = absl::Hours(1)});
-  const auto moved = node->Transact({"", {"", 3}}, [](Transaction& t) {
-    const ValueView value = t.Get("").value();
-    EXPECT_TRUE(t.Delete("")->existed);
-    EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
-    return t
-        .Set("", value.data, {.expires_at = value.expires_at, .database = 3})
-        .status();
-  });
+  const auto moved =
+      node->Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
+        const ValueView value = t.Get("").value();
+        EXPECT_TRUE(t.Delete("")->existed);
+        EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
+        return t
+            .Set("", value.data,
+                 {.expires_at = value.expires_at, .database = 3})
+            .status();
+      });
   ASSERT_TRUE(moved.ok()) << moved.status();
   EXPECT_TRUE(moved->changed);
   EXPECT_FALSE(moved->pending);
@@ -51,8 +53,8 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   EXPECT_EQ(node->Get("", {3})->version, moved->receipt.index);
   EXPECT_GT(*node->TimeToLive("", {3}), absl::Minutes(50));
   EXPECT_FALSE(node->Transact({"k"}, DoNothing)->changed);
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(node->Transact({{"k", 16}}, DoNothing).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      node->Transact({{"k", {.database = 16}}}, DoNothing).status()));
 }
 
 TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
@@ -84,11 +86,14 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
       [&] { EXPECT_FALSE(node->Set("n", "1").ok()); },
       [&] { EXPECT_FALSE(node->Update({"n"}, DoNothing).ok()); },
       [&] { EXPECT_FALSE(node->admin().SetOptions({}).ok()); },
-      [&] { EXPECT_FALSE(node->async().Set("n", "1", {}, {}).accepted()); },
+      [&] {
+        EXPECT_FALSE(node->async().Set("n", "1").Then(nullptr).accepted());
+      },
       [&] {
         EXPECT_FALSE(node->async()
                          .Read(
-                             Freshness::Local(), [] {}, absl::Seconds(1), drop)
+                             Freshness::Local(), [] {}, absl::Seconds(1))
+                         .Then(drop)
                          .accepted());
       }};
   for (const auto& call : calls) {
@@ -169,9 +174,14 @@ TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
   const auto exec = [&](Transaction& t) {
     return t.Changed(watched) ? absl::AbortedError("") : absl::OkStatus();
   };
-  ASSERT_TRUE(node->Transact({{"k", 2}}, watch, {.read_only = true}).ok());
+  ASSERT_TRUE(
+      node->Transact({{"k", {.database = 2}}}, watch, {.read_only = true})
+          .ok());
   EXPECT_TRUE(node->Transact({watched.key()}, exec).ok());
-  ASSERT_TRUE(node->Write(Batch().In(2).Set("k", "v").Delete("k")).ok());
+  ASSERT_TRUE(node->Write(Batch()
+                              .Set("k", "v", {.database = 2})
+                              .Delete("k", {.database = 2}))
+                  .ok());
   EXPECT_TRUE(absl::IsAborted(node->Transact({watched.key()}, exec).status()));
 }
 
@@ -297,10 +307,10 @@ TEST_F(NodeTransactionGroup, OnAReplicaAnErrorFromStaleDataIsNotReturned) {
 
 TEST_F(NodeTransactionGroup, OnAReplicaASwapDoesNotPassForTheSameVersion) {
   const WriteOptions everywhere{Ack::Replicas(2), absl::Seconds(60)};
-  ASSERT_TRUE(
-      replica()
-          .Write(Batch().Set("n", "10").In(1).Set("n", "20"), everywhere)
-          .ok());
+  ASSERT_TRUE(replica()
+                  .Write(Batch().Set("n", "10").Set("n", "20", {.database = 1}),
+                         everywhere)
+                  .ok());
   int runs = 0;
   const auto body = [&](Transaction& t) {
     if (++runs == 1)
@@ -331,8 +341,11 @@ TEST_F(NodeTransactionGroup, AnUpdateThatKeepsLosingMakesNoOtherWriteFail) {
   const auto done = [&](const auto& result) {
     ended.set_value(result.status());
   };
-  ASSERT_TRUE(
-      replica().async().Update({"n"}, body, kPatientUpdate, done).accepted());
+  ASSERT_TRUE(replica()
+                  .async()
+                  .Update({"n"}, body, kPatientUpdate)
+                  .Then(done)
+                  .accepted());
   EXPECT_EQ(ended.get_future().get(), absl::OkStatus());
   EXPECT_EQ(master().Get("n").value().data, "22");
 }
@@ -376,12 +389,12 @@ TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
   std::promise<absl::StatusOr<Receipt>> reached;
   ASSERT_TRUE(master()
                   .async()
-                  .Wait(added->receipt, Ack::Replicas(2), absl::Seconds(60),
-                        [&](auto r) { reached.set_value(std::move(r)); })
+                  .Wait(added->receipt, Ack::Replicas(2), absl::Seconds(60))
+                  .Then([&](auto r) { reached.set_value(std::move(r)); })
                   .accepted());
   EXPECT_TRUE(reached.get_future().get().ok());
   EXPECT_EQ(master().CountReplicas(added->receipt), 2);
-  EXPECT_EQ(master().CountReplicas({.epoch = 99, .index = 1}), 0);
+  EXPECT_EQ(master().CountReplicas({99, 1}), 0);
   EXPECT_EQ(replica().CountReplicas(added->receipt), 0);
 }
 

@@ -7,6 +7,7 @@
 
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
+#include "tests/vigil/promised.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -25,7 +26,7 @@ std::future<std::string> AwaitJob(WriteCommands& target) {
   return std::async(std::launch::async, [&target] {
     const auto job = target.List("jobs").PopFront(
         {.wait = kWaitingPatience, .timeout = kWaitingPatience});
-    return job.ok() ? job->value.value_or("nothing") : job.status().ToString();
+    return job.ok() ? job->value : job.status().ToString();
   });
 }
 
@@ -57,9 +58,16 @@ TEST(NodeWaiting, AClientReadsWhileMoreOfItsThreadsWaitThanAConnectionCarries) {
   const auto client = ClientOfGroup(group);
   std::vector<std::future<std::string>> jobs;
   for (int i = 0; i < 40; ++i) jobs.push_back(AwaitJob(*client));
-  const auto list = client->List({"list", 2});
-  EXPECT_EQ(list.PopFront({.wait = absl::Milliseconds(20)}).value().value,
-            std::nullopt);
+  const auto list = client->List("list", {.database = 2});
+  EXPECT_TRUE(absl::IsNotFound(
+      list.PopFront({.wait = absl::Milliseconds(20)}).status()));
+  Promised<WriteResult<std::string>> popped;
+  ASSERT_TRUE(client->async()
+                  .List("none")
+                  .PopFront({.wait = absl::Milliseconds(20)})
+                  .Then(popped.done())
+                  .accepted());
+  EXPECT_TRUE(absl::IsNotFound(popped.Get().status()));
   EXPECT_TRUE(list.PushMany(ListEnd::kBack, {"a", "\xff"}).ok());
   EXPECT_THAT(list.Range().value(), testing::ElementsAre("a", "\xff"));
   EXPECT_EQ(ReasonOf(client->Get("list", {2}).status()), Reason::kWrongType);

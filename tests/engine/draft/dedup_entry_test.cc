@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/requests.h"
 #include "engine/record/databases.h"
 #include "tests/engine/engine_fixture.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
+#include "engine/command/requests.h"
 #include "tests/support/mutation.h"
 #include "tests/support/workbench.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {
@@ -109,7 +109,7 @@ TEST_F(DraftTest, AFlushDropsWhatCameBeforeItInItsDatabaseOnly) {
       Draft& draft = workspace.draft();
       for (uint64_t n = 0; n < keys; ++n)
         draft.Put(workspace.Locate({Key(n)}), "before");
-      draft.Put(workspace.Locate({"other", 1}), "stays");
+      draft.Put(workspace.Locate({"other", {.database = 1}}), "stays");
       workspace.Flush(0);
       EXPECT_EQ(Read(workspace), Values());
       draft.Put(workspace.Locate({"0"}), "after");
@@ -117,7 +117,9 @@ TEST_F(DraftTest, AFlushDropsWhatCameBeforeItInItsDatabaseOnly) {
     });
     bench_.With([&](Workspace& workspace) {
       EXPECT_EQ(Read(workspace), (Values{{"0", "after"}}));
-      EXPECT_EQ(workspace.Read(workspace.Locate({"other", 1})).value, "stays");
+      EXPECT_EQ(
+          workspace.Read(workspace.Locate({"other", {.database = 1}})).value,
+          "stays");
       return false;
     });
   }

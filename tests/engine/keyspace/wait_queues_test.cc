@@ -41,7 +41,7 @@ TEST_F(WaitQueue, OnlyTheFirstIsWokenAndPassesItsTurnOn) {
 
 TEST_F(WaitQueue, ThoseWhoDoNotCompeteAreAllWoken) {
   Join('a', {{"k"}});
-  Join('a', {{"k", 1}});
+  Join('a', {{"k", {.database = 1}}});
   Join('a', {{"k"}}, "zset");
   Join('a', {{"k"}}, "");
   Join('a', {{"k"}}, "");

@@ -79,9 +79,9 @@ bool MayExpire(Mutation::ExpireIf condition, int64_t present, int64_t next) {
   switch (condition) {
     case Mutation::ExpireIf::kAlways:
       return !std::isinf(was) || !std::isinf(becomes);
-    case Mutation::ExpireIf::kNever:
+    case Mutation::ExpireIf::kNoExpiry:
       return std::isinf(was) && was != becomes;
-    case Mutation::ExpireIf::kAlready:
+    case Mutation::ExpireIf::kHasExpiry:
       return !std::isinf(was);
     case Mutation::ExpireIf::kGreater:
       return becomes > was;

@@ -19,7 +19,7 @@ ModelTransaction::ModelTransaction(
   const int databases[] = {maker.Database(), maker.Database()};
   for (uint64_t names = 1 + random.Uniform(3); names > 0; --names) {
     const std::string_view name = maker.Key();
-    for (const int database : databases) keys_.push_back({name, database});
+    for (const int database : databases) keys_.push_back({name, {database}});
   }
   for (uint64_t steps = random.Uniform(12); steps > 0; --steps)
     steps_.push_back(MakeStep(random, whole_databases && all_keys_, next));

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "engine/base/reason.h"
+#include "engine/command/requests.h"
 #include "tests/engine/types/one_write.h"
-#include "vigil/internal/requests.h"
 
 namespace vigil::engine {
 namespace {

@@ -26,7 +26,7 @@ class OneWrite : private Clock {
     while (bench.last_index() < kVersion) {
       bench.With([&](Workspace& workspace) {
         for (const auto& [name, state] : present) {
-          workspace.draft().Put(workspace.Locate({name.second, name.first}),
+          workspace.draft().Put(workspace.Locate({name.second, {name.first}}),
                                 state.value, state.expires_at);
         }
         return true;

@@ -127,11 +127,11 @@ TEST(StringRules, ExpireByCondition) {
       {ExpireIf::kAlways, 0, 5000, true},
       {ExpireIf::kAlways, 5000, 0, true},
       {ExpireIf::kAlways, 0, 0, false},
-      {ExpireIf::kNever, 0, 5000, true},
-      {ExpireIf::kNever, 4000, 5000, false},
-      {ExpireIf::kAlready, 0, 5000, false},
-      {ExpireIf::kAlready, 4000, 5000, true},
-      {ExpireIf::kAlready, 4000, 0, true},
+      {ExpireIf::kNoExpiry, 0, 5000, true},
+      {ExpireIf::kNoExpiry, 4000, 5000, false},
+      {ExpireIf::kHasExpiry, 0, 5000, false},
+      {ExpireIf::kHasExpiry, 4000, 5000, true},
+      {ExpireIf::kHasExpiry, 4000, 0, true},
       {ExpireIf::kGreater, 4000, 5000, true},
       {ExpireIf::kGreater, 5000, 4000, false},
       {ExpireIf::kGreater, 4000, 0, true},
@@ -161,8 +161,8 @@ TEST(StringRules, ExpireAtTheTimeThatIsSetAppliesAndTakesNoRecord) {
     ExpireIf condition;
     bool applies;
   } table[] = {
-      {ExpireIf::kAlways, true},  {ExpireIf::kNever, false},
-      {ExpireIf::kAlready, true}, {ExpireIf::kGreater, false},
+      {ExpireIf::kAlways, true},    {ExpireIf::kNoExpiry, false},
+      {ExpireIf::kHasExpiry, true}, {ExpireIf::kGreater, false},
       {ExpireIf::kLess, false},
   };
   for (const auto& row : table) {

@@ -30,7 +30,7 @@ namespace vigil::simulation {
 class DeliveredJobs {
  public:
   // Jobs are pushed at the back, and popped one by one.
-  static constexpr KeyName kQueue{"jobs", 3};
+  static constexpr KeyName kQueue{"jobs", {.database = 3}};
   // The other key of its database.
   static constexpr std::string_view kBooking = "booking";
 

@@ -293,12 +293,15 @@ replication::Options Process::MemberOptions() const {
   if (profile.takeovers() && reader()) to.priority = 0;
   to.all_synced = profile.fsync == Fsync::kAlways;
   to.memory_only = profile.memory_only;
-  if (profile.autopilot && !reader())
+  if (profile.autopilot && !reader()) {
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
-                    /*min_members=*/3, /*await_witness=*/profile.takeovers()};
-  if (placed)
-    to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3,
-                    profile.unclean_elections};
+                    /*min_members=*/3};
+    to.await_witness = profile.takeovers();
+  }
+  if (placed) {
+    to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
+    to.await_witness = profile.unclean_elections;
+  }
   if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
   to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
   to.listed = Listed().members;

@@ -70,7 +70,7 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
   absl::StatusOr<Proposal> proposal =
       Proposal{.commands = run.commands,
                .now = run.now,
-               .point = {.epoch = read_at.epoch.number, .index = read_at.index},
+               .point = {read_at.epoch.number, read_at.index},
                .verdict = run.verdict,
                .ack = call->ack};
   internal::Request batch =

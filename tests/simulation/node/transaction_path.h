@@ -51,7 +51,7 @@ class TransactionPath {
     std::vector<KeyName> keys;
     uint64_t number = 0;
     ProposalLoop loop;
-    Ack ack;
+    Ack ack = Ack::kMemory;
     MonoTime deadline;
   };
   void Update(const std::shared_ptr<Call>& call);

@@ -23,12 +23,12 @@ absl::StatusOr<std::string> BookInProcedure(Transaction& transaction,
                                             absl::Span<const KeyName> keys,
                                             std::string_view booking) {
   const auto job = transaction.List(keys[0]).PopFront();
+  if (absl::IsNotFound(job.status())) return "";
   if (!job.ok()) return job.status();
-  if (!job->value) return "";
   const auto booked =
       transaction.Set(keys[1].name, booking, {.database = keys[1].database});
   if (!booked.ok()) return booked.status();
-  return *job->value;
+  return job->value;
 }
 
 }  // namespace

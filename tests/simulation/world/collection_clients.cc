@@ -75,7 +75,8 @@ void CollectionClients::Act(Process& process) {
   const auto command = kind > 30
                            ? CommandOf(call)
                            : CopyCommand(internal::FlushRequest(
-                                             false, {.database = call.database})
+                                             false, {.ack = Ack::kMemory,
+                                                     .database = call.database})
                                              .command());
   for (const auto& each : processes_) {
     if (each->alive() && !each->paused())
@@ -118,8 +119,9 @@ void CollectionClients::Book(Process& process) {
   const std::string booking = "booking " + std::to_string(++numbers_);
   const WriteOptions options = AnyOptions();
   internal::Request call = internal::CallRequest(
-      kBookProcedure, {{jobs, database}, {DeliveredJobs::kBooking, database}},
-      booking, {.ack = options.ack, .timeout = options.timeout});
+      kBookProcedure,
+      {{jobs, {database}}, {DeliveredJobs::kBooking, {database}}}, booking,
+      {.ack = options.ack, .timeout = options.timeout});
   Execute(process, call.command(), booking,
           [this, &process, booking](const Answer& answer) {
             if (!process.alive()) return;

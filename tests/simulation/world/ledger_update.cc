@@ -9,7 +9,7 @@
 namespace vigil::simulation {
 namespace {
 
-constexpr KeyName kSignatures{"signatures", 4};
+constexpr KeyName kSignatures{"signatures", {.database = 4}};
 
 }  // namespace
 
@@ -24,7 +24,8 @@ LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t unique,
   const uint64_t first = world.random.Uniform(3);
   names_ = {absl::StrCat("ledger/", first),
             absl::StrCat("ledger/", (first + 1) % 3), "ledger/signed"};
-  for (const std::string& name : names_) keys.push_back({name, 0});
+  for (const std::string& name : names_)
+    keys.push_back({name, {.database = 0}});
   if (world.profile.collections) keys.push_back(kSignatures);
   number = unique;
 }
@@ -33,10 +34,10 @@ LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t unique,
 absl::Status LedgerUpdate::SignList(Transaction& transaction,
                                     SerialTransactions::Run& run) {
   constexpr uint64_t kKept = 20;  // several pages
-  const auto list = transaction.List({kSignatures.name, kSignatures.database});
+  const auto list = transaction.List(kSignatures);
   const auto last = list.Get(-1);
-  if (!last.ok()) return last.status();
-  run.read[names_[2]] = *last;
+  if (!last.ok() && !absl::IsNotFound(last.status())) return last.status();
+  run.read[names_[2]] = last.ok() ? std::optional(*last) : std::nullopt;
   const auto size = list.PushBack(text_);
   if (!size.ok() || size->value <= kKept) return size.status();
   if (size->value > kKept + 1)

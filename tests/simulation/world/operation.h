@@ -32,7 +32,7 @@ struct Operation {
   std::string key;
   std::string value;                // written, or appended
   std::optional<uint64_t> version;  // required by the operation
-  Ack ack;
+  Ack ack = Ack::kMemory;
   MonoTime invoked;
 
   // Where it was applied; an index of 0: it was not.

@@ -127,11 +127,11 @@ constexpr CallForm kCallForms[] = {
 }  // namespace
 
 std::vector<KeyName> MadeCall::keys() const {
-  std::vector<KeyName> keys = {{key, database}};
-  if (kind == Mutation::Kind::kRename) keys.push_back({value, database});
+  std::vector<KeyName> keys = {{key, {database}}};
+  if (kind == Mutation::Kind::kRename) keys.push_back({value, {database}});
   if (kind != Mutation::Kind::kRule) return keys;
   TupleReader in(value);
-  for (in.String(); in.More();) keys.push_back({in.String(), in.Read<int>()});
+  for (in.String(); in.More();) keys.push_back({in.String(), {in.Read<int>()}});
   return keys;
 }
 

@@ -8,8 +8,6 @@
 
 namespace vigil {
 
-template class BitmapHandle<Async>;
-
 namespace {
 
 using Bitmaps = PrivateStoreTest;

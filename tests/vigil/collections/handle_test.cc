@@ -25,7 +25,7 @@ TEST_F(Handles, ALargeCollectionMovesWithItsKey) {
   for (int i = 0; i < 3000; ++i)
     ASSERT_EQ(*node_->Hash("b").Get(std::to_string(i)),
               std::string(i % 700, 'x'));
-  EXPECT_EQ(*node_->Hash("a").Get("1"), std::nullopt);
+  EXPECT_TRUE(absl::IsNotFound(node_->Hash("a").Get("1").status()));
   EXPECT_EQ(*node_->KeyCount(), 1u);
 }
 
@@ -148,13 +148,13 @@ TEST_F(Handles, AChangeStreamReportsElementsAndNoPage) {
 }
 
 TEST_F(Handles, AnAsynchronousCallBeginsWithThen) {
-  const auto set = node_->async().Hash({"a", 2}).SetMany({{"field", "1"}});
+  const auto set =
+      node_->async().Hash("a", {.database = 2}).SetMany({{"field", "1"}});
   EXPECT_EQ(*node_->KeyCount({2}), 0u);
   ASSERT_TRUE(set.Then(nullptr).accepted());
-  const auto read =
-      std::make_shared<std::promise<std::optional<std::string>>>();
+  const auto read = std::make_shared<std::promise<std::string>>();
   ASSERT_TRUE(node_->async()
-                  .Hash({"a", 2})
+                  .Hash("a", {.database = 2})
                   .Get("field")
                   .Then([read](auto value) { read->set_value(*value); })
                   .accepted());

@@ -5,8 +5,6 @@
 
 namespace vigil {
 
-template class HashHandle<Async>;
-
 namespace {
 
 using testing::ElementsAre;

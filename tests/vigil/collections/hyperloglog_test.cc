@@ -6,8 +6,6 @@
 
 namespace vigil {
 
-template class HyperLogLogHandle<Async>;
-
 namespace {
 
 using HyperLogLogs = PrivateStoreTest;

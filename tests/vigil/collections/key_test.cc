@@ -8,8 +8,6 @@
 
 namespace vigil {
 
-template class KeyHandle<Async>;
-
 namespace {
 
 using Keys = PrivateStoreTest;
@@ -19,11 +17,21 @@ TEST_F(Keys, ACopyHasItsOwnPages) {
   ASSERT_TRUE(node_->Hash("a").SetMany({{"field", large}}).ok());
   EXPECT_TRUE(node_->Key("a").CopyTo("b")->value);
   EXPECT_FALSE(node_->Key("a").MoveTo("b")->value);
-  EXPECT_TRUE(node_->Key("b").MoveTo({"c", 3})->value);
+  EXPECT_TRUE(node_->Key("b").MoveTo("c", {.database = 3})->value);
   EXPECT_EQ(*node_->KeyCount(), 1u);
   ASSERT_TRUE(node_->FlushDatabase().ok());
-  EXPECT_EQ(*node_->Hash({"c", 3}).Get("field"), large);
-  EXPECT_FALSE(node_->Key({"c", 3}).CopyTo({"c", 999}).ok());
+  EXPECT_EQ(*node_->Hash("c", {.database = 3}).Get("field"), large);
+  EXPECT_FALSE(
+      node_->Key("c", {.database = 3}).CopyTo("c", {.database = 999}).ok());
+}
+
+TEST_F(Keys, TheOtherKeysOfACallAreInTheDatabaseOfItsHandle) {
+  const KeyOptions three{.database = 3};
+  ASSERT_TRUE(node_->List("l", three).PushBack("1").ok());
+  EXPECT_TRUE(node_->Key("l", three).CopyTo("copy").value().value);
+  EXPECT_EQ(node_->Key("l", three).SortInto("sorted").value().value, 1u);
+  EXPECT_EQ(node_->KeyCount(three).value(), 3u);
+  EXPECT_EQ(node_->KeyCount().value(), 0u);
 }
 
 TEST_F(Keys, GetAndExpireTakesAnyDuration) {
@@ -34,7 +42,7 @@ TEST_F(Keys, GetAndExpireTakesAnyDuration) {
   EXPECT_EQ(node_->Inspect("a")->expires_at, absl::InfiniteFuture());
   EXPECT_EQ(node_->Key("a").GetAndExpire(-absl::InfiniteDuration())->value,
             "1");
-  EXPECT_EQ(node_->Key("a").GetAndDelete()->value, std::nullopt);
+  EXPECT_TRUE(absl::IsNotFound(node_->Key("a").GetAndDelete().status()));
 }
 
 TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {

@@ -4,8 +4,6 @@
 
 namespace vigil {
 
-template class ListHandle<Async>;
-
 namespace {
 
 using Lists = PrivateStoreTest;
@@ -20,7 +18,7 @@ TEST_F(Lists, ValuesComeAndGoAtBothEnds) {
   EXPECT_EQ(list.PopFront()->value, "a");
   EXPECT_EQ(list.MoveFrontTo("other")->value, "b");
   EXPECT_THAT(list.PopMany(ListEnd::kBack, 9)->value, ElementsAre("d", "c"));
-  EXPECT_EQ(list.PopFront()->value, std::nullopt);
+  EXPECT_TRUE(absl::IsNotFound(list.PopFront().status()));
   EXPECT_EQ(list.PopAny({"none", "other"}, ListEnd::kFront, 1)->value.key,
             "other");
   EXPECT_EQ(*node_->KeyCount(), 0u);

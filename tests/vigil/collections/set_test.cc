@@ -8,8 +8,6 @@
 
 namespace vigil {
 
-template class SetHandle<Async>;
-
 namespace {
 
 using testing::ElementsAre;
@@ -61,7 +59,7 @@ TEST_F(Sets, AStoreWithoutSourcesIsRefused) {
   ASSERT_TRUE(set.Add("a").ok());
   EXPECT_TRUE(absl::IsInvalidArgument(set.StoreUnion({}).status()));
   EXPECT_EQ(set.Pop()->value, "a");
-  EXPECT_EQ(set.Pop()->value, std::nullopt);
+  EXPECT_TRUE(absl::IsNotFound(set.Pop().status()));
 }
 
 }  // namespace

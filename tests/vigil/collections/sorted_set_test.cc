@@ -11,9 +11,6 @@
 
 namespace vigil {
 
-template class SortedSetHandle<Async>;
-template class GeoHandle<Async>;
-
 namespace {
 
 using SortedSets = PrivateStoreTest;
@@ -30,7 +27,7 @@ TEST_F(SortedSets, KeepALeaderboard) {
   EXPECT_EQ(board.PopMin()->value, (ScoredMember{"cy", -1}));
   EXPECT_TRUE(board.Remove("ann")->value);
   EXPECT_EQ(board.PopMany(ScoreEnd::kMax, 5)->value, (Scored{{"bob", 12}}));
-  EXPECT_EQ(board.PopMax()->value, std::nullopt);
+  EXPECT_TRUE(absl::IsNotFound(board.PopMax().status()));
 }
 
 TEST_F(SortedSets, EachFieldOfARangeNarrowsIt) {

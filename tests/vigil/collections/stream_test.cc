@@ -7,9 +7,6 @@
 
 namespace vigil {
 
-template class StreamHandle<Async>;
-template class ConsumerGroupHandle<Async>;
-
 namespace {
 
 using Streams = PrivateStoreTest;

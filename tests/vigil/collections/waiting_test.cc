@@ -24,7 +24,7 @@ struct WaitingPop {
     call = node.async().List("jobs").PopFront(options).Then(
         [promise](auto popped) {
           promise->set_value(
-              popped.ok() ? popped->value.value_or("nothing")
+              popped.ok() ? popped->value
                           : absl::StatusCodeToString(popped.status().code()));
         });
   }
@@ -35,15 +35,14 @@ struct WaitingPop {
 // When a later wait has timed out, the earlier ones stand in their queues.
 void LetWaitsBegin(Node& node) {
   EXPECT_EQ(WaitingPop(node, {.wait = absl::Milliseconds(2)}).answer.get(),
-            "nothing");
+            "NOT_FOUND");
 }
 
-TEST_F(Waiting, ItsEndIsNoError) {
-  EXPECT_EQ(node_->List("jobs")
-                .PopFront({.wait = absl::Milliseconds(1)})
-                .value()
-                .value,
-            std::nullopt);
+TEST_F(Waiting, ItsEndIsNotFoundForOneValueAndEmptyForSeveral) {
+  const auto jobs = node_->List("jobs");
+  const PopOptions briefly{.wait = absl::Milliseconds(1)};
+  EXPECT_TRUE(absl::IsNotFound(jobs.PopFront(briefly).status()));
+  EXPECT_TRUE(jobs.PopMany(ListEnd::kFront, 1, briefly).value().value.empty());
 }
 
 TEST_F(Waiting, TheOldestWhoHasNotCancelledIsServed) {
@@ -108,11 +107,11 @@ TEST_F(Waiting, EachJobIsDeliveredOnceDespiteTimeOutsAndCancellations) {
   constexpr int kJobsEach = 100;
   const auto jobs = node_->List("jobs");
   const std::vector<std::function<std::string()>> consumers = {
-      [&] { return jobs.PopFront(kWaitForever).value().value.value(); },
+      [&] { return jobs.PopFront(kWaitForever).value().value; },
       [&] {
         return jobs.MoveFrontTo("active", {.wait = absl::Microseconds(200)})
-            .value()
-            .value.value_or("nothing");
+            .value_or(WriteResult<std::string>{})
+            .value;
       },
       [&] { return WaitingPop(*node_).answer.get(); },
       [&] {

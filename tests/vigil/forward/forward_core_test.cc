@@ -23,13 +23,13 @@ const ForwardRoute kB{{2, NodeId{9}}, "b:1"};
 constexpr absl::Duration kTimeout = absl::Seconds(5);
 
 ForwardReply DoneAt(uint64_t index) {
-  return {.kind = Kind::kDone, .receipt = {.epoch = 1, .index = index}};
+  return {.kind = Kind::kDone, .receipt = {1, index}};
 }
 // The write was applied, but has not reached its Ack.
 ForwardReply UnknownAt(uint64_t index) {
   return {.kind = Kind::kUnknown,
           .status = absl::DeadlineExceededError("d"),
-          .receipt = {.epoch = 1, .index = index}};
+          .receipt = {1, index}};
 }
 ForwardReply Refused(absl::Status status, Kind kind = Kind::kRefused) {
   return {.kind = kind, .status = std::move(status)};

@@ -40,7 +40,8 @@ ForwardRequest AnIncrement(uint64_t sequence, bool in_doubt = false) {
       .sequence = sequence,
       .epoch = kFirst,
       .in_doubt = in_doubt,
-      .command = CopyCommand(internal::IncrementRequest("n", 1, {}).command()),
+      .command = CopyCommand(
+          internal::IncrementRequest("n", 1, {.ack = Ack::kMemory}).command()),
       .time_left = kPatience};
 }
 
@@ -65,7 +66,8 @@ class Forwarding : public ::testing::Test {
   // Increments "n" asynchronously, at kQuorum. `increment_` gets the result.
   void BeginIncrementOn(size_t i) {
     EXPECT_TRUE(nodes_[i]
-                    ->async.Increment("n", 1, Quorum(), increment_.done())
+                    ->async.Increment("n", 1, Quorum())
+                    .Then(increment_.done())
                     .accepted());
   }
   // Hands a request to node `i`, past the network.
@@ -142,7 +144,7 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_TRUE(b.Expire("n", absl::Hours(1))->applied);
   EXPECT_NE(group_[1].engine->Get("n")->expires_at, WallTime{});
   EXPECT_FALSE(
-      b.Expire("n", absl::Hours(2), {.when = ExpireIf::kNever})->applied);
+      b.Expire("n", absl::Hours(2), {.when = ExpireIf::kNoExpiry})->applied);
   EXPECT_TRUE(b.Persist("n")->applied);
   EXPECT_TRUE(b.ExpireAt("n", absl::InfinitePast())->applied);
   EXPECT_EQ(On(1, "n"), "(none)");
@@ -152,8 +154,7 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_EQ(batch->results[2].integer, 2);
   EXPECT_TRUE(absl::IsAborted(b.Write(Batch().CheckAbsent("x")).status()));
   EXPECT_EQ(b.Wait(batch->receipt, Ack::kDisk, kPatience)->reached, Ack::kDisk);
-  EXPECT_TRUE(absl::IsAborted(
-      b.Wait({.epoch = 0, .index = 1}, Ack::kDisk, kPatience).status()));
+  EXPECT_TRUE(absl::IsAborted(b.Wait({0, 1}, Ack::kDisk, kPatience).status()));
   EXPECT_TRUE(b.Delete("x")->existed);
   ASSERT_TRUE(b.Set("x", "v", {.database = 3}).ok());
   EXPECT_EQ(b.DeleteMany({"x", "y"}, {.database = 3})->deleted, 1u);
@@ -169,7 +170,9 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   // Past the replica's own check: the master may have fewer databases.
   EXPECT_TRUE(absl::IsInvalidArgument(
       b.forwarder()
-          .Await(internal::DeleteRequest("k", {.database = 16}).command())
+          .Await(internal::DeleteRequest("k",
+                                         {.ack = Ack::kMemory, .database = 16})
+                     .command())
           .status()));
 }
 
@@ -197,8 +200,8 @@ TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
   Promised<SetResult> newer;
   const SetOptions options{.timeout = kPatience};
   AsyncImpl& async = nodes_[1]->async;
-  EXPECT_TRUE(async.Set("k", "older", options, older.done()).accepted());
-  EXPECT_TRUE(async.Set("k", "newer", options, newer.done()).accepted());
+  EXPECT_TRUE(async.Set("k", "older", options).Then(older.done()).accepted());
+  EXPECT_TRUE(async.Set("k", "newer", options).Then(newer.done()).accepted());
   EXPECT_TRUE(older.Get().ok());
   EXPECT_TRUE(newer.Get().ok());
   EXPECT_EQ(On(0, "k"), "newer");
@@ -491,10 +494,10 @@ TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
   group_.Separate();
   ASSERT_TRUE(nodes_[0]->Set("k", "v").ok());
   Promised<IncrementResult> refused;
-  EXPECT_TRUE(
-      nodes_[1]
-          ->async.Increment("n", 1, {.timeout = kPatience}, refused.done())
-          .accepted());
+  EXPECT_TRUE(nodes_[1]
+                  ->async.Increment("n", 1, {.timeout = kPatience})
+                  .Then(refused.done())
+                  .accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(refused.Get().status()));
   const auto late =
       nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});

@@ -67,7 +67,8 @@ TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
 
   const ForwardRequest request{
       .sequence = 1,
-      .command = CopyCommand(internal::DeleteRequest("k", {}).command())};
+      .command = CopyCommand(
+          internal::DeleteRequest("k", {.ack = Ack::kMemory}).command())};
   std::atomic<bool> second_answered{false};
   std::promise<bool> third_answered_in_order;
   std::promise<absl::Status> third;
@@ -100,7 +101,8 @@ TEST(GrpcForwarding, ARequestDoesNotWaitForAConnection) {
   MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20)
       ->Call(
           address,
-          {.command = CopyCommand(internal::DeleteRequest("k", {}).command())},
+          {.command = CopyCommand(
+               internal::DeleteRequest("k", {.ack = Ack::kMemory}).command())},
           [&](const auto& reply) { answer = reply.status(); });
   EXPECT_TRUE(IsNotSent(answer)) << answer;
 }
@@ -127,7 +129,8 @@ class FrozenMaster : public testing::Test, private ForwardHandler {
   absl::Status FirstOf(size_t requests, const std::string& value) {
     const ForwardRequest request{
         .sequence = 1,
-        .command = CopyCommand(internal::SetRequest("k", value, {}).command())};
+        .command = CopyCommand(
+            internal::SetRequest("k", value, {.ack = Ack::kMemory}).command())};
     std::promise<absl::Status> first;
     const auto transport =
         MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);

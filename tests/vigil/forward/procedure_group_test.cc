@@ -30,7 +30,7 @@ namespace {
 class Calls : public ::testing::Test {
  protected:
   using Text = absl::StatusOr<std::string>;
-  using Job = WriteResult<std::optional<std::string>>;
+  using Job = WriteResult<std::string>;
   static constexpr absl::Duration kLong = absl::Seconds(30);
   static constexpr Epoch kNext{2, NodeId{9}};
 
@@ -44,7 +44,7 @@ class Calls : public ::testing::Test {
           t.Increment(keys[0].name, 1, {.ack = Ack::kQuorum})->value);
     });
     Register("take", [](Transaction& t, auto keys, std::string_view) -> Text {
-      return t.List(keys[0]).PopFront()->value.value_or("");
+      return t.List(keys[0]).PopFront().value_or(Job{}).value;
     });
   }
 
@@ -103,10 +103,10 @@ TEST_F(Calls, AreAppliedOnceAndReachTheAckOfTheirBody) {
 TEST_F(Calls, ANewMasterHasTheResultEvenWithoutTheProcedure) {
   Promised<CallResult> called;
   net_.HoldAnswers(true);
-  ASSERT_TRUE(
-      nodes_[1]
-          ->async.Call("count", {"n"}, "", {.timeout = kLong}, called.done())
-          .accepted());
+  Async& async = nodes_[1]->async;
+  ASSERT_TRUE(async.Call("count", {"n"}, "", {.timeout = kLong})
+                  .Then(called.done())
+                  .accepted());
   ASSERT_TRUE(group_.Eventually([&] {
     return group_[1].engine->Get("n") && group_[2].engine->Get("n");
   }));
@@ -169,16 +169,17 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
   });
   for (const size_t i : {0, 1}) {
     const auto call = [&](KeyName key, std::string_view how,
-                          ReadPoint read_at = {}) {
-      return nodes_[i]
-          ->Call("odd", {key}, how, {.timeout = kLong, .read_at = read_at})
+                          LogPosition read_at = {}) {
+      return internal::Access::Execute<CallResult>(
+                 *nodes_[i], internal::CallRequest("odd", {key}, how,
+                                                   {.timeout = kLong}, read_at))
           .status();
     };
     EXPECT_TRUE(absl::IsUnknown(call("k", "throw")));
     EXPECT_EQ(ReasonOf(call("k", "large")), Reason::kTooLarge);
     EXPECT_TRUE(absl::IsInvalidArgument(call("other", "")));
-    EXPECT_TRUE(absl::IsInvalidArgument(call({"k", 16}, "")));
-    EXPECT_TRUE(absl::IsAborted(call("k", "", {.epoch = 7, .index = 1})));
+    EXPECT_TRUE(absl::IsInvalidArgument(call({"k", {.database = 16}}, "")));
+    EXPECT_TRUE(absl::IsAborted(call("k", "", {7, 1})));
   }
   registered_.clear();
   EXPECT_TRUE(absl::IsUnimplemented(

@@ -26,10 +26,10 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   const WriteOptions quorum{.ack = Ack::kQuorum};
 
   Promised<SetResult> set;
-  EXPECT_TRUE(a.async
-                  .Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum},
-                       set.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum})
+          .Then(set.done())
+          .accepted());
   const auto was_set = set.Get();
   ASSERT_TRUE(was_set.ok()) << was_set.status();
   EXPECT_TRUE(was_set->applied);
@@ -37,77 +37,80 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EXPECT_EQ(was_set->receipt.index, group[0].engine->Get("k")->version);
 
   Promised<SetResult> again;
-  EXPECT_TRUE(a.async
-                  .Set("k", "6",
-                       {.when = When::kIfAbsent, .return_previous = true},
-                       again.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true})
+          .Then(again.done())
+          .accepted());
   const auto refused = again.Get();
   EXPECT_FALSE(refused->applied);
   EXPECT_EQ(refused->previous->data, "5");
   EXPECT_EQ(refused->receipt.reached, Ack::kMemory);
 
   Promised<IncrementResult> increment;
-  EXPECT_TRUE(a.async.Increment("k", 3, quorum, increment.done()).accepted());
+  EXPECT_TRUE(
+      a.async.Increment("k", 3, quorum).Then(increment.done()).accepted());
   EXPECT_EQ(increment.Get()->value, 8);
   Promised<IncrementFloatResult> real;
-  EXPECT_TRUE(a.async.IncrementFloat("k", 0.5, quorum, real.done()).accepted());
+  EXPECT_TRUE(
+      a.async.IncrementFloat("k", 0.5, quorum).Then(real.done()).accepted());
   EXPECT_EQ(real.Get()->value, 8.5);
   Promised<SizeResult> append;
-  EXPECT_TRUE(
-      a.async.Append("k", "00", {.ack = Ack::kDisk}, append.done()).accepted());
+  EXPECT_TRUE(a.async.Append("k", "00", {.ack = Ack::kDisk})
+                  .Then(append.done())
+                  .accepted());
   const auto appended = append.Get();
   EXPECT_EQ(appended->size, 5u);
   EXPECT_EQ(appended->receipt.reached, Ack::kDisk);
   Promised<SizeResult> range;
-  EXPECT_TRUE(a.async.SetRange("k", 0, "9", {}, range.done()).accepted());
+  EXPECT_TRUE(a.async.SetRange("k", 0, "9").Then(range.done()).accepted());
   EXPECT_EQ(range.Get()->size, 5u);
   Promised<ChangeResult> rename;
-  EXPECT_TRUE(a.async.Rename("k", "n", {}, rename.done()).accepted());
+  EXPECT_TRUE(a.async.Rename("k", "n").Then(rename.done()).accepted());
   EXPECT_TRUE(rename.Get()->applied);
   EXPECT_EQ(group[0].engine->Get("n")->value, "9.500");
   Promised<ChangeResult> expire;
   EXPECT_TRUE(
-      a.async.Expire("n", absl::Hours(1), {}, expire.done()).accepted());
+      a.async.Expire("n", absl::Hours(1)).Then(expire.done()).accepted());
   EXPECT_TRUE(expire.Get()->applied);
   Promised<ChangeResult> persist;
-  EXPECT_TRUE(a.async.Persist("n", {}, persist.done()).accepted());
+  EXPECT_TRUE(a.async.Persist("n").Then(persist.done()).accepted());
   EXPECT_TRUE(persist.Get()->applied);
   Promised<ChangeResult> gone;
   EXPECT_TRUE(
-      a.async.ExpireAt("n", absl::InfinitePast(), {}, gone.done()).accepted());
+      a.async.ExpireAt("n", absl::InfinitePast()).Then(gone.done()).accepted());
   EXPECT_TRUE(gone.Get()->applied);
   EXPECT_FALSE(group[0].engine->Exists("n"));
 
   Promised<BatchResult> write;
-  EXPECT_TRUE(
-      a.async.Write(Batch().Set("x", "1").Set("y", "2"), quorum, write.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Write(Batch().Set("x", "1").Set("y", "2"), quorum)
+                  .Then(write.done())
+                  .accepted());
   const auto written = write.Get();
   EXPECT_EQ(written->results.size(), 2u);
   Promised<Receipt> wait;
-  EXPECT_TRUE(
-      a.async.Wait(written->receipt, Ack::kDisk, absl::Seconds(30), wait.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Wait(written->receipt, Ack::kDisk, absl::Seconds(30))
+                  .Then(wait.done())
+                  .accepted());
   EXPECT_EQ(wait.Get()->reached, Ack::kDisk);
   Promised<DeleteResult> one;
-  EXPECT_TRUE(a.async.Delete("x", quorum, one.done()).accepted());
+  EXPECT_TRUE(a.async.Delete("x", quorum).Then(one.done()).accepted());
   EXPECT_TRUE(one.Get()->existed);
   Promised<DeleteManyResult> many;
   EXPECT_TRUE(
-      a.async.DeleteMany({"x", "y", "y"}, quorum, many.done()).accepted());
+      a.async.DeleteMany({"x", "y", "y"}, quorum).Then(many.done()).accepted());
   EXPECT_EQ(many.Get()->deleted, 1u);
 
   Promised<Receipt> swap;
   group[0].Set("z", "v");
-  EXPECT_TRUE(a.async.SwapDatabases(0, 1, quorum, swap.done()).accepted());
+  EXPECT_TRUE(a.async.SwapDatabases(0, 1, quorum).Then(swap.done()).accepted());
   EXPECT_TRUE(swap.Get().ok());
   EXPECT_TRUE(group[0].engine->Exists("z", 1));
   Promised<Receipt> flush;
-  EXPECT_TRUE(a.async.FlushDatabase({.database = 1}, flush.done()).accepted());
+  EXPECT_TRUE(
+      a.async.FlushDatabase({.database = 1}).Then(flush.done()).accepted());
   EXPECT_TRUE(flush.Get().ok());
   Promised<Receipt> all;
-  EXPECT_TRUE(a.async.FlushAll(quorum, all.done()).accepted());
+  EXPECT_TRUE(a.async.FlushAll(quorum).Then(all.done()).accepted());
   EXPECT_TRUE(all.Get().ok());
   EXPECT_EQ(group[0].engine->KeyCount(1), 0u);
 }
@@ -119,7 +122,8 @@ TEST(Async, ErrorsAreReturnedToo) {
   NodeWriters b(group[1]);
   const auto set = [](NodeWriters& node, std::string_view key, int database) {
     Promised<SetResult> result;
-    EXPECT_TRUE(node.async.Set(key, "v", {.database = database}, result.done())
+    EXPECT_TRUE(node.async.Set(key, "v", {.database = database})
+                    .Then(result.done())
                     .accepted());
     return result.Get().status();
   };
@@ -128,17 +132,18 @@ TEST(Async, ErrorsAreReturnedToo) {
   EXPECT_TRUE(absl::IsInvalidArgument(set(a, "k", 16))) << "no such database";
   EXPECT_TRUE(absl::IsFailedPrecondition(set(b, "k", 0))) << "a replica";
   Promised<BatchResult> rejected;
-  EXPECT_TRUE(
-      a.async
-          .Write(Batch().Set("k", "v").CheckExists("no"), {}, rejected.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Write(Batch().Set("k", "v").CheckExists("no"))
+                  .Then(rejected.done())
+                  .accepted());
   EXPECT_TRUE(absl::IsAborted(rejected.Get().status()));
   EXPECT_FALSE(group[0].engine->Exists("k"));
-  EXPECT_TRUE(
-      a.async.Set("quiet", "v", {.ack = Ack::kQuorum}, nullptr).accepted());
+  EXPECT_TRUE(a.async.Set("quiet", "v", {.ack = Ack::kQuorum})
+                  .Then(nullptr)
+                  .accepted());
   Promised<SetResult> last;
-  EXPECT_TRUE(
-      a.async.Set("k", "v", {.ack = Ack::kQuorum}, last.done()).accepted());
+  EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kQuorum})
+                  .Then(last.done())
+                  .accepted());
   EXPECT_TRUE(last.Get().ok());
   EXPECT_TRUE(group[0].engine->Exists("quiet"));
 }
@@ -153,8 +158,8 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
   Promised<SetResult> late;
   EXPECT_TRUE(a.async
                   .Set("late", "v",
-                       {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(20)},
-                       late.done())
+                       {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(20)})
+                  .Then(late.done())
                   .accepted());
   const absl::Status timed_out = late.Get().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(timed_out));
@@ -162,7 +167,7 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
 
   Promised<SetResult> cancelled;
   const AsyncOperation operation =
-      a.async.Set("cancelled", "v", patient, cancelled.done());
+      a.async.Set("cancelled", "v", patient).Then(cancelled.done());
   const AsyncOperation copy = operation;
   copy.Cancel();
   const absl::Status ended = cancelled.Get().status();
@@ -172,7 +177,8 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
   operation.Cancel();
 
   Promised<SetResult> deposed;
-  EXPECT_TRUE(a.async.Set("deposed", "v", patient, deposed.done()).accepted());
+  EXPECT_TRUE(
+      a.async.Set("deposed", "v", patient).Then(deposed.done()).accepted());
   group.Fence(group[0], kSecond);
   const absl::Status lost = deposed.Get().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(lost)) << lost;
@@ -188,9 +194,10 @@ TEST(Async, TheEndOfTheNodeCancelsWhatWaitsAndAHandleMayOutliveIt) {
   {
     NodeWriters a(group[0]);
     for (int i = 0; i < 100; ++i) {
-      operation = a.async.Set("k", "v",
-                              {.ack = Ack::kQuorum, .timeout = absl::Hours(1)},
-                              answers.For(i));
+      operation =
+          a.async
+              .Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Hours(1)})
+              .Then(answers.For(i));
     }
   }
   ASSERT_EQ(answers.Now().size(), 100u);
@@ -213,12 +220,12 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
   int calls = 0;
   // More than fits into the log: the calls return although nothing is flushed.
   for (; calls < 200; ++calls) {
-    EXPECT_TRUE(a.async
-                    .Set("k", std::string(1000, 'v'), {.ack = Ack::kDisk},
-                         answers.For(calls))
+    EXPECT_TRUE(a.async.Set("k", std::string(1000, 'v'), {.ack = Ack::kDisk})
+                    .Then(answers.For(calls))
                     .accepted());
   }
-  EXPECT_TRUE(a.async.SwapDatabases(0, 1, {}, answers.For(calls++)).accepted());
+  EXPECT_TRUE(
+      a.async.SwapDatabases(0, 1).Then(answers.For(calls++)).accepted());
   const auto early = answers.Await(100);
   for (const auto& result : early) {
     EXPECT_TRUE(absl::IsResourceExhausted(result.status)) << result.status;
@@ -240,10 +247,10 @@ TEST(Async, AFailedDiskIsReported) {
   NodeWriters a(group[0]);
   group[0].disk->FailSyncs(absl::InternalError("broken"));
   Promised<SetResult> set;
-  EXPECT_TRUE(a.async
-                  .Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::Hours(1)},
-                       set.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::Hours(1)})
+          .Then(set.done())
+          .accepted());
   const absl::Status result = set.Get().status();
   EXPECT_TRUE(absl::IsInternal(result)) << result;
   EXPECT_TRUE(ReceiptOf(result).has_value());
@@ -259,7 +266,7 @@ TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   group[0].disk->FailSyncs(absl::InternalError("broken"));
   const SetOptions disk{.ack = Ack::kDisk, .timeout = absl::Hours(1)};
   Promised<SetResult> set;
-  EXPECT_TRUE(a.async.Set("k", "v", disk, set.done()).accepted());
+  EXPECT_TRUE(a.async.Set("k", "v", disk).Then(set.done()).accepted());
   const absl::Status result = set.Get().status();
   EXPECT_TRUE(absl::IsInternal(result)) << result;
   EXPECT_TRUE(ReceiptOf(result).has_value())
@@ -285,8 +292,9 @@ TEST(Async, ManyOutstandingWritesShareTheirWakeUps) {
     std::vector<Promised<SetResult>> writes(kWrites);
     group[0].disk->Hang(true);
     for (auto& write : writes)
-      EXPECT_TRUE(
-          a.async.Set("k", "v", {.ack = Ack::kDisk}, write.done()).accepted());
+      EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kDisk})
+                      .Then(write.done())
+                      .accepted());
     group[0].disk->Hang(false);
     for (auto& write : writes) EXPECT_TRUE(write.Get().ok());
   }

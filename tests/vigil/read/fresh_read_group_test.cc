@@ -18,7 +18,7 @@ namespace {
 using replication::EngineGroup;
 
 constexpr absl::Duration kLong = absl::Seconds(30);
-constexpr Receipt kNever{.epoch = 1, .index = 1'000'000};
+const Receipt kNever{1, 1'000'000};
 
 // A group of three with "a" as master of epoch 1, and a reader on each node.
 class FreshReads : public testing::Test {
@@ -68,7 +68,7 @@ class FreshReads : public testing::Test {
 
   Receipt Set(EngineGroup::Node& node, const std::string& value) {
     const Epoch epoch = node.replicator->master_epoch();
-    return {.epoch = epoch.number, .index = node.Set("k", value)};
+    return {epoch.number, node.Set("k", value)};
   }
   // Cuts off "a", promotes "b" in epoch 2, and makes "c" its replica.
   void FailOver() {

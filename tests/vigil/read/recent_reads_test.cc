@@ -18,8 +18,8 @@ TEST(RecentReads, OneBoundedBatchAtATimeWithEachKeyOnce) {
   RecentReads reads;
   reads.Note({"unwanted"});
   EXPECT_EQ(reads.Take(true), nullptr);
-  reads.Note({"k", 3});
-  reads.Note({"k", 3});
+  reads.Note({"k", {.database = 3}});
+  reads.Note({"k", {.database = 3}});
   EXPECT_EQ(KeysOf(reads.Take(true)), 1u);
 
   const auto read = [&] {

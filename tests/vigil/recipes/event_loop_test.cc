@@ -1,46 +1,26 @@
 // Client::async(), the recipes' async(), and coroutines.
 #include <gtest/gtest.h>
 
-#include <coroutine>
 #include <future>
 #include <stop_token>
 #include <string>
 #include <vector>
 
+#include "tests/vigil/recipes/begun.h"
 #include "tests/vigil/recipes/waits.h"
 #include "vigil/vigil.h"
 
 namespace vigil {
 namespace {
 
-// A coroutine that begins at once, and tells of its end.
-struct Begun {
-  struct promise_type : std::promise<void> {
-    Begun get_return_object() { return {get_future()}; }
-    std::suspend_never initial_suspend() { return {}; }
-    std::suspend_never final_suspend() noexcept { return {}; }
-    void return_void() { set_value(); }
-    void unhandled_exception() { set_exception(std::current_exception()); }
-  };
-  std::future<void> ended;
-};
-
 Begun UseData(Async& async) {
-  const auto set = [&](auto done) {
-    return async.Set("k", "v", {}, std::move(done));
+  const auto append = [](Transaction& t) {
+    return t.Append("k", "w").status();
   };
-  const auto get = [&](auto done) {
-    return async.Get("k", {}, std::move(done));
-  };
-  const auto update = [&](auto done) {
-    const auto append = [](Transaction& t) {
-      return t.Append("k", "w").status();
-    };
-    return async.Update({"k"}, append, {}, std::move(done));
-  };
-  (co_await Await<SetResult>(set)).value();
-  (co_await Await<Receipt>(update)).value();
-  const Value value = (co_await Await<Value>(get)).value();
+  const auto update = async.Update({"k"}, append);
+  (co_await async.Set("k", "v")).value();
+  (co_await update).value();
+  const Value value = (co_await async.Get("k")).value();
   EXPECT_EQ(value.data, "vw");
   const auto popped = co_await async.List("l").PopFront({.wait = kForever});
   EXPECT_EQ(popped.value().value, "a");
@@ -75,7 +55,7 @@ TEST(EventLoopsInAGroup, AwaitEveryKindOfCallOnNodesAndClients) {
     ASSERT_TRUE(Queue(*store, "q").Push("a").ok());
     EXPECT_EQ(guard.Release(), absl::OkStatus());
     for (Begun* const each : {&data, &recipes}) each->ended.get();
-    EXPECT_EQ(Lock(*store, "x").Status().value().holder, "");
+    EXPECT_EQ(Lock(*store, "x").status().value().holder, "");
   }
 }
 

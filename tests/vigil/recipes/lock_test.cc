@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
 #include <cstdlib>
 #include <future>
@@ -12,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/vigil/promised.h"
 #include "tests/vigil/recipes/waits.h"
 #include "vigil/vigil.h"
 
@@ -22,12 +24,12 @@ const LockOptions kLong{.ttl = absl::Hours(10), .timeout = absl::Hours(1)};
 const LockOptions kBrief{.ttl = absl::Milliseconds(300)};
 
 void AwaitWaiters(const Lock& lock, uint64_t count) {
-  while (lock.Status().value().waiters != count) std::this_thread::yield();
+  while (lock.status().value().waiters != count) std::this_thread::yield();
 }
 
 class Locks : public ::testing::Test {
  protected:
-  absl::Status Try() { return lock_.Acquire().status(); }
+  absl::Status Try() { return lock_.TryAcquire().status(); }
 
   std::unique_ptr<Node> node_ = Node::Open({}).value();
   const Lock lock_{*node_, "x", kLong};
@@ -40,7 +42,7 @@ TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
   EXPECT_TRUE(node_->Write(fenced).ok());
   EXPECT_TRUE(absl::IsAborted(Try()));
   EXPECT_TRUE(absl::IsAborted(lock_.Acquire(kSoon).status()));
-  EXPECT_EQ(lock_.Status().value().token, first.token());
+  EXPECT_EQ(lock_.status().value().token, first.token());
   EXPECT_EQ(first.Release(), absl::OkStatus());
   EXPECT_FALSE(first.held());
   EXPECT_TRUE(first.lost().stop_requested());
@@ -59,9 +61,10 @@ TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
 TEST_F(Locks, AreFreeInTheDataOfVersion02) {
   ASSERT_TRUE(node_
                   ->Write(Batch()
-                              .In(kProtectedDatabase)
-                              .Set("lock:beat:x", "10s 1 2")
-                              .Set("lock:owner:x", "2"))
+                              .Set("lock:beat:x", "10s 1 2",
+                                   {.database = kProtectedDatabase})
+                              .Set("lock:owner:x", "2",
+                                   {.database = kProtectedDatabase}))
                   .ok());
   EXPECT_EQ(Try(), absl::OkStatus());
 }
@@ -161,7 +164,7 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
   testing::Group group(3);
   const int replica = group.replicas()[0];
   LockGuard first = Lock(group[replica], "x", kLong).Acquire(kForever).value();
-  EXPECT_EQ(Lock(group.Connect(), "x").Status().value().holder,
+  EXPECT_EQ(Lock(group.Connect(), "x").status().value().holder,
             group.options(replica).node_id);
   std::atomic<uint64_t> last = first.token();
   const auto contend = [&](Store* store) {
@@ -212,6 +215,69 @@ TEST(LocksInAGroup, AMasterThatIsCutOffConfirmsNoFencedWriteAndNoLimit) {
   EXPECT_FALSE(
       master.Write(guard.Fenced().Set("k", "v"), {.timeout = kSoon}).ok());
   EXPECT_FALSE(RateLimiter(master, "r", {.timeout = kSoon}).Take("ann").ok());
+  group.Heal();
+}
+
+// The result of a fenced write, by the blocking call and by the asynchronous one.
+std::array<absl::StatusOr<BatchResult>, 2> WriteFenced(
+    Store& store, const LockGuard& guard, const WriteOptions& options) {
+  const Batch batch = guard.Fenced().Set("k", "v");
+  Promised<BatchResult> written;
+  EXPECT_TRUE(
+      store.async().Write(batch, options).Then(written.done()).accepted());
+  return {written.Get(), store.Write(batch, options)};
+}
+
+TEST(LocksInAGroup,
+     WithDirectoriesAFencedWriteWaitsForTheDiskThatIsTheDefault) {
+  for (const Ack ack : {Ack::kDisk, Ack::kQuorumDurable}) {
+    testing::Group group(1, {.directories = true, .configure = [&](Options& o) {
+                               o.default_ack = ack;
+                             }});
+    const LockGuard guard = Lock(group[0], "x", kLong).Acquire().value();
+    for (Store* const store : std::array<Store*, 2>{
+             &group[0], &group.Connect({.default_ack = ack})}) {
+      for (const auto& written :
+           WriteFenced(*store, guard, {.timeout = kLong.timeout}))
+        EXPECT_EQ(written.value().receipt.reached, Ack::kQuorumDurable);
+    }
+  }
+}
+
+TEST(LocksInAGroup,
+     AFencedWriteWaitsForTheQuorumAndForTheReplicasThatAreTheDefault) {
+  const auto configure = [](Options& options) {
+    NoFailover(options);
+    options.default_ack = Ack::Replicas(2);
+  };
+  testing::Group group(3, {.configure = configure});
+  Node& master = group[group.master()];
+  const LockGuard guard =
+      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(5)})
+          .Acquire(kForever)
+          .value();
+  for (Store* const store : {&master, &group[group.replicas()[0]]}) {
+    for (const auto& written :
+         WriteFenced(*store, guard, {.timeout = kLong.timeout}))
+      EXPECT_EQ(written.value().receipt.reached, Ack::Replicas(2));
+  }
+  // Neither in a transaction, which has one Ack, nor with more replicas than there are.
+  const Batch other = guard.Fenced().Set("other", "v");
+  const auto body = [&](Transaction& t) {
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        t.Write(other, {.ack = Ack::Replicas(2)}).status()));
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE(master.Update({guard.key(), "other"}, body).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      master.Write(other, {.ack = Ack::Replicas(3)}).status()));
+  EXPECT_FALSE(master.Exists("other").value());
+
+  group.Isolate(group.replicas()[1]);
+  for (const auto& written :
+       WriteFenced(master, guard, {.timeout = absl::Milliseconds(200)})) {
+    EXPECT_TRUE(absl::IsDeadlineExceeded(written.status())) << written.status();
+  }
   group.Heal();
 }
 
@@ -295,7 +361,8 @@ TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
     std::promise<void> checked;
     const auto in_callback = [&](auto) {
       store->async()
-          .Get("k", {}, nullptr)
+          .Get("k")
+          .Then(nullptr)
           .status()
           .IgnoreError();  // takes the permit
       const Lock lock(*store, "x", kLong);
@@ -309,7 +376,7 @@ TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
       EXPECT_TRUE(queue.Done(queue.Pop(kForever).value()).ok());
       checked.set_value();
     };
-    ASSERT_TRUE(store->async().Get("k", {}, in_callback).accepted());
+    ASSERT_TRUE(store->async().Get("k").Then(in_callback).accepted());
     checked.get_future().wait();
   }
 }

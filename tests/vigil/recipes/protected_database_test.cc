@@ -83,10 +83,10 @@ TEST(ProtectedDatabase, IsCountedButNotWatchedWithTheOthers) {
   const auto watch = node->Watch({}, [&](const ChangeBatch& batch) {
     if (!batch.changes.empty()) first.set_value(batch.changes[0].key);
   });
-  ASSERT_TRUE(
-      node->Write(
-              Batch().In(kProtectedDatabase).Set("a", "").In(0).Set("b", ""))
-          .ok());
+  ASSERT_TRUE(node->Write(Batch()
+                              .Set("a", "", {.database = kProtectedDatabase})
+                              .Set("b", ""))
+                  .ok());
   EXPECT_EQ(first.get_future().get(), "b");
   EXPECT_EQ(node->status().keys, 2u);
 }

@@ -27,7 +27,7 @@ const QueueOptions kPatient{.lease = absl::Hours(10),
 // Ready, running, delayed, dead.
 using Counts = std::array<uint64_t, 4>;
 Counts CountsOf(const Queue& queue) {
-  const QueueStatus status = queue.Status().value();
+  const QueueStatus status = queue.status().value();
   return {status.ready, status.running, status.delayed, status.dead};
 }
 
@@ -36,6 +36,25 @@ class Queues : public ::testing::Test {
   std::unique_ptr<Node> node_ = Node::Open({}).value();
   const Queue queue_{*node_, "q", kPatient};
 };
+
+TEST_F(Queues, PushManyAddsAllJobsInOrderOrNone) {
+  const std::string too_large(Queue::kJobBytesMax + 1, 'x');
+  EXPECT_TRUE(absl::IsInvalidArgument(queue_.PushMany({"a", too_large})));
+  EXPECT_TRUE(absl::IsInvalidArgument(queue_.PushMany({"a"}, {.id = "one"})));
+  EXPECT_EQ(queue_.PushMany({}), absl::OkStatus());
+  EXPECT_EQ(queue_.PushMany({"a", "b"}), absl::OkStatus());
+  const auto body = [&](Transaction& t) {
+    return queue_.In(t).PushMany({"c", "d"}, {.priority = 1});
+  };
+  ASSERT_TRUE(node_->Update({queue_.key()}, body).ok());
+  for (const char* data : {"c", "d", "a", "b"}) {
+    const Job job = queue_.Pop().value();
+    EXPECT_EQ(job.data, data);
+    EXPECT_EQ(queue_.Retry(job, {.delay = absl::Hours(1), .error = "later"}),
+              absl::OkStatus());
+  }
+  EXPECT_EQ(CountsOf(queue_), (Counts{0, 0, 4, 0}));
+}
 
 TEST_F(Queues, DeliverByPriorityThenInOrderAndDelayedJobsWhenDue) {
   ASSERT_EQ(queue_.Push("later", {.delay = absl::Hours(1)}), absl::OkStatus());

@@ -46,6 +46,20 @@ TEST_F(Tables, ValueThatDoesNotParseIsAnErrorAndHidesNoOther) {
   EXPECT_EQ(keys, "ac");
 }
 
+TEST_F(Tables, NumbersAndStringsNeedNoCodec) {
+  const Table<int> counts(*node_, "n:");
+  ASSERT_TRUE(counts.Set("a", -7).ok());
+  EXPECT_EQ(node_->Increment("n:a").value().value, -6);
+  EXPECT_EQ(counts.Get("a").value(), -6);
+  for (const char* text : {"", "1x", "99999999999"}) {
+    ASSERT_TRUE(Table<std::string>(*node_, "n:").Set("a", text).ok());
+    EXPECT_TRUE(absl::IsDataLoss(counts.Get("a").status())) << text;
+  }
+  const Table<double> reals(*node_, "r:");
+  ASSERT_TRUE(reals.Set("a", 0.1).ok());
+  EXPECT_EQ(reals.Get("a").value(), 0.1);
+}
+
 TEST_F(Tables, SlidingGetRenewsTheTtl) {
   const Table<Row> sliding(
       *node_, "t:", {.ttl = absl::Hours(9), .sliding = true, .database = 1});
@@ -65,7 +79,7 @@ TEST_F(Tables, RefuseWhatTheyCouldNotReadBack) {
 }
 
 TEST_F(Tables, ForEachNamesACollectionAndGoesOn) {
-  ASSERT_TRUE(node_->Hash({"t:a", 1}).Set("f", "v").ok());
+  ASSERT_TRUE(node_->Hash("t:a", {.database = 1}).Set("f", "v").ok());
   ASSERT_TRUE(table_.Set("b", {}).ok());
   std::string keys;
   EXPECT_EQ(

@@ -45,8 +45,7 @@ class AckBatchTest : public RedisTest {
   }
 
   const Receipt written_ = node_->FlushAll().value();
-  const Receipt unwritten_{.epoch = written_.epoch,
-                           .index = written_.index + 1000};
+  const Receipt unwritten_{written_.epoch, written_.index + 1000};
   std::string answers_;
   Mutex mutex_;
   CondVar posted_;
@@ -83,7 +82,7 @@ TEST_F(AckBatchTest, TheWaitIsForTheHighestIndexButAPopHasItsOwn) {
 }
 
 TEST_F(AckBatchTest, AWriteSaysNothingAboutAnotherEpoch) {
-  Add('a', {{.epoch = written_.epoch + 1, .index = 1}, Ack::kQuorum});
+  Add('a', {{written_.epoch + 1, 1}, Ack::kQuorum});
   Add('b', {written_, Ack::kQuorum});
   EXPECT_EQ(RunTask(), "");
   const std::string first = RunTask();

@@ -55,7 +55,7 @@ TEST_F(Rdb, ExpiriesOfFieldsComeInAndGoOut) {
     const absl::Time at = absl::FromUnixSeconds(8'000'000'000);
     for (const char* key : {"small_fields", "fields"}) {
       EXPECT_THAT(
-          node_->Hash({key, 2}).ExpiresAt({"a", "b", "c"}).value(),
+          node_->Hash(key, {.database = 2}).ExpiresAt({"a", "b", "c"}).value(),
           ElementsAre(at, at + absl::Milliseconds(1), absl::InfiniteFuture()));
     }
   };
@@ -115,7 +115,11 @@ TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
                 .unsupported_keys,
             7u);
   EXPECT_FALSE(node_->Exists("list").value());
-  EXPECT_EQ(node_->Stream({"released", 2}).Group("g").Pending().value().size(),
+  EXPECT_EQ(node_->Stream("released", {.database = 2})
+                .Group("g")
+                .Pending()
+                .value()
+                .size(),
             1u);
 }
 

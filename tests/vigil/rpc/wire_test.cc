@@ -49,7 +49,7 @@ struct EveryField {
   void operator()(const char* name, SharedCommand& value) {
     if (fill)
       value = std::make_shared<internal::Command>(
-          internal::Command{.key = {"", ++number}});
+          internal::Command{.key = {"", {++number}}});
     if (value) text << name << " " << value->key.database << "\n";
   }
 

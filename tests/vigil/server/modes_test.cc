@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sentinel/protocol/event_names.h"
+#include "tests/support/nodes.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "vigil/recipes/queue.h"
@@ -57,8 +58,8 @@ class Modes : public ::testing::Test {
       EXPECT_EQ(mode(), absl::OkStatus());
       process_->Stop();
     });
-    while (!SocketClient("socket").connected())
-      ASSERT_TRUE(process_->Sleep(absl::Milliseconds(1)));
+    ASSERT_TRUE(
+        test::Eventually([] { return SocketClient("socket").connected(); }));
     std::vector<std::jthread> clients;
     for (const char* name : {"a", "b", "c"}) {
       clients.emplace_back([&, name] {

@@ -66,11 +66,11 @@ TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
       if (*throws) throw 1;
       return added;
     };
-    EXPECT_TRUE(
-        node(i % 3)
-            .async()
-            .Update({std::string("n")}, std::move(body), how, updates[i].done())
-            .accepted());
+    EXPECT_TRUE(node(i % 3)
+                    .async()
+                    .Update({std::string("n")}, std::move(body), how)
+                    .Then(updates[i].done())
+                    .accepted());
   }
   for (size_t i = 0; i < updates.size(); ++i) {
     EXPECT_EQ(updates[i].Get().status().code(),
@@ -83,9 +83,13 @@ TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
 struct HeldLoad {
   explicit HeldLoad(Node& node,
                     const LoadOptions& options = {.timeout = kPatience})
-      : call(node.async().GetOrLoad(
-            "k", [this](auto loaded) { begun.set_value(std::move(loaded)); },
-            options, result.done())) {}
+      : call(
+            node.async()
+                .GetOrLoad(
+                    "k",
+                    [this](auto loaded) { begun.set_value(std::move(loaded)); },
+                    options)
+                .Then(result.done())) {}
   Async::Done<std::string> AwaitLoader() { return begun.get_future().get(); }
 
   std::promise<Async::Done<std::string>> begun;
@@ -137,8 +141,11 @@ TEST_F(AnyNode, ALoaderMayAnswerAfterTheEndOfItsNode) {
 
 TEST_F(AnyNode, AsynchronousWritesAreAppliedInOrder) {
   Promised<IncrementResult> result;
-  EXPECT_TRUE(
-      node(1).async().Increment("n", 2, kByQuorum, result.done()).accepted());
+  EXPECT_TRUE(node(1)
+                  .async()
+                  .Increment("n", 2, kByQuorum)
+                  .Then(result.done())
+                  .accepted());
   const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 2);
@@ -149,8 +156,8 @@ TEST_F(AnyNode, AsynchronousWritesAreAppliedInOrder) {
   for (size_t i = 0; i < many.size(); ++i) {
     EXPECT_TRUE(node(1)
                     .async()
-                    .Set("last", absl::StrCat(i), {.timeout = kPatience},
-                         many[i].done())
+                    .Set("last", absl::StrCat(i), {.timeout = kPatience})
+                    .Then(many[i].done())
                     .accepted());
   }
   for (auto& each : many) EXPECT_TRUE(each.Get().ok());

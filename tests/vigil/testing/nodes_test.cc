@@ -138,12 +138,15 @@ TEST(AsyncUpdates, OfOneKeyOnAReplicaAllSucceed) {
   for (auto& result : results) {
     std::promise<absl::Status> promise;
     result = promise.get_future();
-    const AsyncOperation update = replica.async().Update(
-        {"n"}, [](Transaction& t) { return t.Increment("n").status(); },
-        {.ack = Ack::kQuorum, .timeout = kPatience},
-        [done = std::move(promise)](absl::StatusOr<Receipt> receipt) mutable {
-          done.set_value(receipt.status());
-        });
+    const AsyncOperation update =
+        replica.async()
+            .Update({"n"},
+                    [](Transaction& t) { return t.Increment("n").status(); },
+                    {.ack = Ack::kQuorum, .timeout = kPatience})
+            .Then([done = std::move(promise)](
+                      absl::StatusOr<Receipt> receipt) mutable {
+              done.set_value(receipt.status());
+            });
     ASSERT_TRUE(update.accepted());
   }
   for (auto& result : results) EXPECT_EQ(result.get(), absl::OkStatus());

@@ -326,6 +326,17 @@ TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
   EXPECT_EQ(received.Lines(2).back(), "3 set c=3");
 }
 
+TEST_F(ChangeStreamTest, BeginsAfterAReceiptUnlessItsWriteIsLost) {
+  Set("a", "1");
+  Set("b", "2");
+  Commit(2);
+  CollectedChanges kept, lost;
+  const Subscription one = Watch({.after = Receipt(1, 1)}, kept);
+  EXPECT_EQ(kept.Lines(1), (Lines{"2 set b=2"}));
+  const Subscription two = Watch({.after = Receipt(7, 1)}, lost);
+  EXPECT_EQ(lost.Lines(1), (Lines{"gap 1-2"}));
+}
+
 TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
   Set("a", "1");
   Set("b", "2");

@@ -31,7 +31,7 @@ GroupOptions PatientWithoutSyncs() {
 }
 
 absl::StatusOr<SetResult> Set(NodeWriters& node, const std::string& key,
-                              const Ack& ack = {},
+                              const Ack& ack = Ack::kMemory,
                               absl::Duration timeout = absl::Seconds(30)) {
   return node.Set(key, "v", {.ack = ack, .timeout = timeout});
 }
@@ -51,7 +51,8 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
     EXPECT_EQ(set->receipt.reached, ack) << ToString(ack);
 
     Promised<SetResult> result;
-    EXPECT_TRUE(a.async.Set("k", "v", {.ack = ack}, result.done()).accepted());
+    EXPECT_TRUE(
+        a.async.Set("k", "v", {.ack = ack}).Then(result.done()).accepted());
     EXPECT_EQ(result.Get()->receipt.reached, ack) << ToString(ack);
 
     const Receipt receipt = Set(a, "k")->receipt;
@@ -60,9 +61,9 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
     EXPECT_EQ(waited->reached, ack) << ToString(ack);
     EXPECT_EQ(waited->index, receipt.index);
     Promised<Receipt> later;
-    EXPECT_TRUE(
-        a.async.Wait(Set(a, "k")->receipt, ack, absl::Seconds(30), later.done())
-            .accepted());
+    EXPECT_TRUE(a.async.Wait(Set(a, "k")->receipt, ack, absl::Seconds(30))
+                    .Then(later.done())
+                    .accepted());
     EXPECT_EQ(later.Get()->reached, ack) << ToString(ack);
   }
 }
@@ -148,8 +149,9 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
                 {.bounds = {.time = absl::Hours(1)}});
   const auto set = [&]() -> absl::StatusOr<Receipt> {
     Outcome outcome;
-    const auto written =
-        writer.Apply(internal::SetRequest("k", "v", {}).command(), {}, outcome);
+    const auto written = writer.Apply(
+        internal::SetRequest("k", "v", {.ack = Ack::kMemory}).command(), {},
+        outcome);
     return written.ok() ? AnswerOf(written->ack) : written.status();
   };
   const absl::Status refused = set().status();
@@ -313,7 +315,7 @@ TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
   };
   EXPECT_TRUE(absl::IsFailedPrecondition(Set(b, "k").status()));
   EXPECT_EQ(counted(), 0u) << "the caller forwards it";
-  EXPECT_FALSE(Set(b, "k", {}, absl::ZeroDuration()).ok());
+  EXPECT_FALSE(Set(b, "k", Ack::kMemory, absl::ZeroDuration()).ok());
   EXPECT_EQ(counted(), 1u);
 }
 
@@ -388,7 +390,7 @@ class Bounded : public testing::Test {
   // Returns the number of writes that are accepted before one is refused.
   int Accepted(absl::Status& refused) {
     for (int accepted = 0;; ++accepted) {
-      refused = Set(*a_, "k", {}, absl::Milliseconds(20)).status();
+      refused = Set(*a_, "k", Ack::kMemory, absl::Milliseconds(20)).status();
       if (!refused.ok() || accepted == 1000) return accepted;
     }
   }
@@ -405,15 +407,15 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
   EXPECT_TRUE(
       absl::StrContains(refused.message(), "max_unreplicated_operations is 5"))
       << refused;
-  EXPECT_FALSE(Set(a, "other", {}, absl::ZeroDuration()).ok());
+  EXPECT_FALSE(Set(a, "other", Ack::kMemory, absl::ZeroDuration()).ok());
   EXPECT_FALSE(group_[0].engine->Exists("other")) << "nothing was applied";
   EXPECT_EQ(a.unreplicated().operations, 5u);
   EXPECT_GT(a.unreplicated().bytes, 5u);
 
   Promised<SetResult> result;
-  EXPECT_TRUE(
-      a.async.Set("other", "v", {.timeout = absl::Hours(1)}, result.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Set("other", "v", {.timeout = absl::Hours(1)})
+                  .Then(result.done())
+                  .accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(result.Get().status()))
       << "an asynchronous one never waits";
   group_.Join();
@@ -428,7 +430,7 @@ TEST_F(Bounded, WithRefuseNobodyWaits) {
   EXPECT_TRUE(Set(a, "k").ok());
   EXPECT_TRUE(Set(a, "k").ok());
   EXPECT_TRUE(absl::IsResourceExhausted(
-      Set(a, "k", {}, absl::InfiniteDuration()).status()));
+      Set(a, "k", Ack::kMemory, absl::InfiniteDuration()).status()));
 }
 
 TEST_F(Bounded, BytesAreBounded) {
@@ -448,7 +450,7 @@ TEST_F(Bounded, TimeIsBounded) {
   EXPECT_TRUE(Set(a, "k").ok());
   absl::Status refused;
   EXPECT_TRUE(group_.Eventually([&] {
-    refused = Set(a, "k", {}, absl::ZeroDuration()).status();
+    refused = Set(a, "k", Ack::kMemory, absl::ZeroDuration()).status();
     return !refused.ok();
   }));
   EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_time"))

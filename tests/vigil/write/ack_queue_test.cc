@@ -27,7 +27,7 @@ constexpr MonoTime kNow{1000};
 PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirstEpoch,
               bool sync_all = false) {
   return {.epoch = epoch,
-          .receipt = {.epoch = epoch.number, .index = index},
+          .receipt = {epoch.number, index},
           .to_disk = ack == Ack::kDisk || sync_all,
           .to_group = ack == Ack::kDisk ? Ack::kMemory : ack};
 }
@@ -78,9 +78,10 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
       {"disk: there", To(Ack::kDisk, 5), At(5, 0), "OK kDisk"},
       {"quorum: not yet", To(Ack::kQuorum, 5), At(9, 4), ""},
       {"quorum: there", To(Ack::kQuorum, 5), At(0, 5), "OK kQuorum"},
-      {"both: only the disk", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 4), ""},
-      {"both: only the quorum", To(Ack::kQuorum, 5, kFirstEpoch, true), At(4, 5),
+      {"both: only the disk", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 4),
        ""},
+      {"both: only the quorum", To(Ack::kQuorum, 5, kFirstEpoch, true),
+       At(4, 5), ""},
       {"both", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 5), "OK kQuorum"},
       {"the epoch is over", To(Ack::kQuorum, 5), At(9, 9, kSecond),
        "DEADLINE_EXCEEDED kMemory"},
@@ -88,8 +89,8 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
        "DEADLINE_EXCEEDED kMemory"},
       {"the disk failed", To(Ack::kDisk, 5), At(4, 9, kFirstEpoch, broken),
        "INTERNAL kMemory"},
-      {"the disk failed after it", To(Ack::kDisk, 5), At(5, 0, kFirstEpoch, broken),
-       "OK kDisk"},
+      {"the disk failed after it", To(Ack::kDisk, 5),
+       At(5, 0, kFirstEpoch, broken), "OK kDisk"},
       {"the role was lost because the disk failed", To(Ack::kQuorum, 5),
        At(9, 9, {}, broken), "INTERNAL kMemory"},
       {"two replicas: one", To(Ack::Replicas(2), 5), Group(9, 9, {9, 4, 0}),
@@ -139,7 +140,6 @@ TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
 TEST(Ack, AReplicaLevelByItselfMeansOneReplica) {
   EXPECT_EQ(Ack(Ack::kReplicas), Ack::Replicas(1));
   EXPECT_NE(Ack(Ack::kReplicas), Ack::Replicas(2));
-  EXPECT_EQ(Ack(), Ack::kMemory);
 }
 
 class AckQueueTest : public testing::Test {
@@ -241,7 +241,8 @@ TEST_F(AckQueueTest, AFailedStorageEndsAll) {
   Add("a", To(Ack::kQuorum, 500));
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");
-  EXPECT_EQ(Advance(At(0, 0, kFirstEpoch, absl::InternalError("disk"))), "b! a! ");
+  EXPECT_EQ(Advance(At(0, 0, kFirstEpoch, absl::InternalError("disk"))),
+            "b! a! ");
 }
 
 TEST_F(AckQueueTest, ACancelledWaiterIsAnsweredOnce) {

@@ -24,7 +24,7 @@ TEST(NotMasterError, HasNoHintWhenNoMasterIsKnown) {
 }
 
 TEST(WithReceipt, IsReadBackByReceiptOf) {
-  const Receipt receipt{.epoch = 3, .index = 120, .reached = Ack::kDisk};
+  const Receipt receipt{3, 120, Ack::kDisk};
   const absl::Status status =
       WithReceipt(absl::DeadlineExceededError("unknown"), receipt);
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded);

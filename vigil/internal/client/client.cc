@@ -24,10 +24,11 @@ using MembersChange = admin::ChangeMembersRequest::Kind;
 // made them, as NodeImpl does.
 class ClientImpl final : public Client {
  public:
-  ClientImpl(std::unique_ptr<ClientParts> parts, absl::Duration timeout)
-      : parts_(parts.release()),
-        timeout_(timeout),
-        exit_hook_([closed = parts_] { closed->Halt(); }, timeout) {}
+  ClientImpl(std::unique_ptr<ClientParts> parts, const ClientOptions& options)
+      : Client(options.default_ack),
+        parts_(parts.release()),
+        timeout_(options.timeout),
+        exit_hook_([closed = parts_] { closed->Halt(); }, timeout_) {}
   ~ClientImpl() override {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
@@ -67,10 +68,10 @@ class ClientImpl final : public Client {
     std::map<std::string_view, ValueView> found;
     for (const auto& [key, value] : reply->found)
       found[key] = {value.data, value.version, value.expires_at};
-    Values values(keys.size());
+    Values values = internal::Access::NewValues(keys.size());
     for (size_t i = 0; i < keys.size(); ++i) {
       if (const auto it = found.find(keys[i]); it != found.end())
-        values.Put(i, it->second);
+        internal::Access::Put(values, i, it->second);
     }
     return values;
   }
@@ -196,7 +197,7 @@ class ClientImpl final : public Client {
   uint64_t callback_exceptions() const override {
     return parts_->callbacks().executor().exceptions().caught();
   }
-  absl::StatusOr<NodeStatus> Status(const std::string& node) const override {
+  absl::StatusOr<NodeStatus> status(const std::string& node) const override {
     return Call({node}, admin::StatusRequest{}, timeout_);
   }
   absl::StatusOr<std::vector<Event>> RecentEvents(
@@ -336,7 +337,7 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
   if (started.ok() && wait > absl::ZeroDuration())
     started = parts->poller().AwaitAnswer(SystemClock().Mono() + wait);
   if (!started.ok()) return started;
-  return std::make_unique<ClientImpl>(std::move(parts), options.timeout);
+  return std::make_unique<ClientImpl>(std::move(parts), options);
 }
 
 }  // namespace vigil

@@ -18,8 +18,9 @@ struct PooledCall final : Cancellable {
 }  // namespace
 
 ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks,
-                         const Clock& clock)
-    : parts_(parts),
+                         const Clock& clock, Ack default_ack)
+    : HookedAsync(default_ack),
+      parts_(parts),
       answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
                Options().async_operations_max) {}
 
@@ -28,7 +29,7 @@ AsyncOperation ClientAsync::Post(
     std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
     Done<Result> done, AckDelivery delivery) {
   if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return AsyncOperation(s);
+    return OperationOf(s);
   const auto state = std::make_shared<PooledCall>();
   const auto answer = answers_.Answering(std::move(done), delivery);
   const absl::Status posted =
@@ -39,34 +40,34 @@ AsyncOperation ClientAsync::Post(
         answer(std::move(result));
       });
   if (!posted.ok()) answer(posted);
-  return {state, 0};
+  return OperationOf(state, 0);
 }
 
-AsyncOperation ClientAsync::Execute(const Command& command, Done<Outcome> done,
-                                    AckDelivery delivery) {
+AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
+                                  AckDelivery delivery) {
   if (command.kind == Command::Kind::kRead) {
     return Post<Outcome>([this, copy = CopyCommand(command)](
                              const auto&) { return parts_.Read(*copy); },
                          std::move(done), delivery);
   }
   if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return AsyncOperation(s);
+    return OperationOf(s);
   return parts_.BeginWrite(command,
                            answers_.Answering(std::move(done), delivery));
 }
 
-AsyncOperation ClientAsync::Await(const CallStep& step, Done<bool> done,
-                                  AckDelivery delivery) {
+AsyncOperation ClientAsync::BeginAwait(const CallStep& step, Done<bool> done,
+                                       AckDelivery delivery) {
   if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return AsyncOperation(s);
-  return {parts_.waits(),
-          parts_.waits()->Begin(step,
-                                answers_.Answering(std::move(done), delivery))};
+    return OperationOf(s);
+  return OperationOf(parts_.waits(),
+                     parts_.waits()->Begin(
+                         step, answers_.Answering(std::move(done), delivery)));
 }
 
-AsyncOperation ClientAsync::Update(Items<KeyName> keys, Body body,
-                                   const TransactOptions& options,
-                                   Done<Receipt> done) {
+AsyncOperation ClientAsync::BeginUpdate(Items<KeyName> keys, Body body,
+                                        const TransactOptions& options,
+                                        Done<Receipt> done) {
   std::vector<admin::NamedKey> names;
   for (const KeyName& key : keys)
     names.push_back({std::string(key.name), key.database});
@@ -76,7 +77,7 @@ AsyncOperation ClientAsync::Update(Items<KeyName> keys, Body body,
     if (!*body) return absl::InvalidArgumentError("the body is empty");
     std::vector<KeyName> declared;
     for (const auto& [name, database] : names)
-      declared.emplace_back(name, database);
+      declared.push_back({name, {database}});
     return parts_.Update(
         declared,
         [&](Transaction& t) {

@@ -20,21 +20,22 @@ class ClientParts;
 
 class ClientAsync final : public HookedAsync {
  public:
-  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock);
+  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock,
+              Ack default_ack);
 
-  AsyncOperation Execute(const Command& command, Done<Outcome> done,
-                         AckDelivery delivery) override;
-  AsyncOperation Await(const CallStep& step, Done<bool> done,
+  AsyncOperation Begin(const Command& command, Done<Outcome> done,
                        AckDelivery delivery) override;
-  AsyncOperation Update(Items<KeyName> keys, Body body,
-                        const TransactOptions& options,
-                        Done<Receipt> done) override;
-  AsyncOperation GetOrLoad(std::string_view, Loader, const LoadOptions&,
+  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
+                            AckDelivery delivery) override;
+  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
+                             const TransactOptions& options,
+                             Done<Receipt> done) override;
+  AsyncOperation BeginLoad(std::string_view, Loader, const LoadOptions&,
                            Done<std::string>) override {
     return OnlyOnANode();
   }
-  AsyncOperation Read(const Freshness&, std::function<void()>, Duration,
-                      Done<ReadPoint>) override {
+  AsyncOperation BeginRead(const Freshness&, std::function<void()>, Duration,
+                           Done<ReadPoint>) override {
     return OnlyOnANode();
   }
 
@@ -44,7 +45,7 @@ class ClientAsync final : public HookedAsync {
 
  private:
   static AsyncOperation OnlyOnANode() {
-    return AsyncOperation(absl::UnimplementedError(
+    return OperationOf(absl::UnimplementedError(
         "a client has this call only in its blocking form; a node has both"));
   }
   // Runs call(whether it was cancelled) on a thread of the pool.

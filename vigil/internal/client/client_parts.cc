@@ -60,7 +60,6 @@ ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.timeout),
-      default_ack_(options.default_ack),
       network_(std::move(network)),
       forwarder_(std::make_shared<Forwarder>(
           MakeForwarderOptions(), *network_.to_master,
@@ -75,7 +74,8 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
                 watches_.SetMaster(route ? route->address : "");
                 waits_->SetMaster(route ? route->address : "");
                 forwarder_->SetRoute(std::move(route));
-              }) {}
+              }),
+      async_(*this, callbacks_.executor(), clock_, options.default_ack) {}
 
 ClientParts::~ClientParts() {
   forwarder_->Drain(clock_.Mono() + absl::Seconds(1));
@@ -136,7 +136,8 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   return outcome;
 }
 
-AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
+AsyncOperation ClientParts::BeginWrite(const Command& command,
+                                       Forwarder::Done done) {
   absl::Status valid = CheckTimeout(command.timeout);
   if (const uint64_t most = poller_.command_bytes_max();
       most != 0 && BytesOf(command) > most) {
@@ -146,11 +147,10 @@ AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
   }
   if (!valid.ok()) {
     done(valid);
-    return AsyncOperation();
+    return {};
   }
-  command.ack = command.ack.Or(default_ack_);
-  return {forwarder_,
-          forwarder_->Begin(command, OnFull::kWait, std::move(done))};
+  return OperationOf(
+      forwarder_, forwarder_->Begin(command, OnFull::kWait, std::move(done)));
 }
 
 absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
@@ -165,8 +165,8 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
                                             Transaction::Body body,
                                             TransactOptions options) {
   if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
+  options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
-  if (!options.read_only) options.ack = options.ack.Or(default_ack_);
   const MonoTime deadline = clock_.Mono() + options.timeout;
   const auto call = [&](const admin::Request& request) {
     return Call({}, request, deadline - clock_.Mono());

@@ -48,7 +48,7 @@ class ClientParts final : private ForwardHandler {
   absl::StatusOr<Outcome> Execute(const Command& command);
   absl::StatusOr<Outcome> Read(const Command& command);
   // Calls `done` exactly once, on any thread.
-  AsyncOperation BeginWrite(Command command, Forwarder::Done done);
+  AsyncOperation BeginWrite(const Command& command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  TransactOptions options);
   // Sends the request again while that is safe and may help: a change only if it is
@@ -72,7 +72,6 @@ class ClientParts final : private ForwardHandler {
                             const admin::Request& request, MonoTime deadline);
 
   const absl::Duration timeout_;
-  const Ack default_ack_;
   const SystemClock clock_;
   const ClientNetwork network_;
   // Shared with the handles of asynchronous operations.
@@ -82,7 +81,7 @@ class ClientParts final : private ForwardHandler {
   ClientCallbacks callbacks_;
   ClientWatches watches_{*network_.to_nodes, callbacks_};
   GroupPoller poller_;
-  ClientAsync async_{*this, callbacks_.executor(), clock_};
+  ClientAsync async_;
 };
 
 }  // namespace vigil

@@ -42,7 +42,6 @@ class RemoteTransaction final : public RunningTransaction {
   absl::Time now() override { return last_.now; }
   std::optional<ValueView> Find(std::string_view key,
                                 const ReadOptions& options) override;
-  void ReleaseViews() override {}
   std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
                                       uint64_t length,
                                       const ReadOptions& options) override;
@@ -50,7 +49,6 @@ class RemoteTransaction final : public RunningTransaction {
                                  const ReadOptions& options) override {
     return Fetch(key, options).key.info;
   }
-  bool popped() const override { return last_.popped; }
 
   ScanPage Scan(const ScanOptions&) override { return Refuse<ScanPage>(); }
   std::optional<std::string> RandomKey(const ReadOptions&) override {

@@ -61,7 +61,8 @@ absl::StatusOr<OptionChanges> ParseOptions(const OptionTexts& texts) {
     if (!row.change) return;
     const std::string& name = live.emplace_back(row.name());
     if (texts.contains(name))
-      parsed[name] = option_text::Parse(texts.at(name), row.change->emplace());
+      parsed[name] = option_text::Parse(texts.at(name),
+                                        row.change->emplace(row.Placeholder()));
   });
   for (const auto& [name, text] : texts) {
     if (!parsed.contains(name)) {

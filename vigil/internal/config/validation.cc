@@ -266,6 +266,8 @@ absl::Status ClientOptions::Validate() const {
   if (!group.empty()) check.Name("group", group);
   check.That(timeout > absl::ZeroDuration(), "timeout",
              absl::FormatDuration(timeout), "more than 0");
+  check.That(default_ack != Ack::kDefault, "default_ack", "kDefault",
+             "any other Ack");
   return check.status();
 }
 

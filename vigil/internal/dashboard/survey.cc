@@ -21,7 +21,7 @@ bool IsVoter(const TopologyNode& node) {
 
 Survey::Survey(const Client& client) {
   for (const TopologyNode& node : client.topology().nodes)
-    nodes.emplace(node.name, client.Status(node.name));
+    nodes.emplace(node.name, client.status(node.name));
   topology = client.topology();  // by now every node has been heard
   // The first to answer may have named nodes that the group no longer has.
   std::erase_if(nodes, [&](const auto& each) {

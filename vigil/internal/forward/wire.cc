@@ -32,15 +32,17 @@ absl::Duration FromNanoseconds(int64_t from) {
 void ToProto(const Receipt& from, v1::Receipt* to) {
   to->set_epoch(from.epoch);
   to->set_index(from.index);
-  to->set_level(static_cast<uint32_t>(from.reached.level));
-  to->set_replicas(from.reached.replicas);
+  to->set_level(static_cast<uint32_t>(from.reached.level()));
+  to->set_replicas(from.reached.replicas());
 }
 
 bool FromProto(const v1::Receipt& from, Receipt& to) {
   to.epoch = from.epoch();
   to.index = from.index();
-  to.reached.replicas = from.replicas();
-  return Read(from.level(), Ack::kQuorumDurable, to.reached.level);
+  Ack::Level level = Ack::kMemory;
+  if (!Read(from.level(), Ack::kQuorumDurable, level)) return false;
+  to.reached = internal::AckOf(level, from.replicas());
+  return true;
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include <tuple>
 #include <type_traits>
 
+#include "engine/base/tuple.h"
 #include "vigil/status.h"
 
 namespace vigil::metrics {
@@ -68,9 +69,6 @@ inline Metric Gauge(const char* name, const char* help) {
 struct Only {
   bool holds;
 };
-
-template <typename S, typename Struct>
-concept MaybeConst = std::same_as<std::remove_const_t<S>, Struct>;
 
 void VisitFields(MaybeConst<MemoryStatus> auto& s, auto&& row) {
   row("used_bytes", s.used_bytes, Info{kMemory, "used_memory", kHumanBytes},

@@ -25,54 +25,57 @@ class AsyncImpl final : public HookedAsync {
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
             Transactions& transactions, std::shared_ptr<ReadThrough> loads,
             std::string name = {})
-      : commands_(commands),
+      : HookedAsync(commands.default_ack()),
+        commands_(commands),
         reader_(std::move(reader)),
         transactions_(transactions),
         loads_(std::move(loads)),
         name_(std::move(name)) {}
 
-  AsyncOperation Execute(const Command& command, Done<Outcome> done,
-                         AckDelivery delivery) override {
+  AsyncOperation Begin(const Command& command, Done<Outcome> done,
+                       AckDelivery delivery) override {
     return commands_.Begin(command, std::move(done), delivery);
   }
 
-  AsyncOperation Await(const CallStep& step, Done<bool> done,
-                       AckDelivery delivery) override {
+  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
+                            AckDelivery delivery) override {
     AckWaiter& acks = *commands_.acks();
     if (absl::Status permit = acks.AcquirePermit(delivery); !permit.ok())
-      return AsyncOperation(std::move(permit));
+      return OperationOf(std::move(permit));
     const bool is_pause = step.kind == CallStep::kPause;
-    return {commands_.turns(), commands_.turns()->Begin(
-                                   is_pause ? Command{} : *step.command,
-                                   {step.since, step.until, is_pause},
-                                   acks.Answering(std::move(done), delivery))};
+    return OperationOf(
+        commands_.turns(),
+        commands_.turns()->Begin(is_pause ? Command{} : *step.command,
+                                 {step.since, step.until, is_pause},
+                                 acks.Answering(std::move(done), delivery)));
   }
 
   std::string name() const override { return name_; }
-  AsyncOperation Update(Items<KeyName> keys, Body body,
-                        const TransactOptions& options,
-                        Done<Receipt> done) override {
+  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
+                             const TransactOptions& options,
+                             Done<Receipt> done) override {
     return transactions_.Begin(*this, keys, std::move(body), options,
                                std::move(done));
   }
 
-  AsyncOperation GetOrLoad(std::string_view key, Loader loader,
+  AsyncOperation BeginLoad(std::string_view key, Loader loader,
                            const LoadOptions& options,
                            Done<std::string> done) override {
     if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
-      return AsyncOperation(std::move(permit));
-    return {loads_,
-            loads_->Begin(key, std::move(loader), options,
-                          commands_.acks()->Answering(std::move(done)))};
+      return OperationOf(std::move(permit));
+    return OperationOf(
+        loads_, loads_->Begin(key, std::move(loader), options,
+                              commands_.acks()->Answering(std::move(done))));
   }
 
-  AsyncOperation Read(const Freshness& freshness, std::function<void()> read,
-                      Duration timeout, Done<ReadPoint> done) override {
+  AsyncOperation BeginRead(const Freshness& freshness,
+                           std::function<void()> read, Duration timeout,
+                           Done<ReadPoint> done) override {
     if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
-      return AsyncOperation(std::move(permit));
-    return {reader_,
-            reader_->Begin(freshness, std::move(read), timeout,
-                           commands_.acks()->Answering(std::move(done)))};
+      return OperationOf(std::move(permit));
+    return OperationOf(
+        reader_, reader_->Begin(freshness, std::move(read), timeout,
+                                commands_.acks()->Answering(std::move(done))));
   }
 
  private:

@@ -30,15 +30,6 @@ bool MayBeOvertaken(const Command& command) {
 constexpr engine::TransactionScope kReadOnly{
     .mode = engine::TransactionScope::Mode::kRead};
 
-bool Lacks(const Command& command, Ack default_ack) {
-  return command.ack.is_default && command.ack != default_ack;
-}
-
-Command WithAck(Command command, Ack ack) {
-  command.ack = ack;
-  return command;
-}
-
 absl::StatusOr<Outcome> OrStatus(const absl::Status& status, Outcome& outcome) {
   if (!status.ok()) return status;
   return std::move(outcome);
@@ -81,8 +72,8 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 
 absl::Status CommandExecutor::Execute(const Command& command,
                                       Outcome& outcome) {
-  if (Lacks(command, default_ack_) || command.wait != absl::ZeroDuration())
-    return Prepare(command, outcome);
+  if (command.wait > absl::ZeroDuration())
+    return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
   return writer_.Execute(
       command, outcome, [&](absl::StatusOr<Written>* written) {
@@ -94,14 +85,8 @@ absl::Status CommandExecutor::Execute(const Command& command,
       });
 }
 
-[[gnu::noinline]] absl::Status CommandExecutor::Prepare(const Command& given,
-                                                        Outcome& outcome) {
-  Command command = given;
-  if (Lacks(command, default_ack_)) command.ack = default_ack_;
-  if (command.wait <= absl::ZeroDuration()) {
-    command.wait = {};
-    return Execute(command, outcome);
-  }
+[[gnu::noinline]] absl::Status CommandExecutor::AwaitElement(
+    const Command& command, Outcome& outcome) {
   const auto attempt = [this](const Command& each) { return Execute(each); };
   const auto await = [&](const WaitStep& step) {
     return turns_->Await(command, step);
@@ -138,19 +123,17 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
 AsyncOperation CommandExecutor::Begin(const Command& command,
                                       Async::Done<Outcome> done,
                                       AckDelivery delivery) {
-  if (Lacks(command, default_ack_))
-    return Begin(WithAck(command, default_ack_), std::move(done), delivery);
   if (forwarder_->draining()) {
-    return AsyncOperation(absl::CancelledError(
+    return OperationOf(absl::CancelledError(
         "the node is being destroyed; nothing was applied"));
   }
   if (absl::Status permit = acks_->AcquirePermit(delivery); !permit.ok())
-    return AsyncOperation(std::move(permit));
+    return OperationOf(std::move(permit));
   Outcome outcome;
   if (command.kind == Command::Kind::kRead) {
     acks_->AnswerWith(std::move(done),
                       OrStatus(Read(command, outcome), outcome), delivery);
-    return AsyncOperation(absl::OkStatus());
+    return OperationOf(absl::OkStatus());
   }
   absl::StatusOr<Written> written = writer_.Apply(
       command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
@@ -161,11 +144,12 @@ AsyncOperation CommandExecutor::Begin(const Command& command,
     };
     const OnFull on_full =
         MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
-    return {forwarder_, forwarder_->Begin(command, on_full, std::move(answer))};
+    return OperationOf(forwarder_,
+                       forwarder_->Begin(command, on_full, std::move(answer)));
   }
   if (!written.ok()) {
     acks_->AnswerWith(std::move(done), written.status(), delivery);
-    return AsyncOperation(absl::OkStatus());
+    return OperationOf(absl::OkStatus());
   }
   auto answer = [done = std::move(done), command, outcome = std::move(outcome)](
                     absl::StatusOr<Receipt> receipt) mutable {
@@ -179,8 +163,8 @@ AsyncOperation CommandExecutor::AnswerAtAck(const Written& written,
                                             AckDelivery delivery) {
   if (written.ack.to_group == Ack::kQuorum)
     acks_->OncePerGroup([this] { port_.AskQuorum(); });
-  return {acks_, acks_->Await(written.ack, written.deadline.at(),
-                              std::move(done), delivery)};
+  return OperationOf(acks_, acks_->Await(written.ack, written.deadline.at(),
+                                         std::move(done), delivery));
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {

@@ -54,7 +54,8 @@ class CommandExecutor {
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
-  // As the methods of WriteCommands, and as HookedAsync::Execute.
+  // As the methods of WriteCommands, and as HookedAsync::Execute. REQUIRES: the Ack is
+  // resolved.
   absl::Status Execute(const Command& command, Outcome& outcome);
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
@@ -94,8 +95,8 @@ class CommandExecutor {
 
  private:
   absl::Status Read(const Command& command, Outcome& outcome);
-  // Execute() for a command that needs the default Ack, or waits for an element.
-  absl::Status Prepare(const Command& given, Outcome& outcome);
+  // Execute() for a command that waits for an element.
+  absl::Status AwaitElement(const Command& command, Outcome& outcome);
 
   engine::Engine& engine_;
   replication::Replicator& replicator_;

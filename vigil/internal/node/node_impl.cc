@@ -154,7 +154,9 @@ NodeImpl::~NodeImpl() {
   reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
 }
 
-absl::Status NodeImpl::Close() {
+absl::Status Node::Close() { return NodeImpl::Of(*this).Stop(); }
+
+absl::Status NodeImpl::Stop() {
   if (guard_.refuses()) return guard_.Refusal();
   if (InCallback())
     return absl::FailedPreconditionError(
@@ -201,16 +203,18 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
   return ToValue(*std::move(entry));
 }
 
-absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
-    std::string_view key, const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
-  const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_from_source()) return NoData();
-  if (!HasDatabase(options)) return NotFound(had_data);
-  auto entry = parts_->engine->GetPinned(key, options.database);
-  if (!entry) return NotFound(had_data);
+absl::StatusOr<PinnedValue> Node::GetPinned(std::string_view key,
+                                            const ReadOptions& options) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  const bool had_data = self.HasData();
+  if (!had_data && self.parts_->presence->loads_from_source())
+    return self.NoData();
+  if (!self.HasDatabase(options)) return self.NotFound(had_data);
+  auto entry = self.parts_->engine->GetPinned(key, options.database);
+  if (!entry) return self.NotFound(had_data);
   if (entry->type() != ValueType::kString) return engine::WrongTypeError();
-  NoteRead(key, options);
+  self.NoteRead(key, options);
   PinnedValue value;
   // To release a large value takes a lock of the engine.
   auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
@@ -225,15 +229,16 @@ absl::StatusOr<PinnedValue> NodeImpl::GetPinned(
 absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
                                          const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
-  Values values(keys.size());
+  Values values = internal::Access::NewValues(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   parts_->engine->VisitMany(
       keys, options.database, [&](size_t i, const engine::EntryView& entry) {
-        values.Put(i, {.data = entry.value,
-                       .version = entry.version,
-                       .expires_at = ToTime(entry.expires_at)});
+        internal::Access::Put(values, i,
+                              {.data = entry.value,
+                               .version = entry.version,
+                               .expires_at = ToTime(entry.expires_at)});
       });
   for (const std::string_view key : keys) NoteRead(key, options);
   const auto found = [](const auto& value) { return value.has_value(); };
@@ -281,42 +286,47 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
   return std::max(info->expires_at - now, absl::ZeroDuration());
 }
 
-absl::StatusOr<bool> NodeImpl::Touch(std::string_view key,
-                                     const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
-  const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_from_source()) return NoData();
-  if (HasDatabase(options) && parts_->engine->Touch(key, options.database)) {
-    NoteRead(key, options);
+absl::StatusOr<bool> Node::Touch(std::string_view key,
+                                 const ReadOptions& options) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  const bool had_data = self.HasData();
+  if (!had_data && self.parts_->presence->loads_from_source())
+    return self.NoData();
+  if (self.HasDatabase(options) &&
+      self.parts_->engine->Touch(key, options.database)) {
+    self.NoteRead(key, options);
     return true;
   }
-  if (!SawAll(had_data)) return NoData();
+  if (!self.SawAll(had_data)) return self.NoData();
   return false;
 }
 
-absl::StatusOr<ScanPage> NodeImpl::Scan(const ScanOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
   if (options.type && *options.type > ValueType::kStream) {
     return absl::InvalidArgumentError(
         absl::StrCat("type is ", static_cast<int>(*options.type),
                      "; allowed: a value of ValueType"));
   }
-  if (!HasData()) return NoData();
-  if (!HasDatabase({options.database})) return ScanPage{};
-  ScanPage page = parts_->engine->Scan(options);
+  if (!self.HasData()) return self.NoData();
+  if (!self.HasDatabase({options.database})) return ScanPage{};
+  ScanPage page = self.parts_->engine->Scan(options);
   // If the data were freed meanwhile, keys are missing.
-  if (!HasData()) return NoData();
+  if (!self.HasData()) return self.NoData();
   return page;
 }
 
-absl::StatusOr<std::string> NodeImpl::RandomKey(
-    const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
-  const bool had_data = HasData();
-  if (!had_data && parts_->presence->loads_from_source()) return NoData();
-  if (!HasDatabase(options)) return NotFound(had_data);
-  auto key = parts_->engine->RandomKey(options.database);
-  if (!key) return NotFound(had_data);
+absl::StatusOr<std::string> Node::RandomKey(const ReadOptions& options) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  const bool had_data = self.HasData();
+  if (!had_data && self.parts_->presence->loads_from_source())
+    return self.NoData();
+  if (!self.HasDatabase(options)) return self.NotFound(had_data);
+  auto key = self.parts_->engine->RandomKey(options.database);
+  if (!key) return self.NotFound(had_data);
   return *std::move(key);
 }
 
@@ -329,28 +339,128 @@ absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
   return count;
 }
 
-absl::Status NodeImpl::ForEach(
+absl::Status Node::ForEach(
     const std::function<void(std::string_view, const Value&)>& visit,
     const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
-  if (!HasDatabase(options)) return absl::OkStatus();
-  if (!HasData()) return NoData();
-  parts_->engine->ForEach(
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (!self.HasDatabase(options)) return absl::OkStatus();
+  if (!self.HasData()) return self.NoData();
+  self.parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
         if (entry.type == ValueType::kString)
           visit(key, ToValue(engine::Entry(entry)));
       },
       options.database);
-  return HasData() ? absl::OkStatus() : NoData();
+  return self.HasData() ? absl::OkStatus() : self.NoData();
+}
+
+absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness,
+                                     const std::function<void()>& read,
+                                     Duration timeout) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  return self.parts_->reader->Read(freshness, read, timeout);
+}
+
+absl::StatusOr<FreshValue> Node::Get(std::string_view key,
+                                     const Freshness& freshness,
+                                     const ReadOptions& options,
+                                     Duration timeout) const {
+  absl::StatusOr<Value> value;
+  const absl::StatusOr<ReadPoint> point = Read(
+      freshness, [&] { value = Get(key, options); }, timeout);
+  if (!point.ok()) return point.status();
+  if (!value.ok()) return value.status();
+  return FreshValue{*std::move(value), *point};
+}
+
+absl::Status Node::Scan(const ScanOptions& options,
+                        const PageVisitor& visit) const {
+  for (ScanOptions next = options;;) {
+    const absl::StatusOr<ScanPage> page = Scan(next);
+    if (!page.ok() || !visit(page->keys) || page->cursor == 0)
+      return page.status();
+    next.cursor = page->cursor;
+  }
+}
+
+// --- Writes
+
+absl::StatusOr<TransactResult> Node::Transact(Items<KeyName> keys,
+                                              Transaction::Body body,
+                                              const TransactOptions& options) {
+  const absl::StatusOr<CommitResult> result =
+      NodeImpl::Of(*this).TransactInLoop(keys, body, options,
+                                         /*manual_flush=*/false);
+  if (!result.ok()) return result.status();
+  return TransactResult{result->receipt, result->changed, result->pending,
+                        result->ack};
+}
+
+absl::StatusOr<Subscription> Node::RegisterProcedure(std::string_view name,
+                                                     Procedure procedure) {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  return NodeImpl::OfThisProcess(
+      self.parts_->commands->writer().procedures().Register(
+          name, std::move(procedure)));
+}
+
+int Node::CountReplicas(const LogPosition& write) const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return 0;
+  return self.parts_->commands->writer().CountReplicas(write);
+}
+
+absl::Status Node::PersistLog() {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  return self.parts_->engine->Persist();
 }
 
 // --- Status and subscriptions
 
-NodeStatus NodeImpl::status() const {
-  if (!guard_.refuses()) return CollectStatus(*parts_, opened_);
+absl::Status Node::WaitUntilReady(Duration timeout) {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return self.guard_.Refusal();
+  return self.parts_->AwaitReady(timeout);
+}
+
+NodeAdmin& Node::admin() { return NodeImpl::Of(*this).admin_; }
+
+void Node::SetHealth(const absl::Status& health) {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (!self.guard_.refuses() && self.parts_->handovers)
+    self.parts_->handovers->SetHealth(health);
+}
+
+RoleView Node::role() const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (!self.guard_.forked()) return self.parts_->callbacks.roles.latest();
+  return {.reason = std::string(OpenedBeforeFork().message())};
+}
+
+Subscription Node::OnRole(std::function<void(const RoleView&)> listener) {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return {};
+  return NodeImpl::OfThisProcess(
+      self.parts_->callbacks.roles.Subscribe(std::move(listener)));
+}
+
+Subscription Node::OnEvent(std::function<void(const Event&)> listener) {
+  NodeImpl& self = NodeImpl::Of(*this);
+  if (self.guard_.refuses()) return {};
+  return NodeImpl::OfThisProcess(
+      self.parts_->callbacks.events.Subscribe(std::move(listener)));
+}
+
+NodeStatus Node::status() const {
+  const NodeImpl& self = NodeImpl::Of(*this);
+  if (!self.guard_.refuses()) return CollectStatus(*self.parts_, self.opened_);
   NodeStatus refused;
   refused.role = role();
-  refused.health = guard_.Refusal();
+  refused.health = self.guard_.Refusal();
   refused.unavailable_reason = std::string(refused.health.message());
   return refused;
 }
@@ -368,8 +478,8 @@ absl::Status NodeImpl::WaitInline(const Receipt& receipt, Ack ack,
     done(outcome.status());
   };
   internal::Request wait = internal::WaitRequest(receipt, ack, timeout);
-  return parts_->commands
-      ->Begin(wait.command(), std::move(answer), AckDelivery::kInline)
+  return parts_->async
+      ->Execute(wait.command(), std::move(answer), AckDelivery::kInline)
       .status();
 }
 

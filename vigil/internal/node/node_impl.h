@@ -40,7 +40,8 @@ class NodeImpl final : public HookedNode {
       const Clock* clock = nullptr);
 
   NodeImpl(const Options& options, const Clock* clock)
-      : parts_(new NodeParts(options, clock)) {}
+      : HookedNode(options.default_ack),
+        parts_(new NodeParts(options, clock)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -59,11 +60,8 @@ class NodeImpl final : public HookedNode {
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
   using Node::Get;
-  using Node::Scan;
   absl::StatusOr<Value> Get(std::string_view key,
                             const ReadOptions& options) const override;
-  absl::StatusOr<PinnedValue> GetPinned(
-      std::string_view key, const ReadOptions& options) const override;
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override;
   absl::StatusOr<std::string> GetRange(
@@ -75,8 +73,6 @@ class NodeImpl final : public HookedNode {
                                   const ReadOptions& options) const override;
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override;
-  absl::StatusOr<bool> Touch(std::string_view key,
-                             const ReadOptions& options) const override;
 
   absl::StatusOr<std::string> GetOrLoad(std::string_view key,
                                         const Loader& loader,
@@ -85,27 +81,16 @@ class NodeImpl final : public HookedNode {
     return parts_->loads->GetOrLoad(key, loader, options);
   }
 
-  absl::StatusOr<ScanPage> Scan(const ScanOptions& options) const override;
-  absl::StatusOr<std::string> RandomKey(
-      const ReadOptions& options) const override;
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
-  absl::Status ForEach(
-      const std::function<void(std::string_view, const Value&)>& visit,
-      const ReadOptions& options) const override;
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Update(keys, body, options);
   }
-  absl::StatusOr<TransactResult> Transact(
-      Items<KeyName> keys, Transaction::Body body,
-      const TransactOptions& options) override {
-    return TransactInLoop(keys, body, options, /*manual_flush=*/false);
-  }
-  absl::StatusOr<TransactResult> TransactInLoop(Items<KeyName> keys,
-                                                Transaction::Body body,
-                                                const TransactOptions& options,
-                                                bool manual_flush) override {
+  absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys,
+                                              Transaction::Body body,
+                                              const TransactOptions& options,
+                                              bool manual_flush) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Transact(keys, body, options, manual_flush);
   }
@@ -124,34 +109,8 @@ class NodeImpl final : public HookedNode {
   }
   absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                           absl::AnyInvocable<void(absl::Status)> done) override;
-  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
-                                                 Procedure procedure) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return OfThisProcess(parts_->commands->writer().procedures().Register(
-        name, std::move(procedure)));
-  }
-  int CountReplicas(const Receipt& receipt) const override {
-    if (guard_.refuses()) return 0;
-    return parts_->commands->writer().CountReplicas(receipt);
-  }
   Async& async() override { return *parts_->async; }
 
-  absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
-                                 const std::function<void()>& read,
-                                 Duration timeout) const override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->reader->Read(freshness, read, timeout);
-  }
-
-  absl::Status PersistLog() override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->engine->Persist();
-  }
-  absl::Status WaitUntilReady(Duration timeout) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->AwaitReady(timeout);
-  }
-  absl::Status Close() override;
   Subscription OnClose(std::function<void()> listener) override {
     if (guard_.refuses()) return {};
     return parts_->callbacks.closing.Subscribe(std::move(listener));
@@ -161,34 +120,11 @@ class NodeImpl final : public HookedNode {
     if (parts_->async) parts_->async->closing.request_stop();
     parts_->callbacks.closing.Publish();
   }
-  NodeAdmin& admin() override { return admin_; }
-  void SetHealth(const absl::Status& health) override {
-    if (!guard_.refuses() && parts_->handovers)
-      parts_->handovers->SetHealth(health);
-  }
 
-  RoleView role() const override {
-    if (!guard_.forked()) return parts_->callbacks.roles.latest();
-    return {.reason = std::string(OpenedBeforeFork().message())};
-  }
-
-  NodeStatus status() const override;
   Subscription WakeOnChange(absl::Span<const KeyName> keys,
                             std::string_view queue,
                             std::function<void()> wake) override;
   Subscription ListenToKeys(KeyListener listener) override;
-
-  Subscription OnRole(std::function<void(const RoleView&)> listener) override {
-    if (guard_.refuses()) return {};
-    return OfThisProcess(
-        parts_->callbacks.roles.Subscribe(std::move(listener)));
-  }
-
-  Subscription OnEvent(std::function<void(const Event&)> listener) override {
-    if (guard_.refuses()) return {};
-    return OfThisProcess(
-        parts_->callbacks.events.Subscribe(std::move(listener)));
-  }
 
   absl::StatusOr<Subscription> Watch(
       const WatchOptions& options,
@@ -206,6 +142,15 @@ class NodeImpl final : public HookedNode {
   }
 
  private:
+  // Its own methods are not virtual, and work on these members.
+  friend class Node;
+
+  static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
+  static const NodeImpl& Of(const Node& node) {
+    return static_cast<const NodeImpl&>(node);
+  }
+
+  absl::Status Stop();  // Node::Close
   absl::Status ExecuteCommand(const Command& command,
                               Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
@@ -223,7 +168,7 @@ class NodeImpl final : public HookedNode {
     return engine::IsDatabase(options.database, parts_->options.databases);
   }
   void NoteRead(std::string_view key, const ReadOptions& options) const {
-    parts_->commands->recent_reads().Note({key, options.database});
+    parts_->commands->recent_reads().Note({key, options});
   }
   bool HasData() const { return parts_->presence->HasData(); }
   absl::Status NotFound(bool had_data) const {

@@ -393,6 +393,8 @@ replication::Options NodeParts::ReplicationOptionsOf(
   replication::Options to = MakeReplicationOptions(from);
   // It belongs to the boot identity that was saved at the start.
   to.all_synced = MakeReplicationOptions(options).all_synced;
+  to.await_witness =
+      shared_port && from.sentinel.takeover_after;  // a server (hooks.h)
   to.policy = PolicyOf(from, options);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
   return to;

@@ -161,9 +161,9 @@ void ReportRecipes(engine::Engine& engine, const char* prefix,
                       owner = internal::kOwnerPrefix + name;
     internal::Request read({.kind = Command::Kind::kRead,
                             .rule = rule,
-                            .key = {key, kProtectedDatabase}});
+                            .key = {key, {kProtectedDatabase}}});
     if (std::is_same_v<Status, LockStatus>)
-      read.AddKey({owner, kProtectedDatabase});
+      read.AddKey({owner, {kProtectedDatabase}});
     Outcome outcome;
     if (engine
             .Execute(read.command(), outcome,

@@ -20,9 +20,9 @@ struct Transactions::Call {
       : body(run),
         options(given),
         keys(declared),
-        ack(given.ack.Or(ports.commands.default_ack())) {
-    if (!given.read_only) options.ack = ack;
-    valid = CheckTransactOptions(given);
+        ack(AckOf(given, ports.commands.default_ack())) {
+    options.ack = ack;
+    valid = CheckTransactOptions(options);
     for (const KeyName& key : declared) {
       if (!engine::IsDatabase(key.database, ports.databases))
         valid = CheckDatabase(key.database, ports.databases);
@@ -60,7 +60,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     if (call.in_loop && (leases != nullptr ? !writer.admission().has_bounds()
                                            : ports_.presence.HasData())) {
       handle.AllowCommits(
-          {.receipt = {.epoch = call.epoch},
+          {.receipt = {call.epoch, 0},
            .pending = leases != nullptr && writer.Waits(handle.ack()),
            .ack = handle.ack()});
     }
@@ -134,7 +134,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
       });
 }
 
-absl::StatusOr<TransactResult> Transactions::Transact(
+absl::StatusOr<CommitResult> Transactions::Transact(
     absl::Span<const KeyName> keys, Transaction::Body body,
     const TransactOptions& options, bool manual_flush) {
   Call call(keys, body, options, ports_);
@@ -143,7 +143,7 @@ absl::StatusOr<TransactResult> Transactions::Transact(
   if (!call.valid.ok()) return call.valid;
   if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
-    return TransactResult{};
+    return CommitResult{};
   }
   const absl::StatusOr<Written> written =
       RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
@@ -151,11 +151,11 @@ absl::StatusOr<TransactResult> Transactions::Transact(
   if (!call.verdict.ok()) return call.verdict;
   const PendingAck& ack = written->ack;
   if (!ack.verdict.ok()) return ack.verdict;
-  return TransactResult{.receipt = ack.receipt,
-                        .changed = ack.applied,
-                        .pending = !ack.reached(),
-                        .ack = call.ack,
-                        .popped = call.popped};
+  return CommitResult{.receipt = ack.receipt,
+                      .changed = ack.applied,
+                      .pending = !ack.reached(),
+                      .ack = call.ack,
+                      .popped = call.popped};
 }
 
 absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
@@ -263,13 +263,13 @@ class Transactions::AsyncUpdate final
     if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
     names_.reserve(keys.size());
     for (const KeyName& key : keys)
-      keys_.emplace_back(names_.emplace_back(key.name), key.database);
+      keys_.push_back({names_.emplace_back(key.name), {key.database}});
     call_.keys = keys_;
   }
 
   Call& call() { return call_; }
   void Attempt() {
-    Await(async_.Read(
+    Await(async_.BeginRead(
         DryRunner::FreshnessAfter(loop_.losses()), [this] { dry_run_.Run(); },
         dry_run_.left(),
         std::bind_front(&AsyncUpdate::OnRead, shared_from_this())));
@@ -352,7 +352,7 @@ AsyncOperation Transactions::Begin(HookedAsync& async,
   const auto update = std::make_shared<AsyncUpdate>(
       *this, async, keys, std::move(body), options, std::move(done));
   if (absl::Status permit = commands.acks()->AcquirePermit(); !permit.ok())
-    return AsyncOperation(std::move(permit));
+    return OperationOf(std::move(permit));
   const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
   Call& call = update->call();
   absl::StatusOr<Receipt> result = Receipt{};
@@ -367,7 +367,7 @@ AsyncOperation Transactions::Begin(HookedAsync& async,
   } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
     commands.acks()->Answer([update](const auto&) { update->Attempt(); },
                             result);
-    return {update, 0};
+    return OperationOf(update, 0);
   } else {
     result = written.status();
   }

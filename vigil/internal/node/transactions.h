@@ -15,6 +15,7 @@
 #include "absl/types/span.h"
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/read/fresh_reader.h"
 #include "vigil/internal/write/proposal.h"
@@ -36,10 +37,10 @@ class Transactions {
   explicit Transactions(const Ports& ports) : ports_(ports) {}
 
   // The last arguments are for TransactInLoop and UpdateFromSource (hooks.h).
-  absl::StatusOr<TransactResult> Transact(absl::Span<const KeyName> keys,
-                                          Transaction::Body body,
-                                          const TransactOptions& options,
-                                          bool manual_flush = false);
+  absl::StatusOr<CommitResult> Transact(absl::Span<const KeyName> keys,
+                                        Transaction::Body body,
+                                        const TransactOptions& options,
+                                        bool manual_flush = false);
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
                                  Transaction::Body body,
                                  const TransactOptions& options,

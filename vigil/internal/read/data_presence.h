@@ -6,7 +6,6 @@
 #ifndef VIGIL_INTERNAL_READ_DATA_PRESENCE_H_
 #define VIGIL_INTERNAL_READ_DATA_PRESENCE_H_
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 
@@ -15,6 +14,7 @@
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/internal/read/fresh_read.h"
+#include "vigil/internal/read/miss.h"
 #include "vigil/options.h"
 
 namespace vigil {
@@ -50,7 +50,7 @@ class DataPresence {
   bool SawAll(bool had_data) const { return had_data && HasData(); }
   // The answer to a miss.
   absl::Status NotFound(bool had_data) const {
-    if (SawAll(had_data)) return NoSuchKey();
+    if (SawAll(had_data)) return Miss<kNoSuchKey>();
     return NoData();
   }
   absl::Status NoData() const {
@@ -62,17 +62,7 @@ class DataPresence {
   }
 
  private:
-  // A miss is normal, so it must not allocate. Copies of a status share a reference count,
-  // so threads copy different ones. They are never freed: a node may be read during exit().
-  static const absl::Status& NoSuchKey() {
-    struct Miss {
-      absl::Status status = absl::NotFoundError("no such key");
-    };
-    static const auto* const misses = new std::array<Miss, 256>;
-    static constinit std::atomic<size_t> threads{0};
-    thread_local const Miss* const own = &(*misses)[threads++ % misses->size()];
-    return own->status;
-  }
+  static constexpr char kNoSuchKey[] = "no such key";
 
   // Keeps the answer, because the replicator's cache lines change with every write.
   bool AwaitsData() const {

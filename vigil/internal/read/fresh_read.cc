@@ -147,14 +147,12 @@ void FreshRead::ReadNow() {
        history.EpochAt(freshness.index).number != freshness.epoch)) {
     return Start();
   }
-  Finish(ReadPoint{.epoch = history.EpochAt(seen).number,
-                   .index = seen,
-                   .age = node_.AgeOf(as_of_)});
+  Finish(ReadPoint{history.EpochAt(seen).number, seen, node_.AgeOf(as_of_)});
 }
 
 void FreshRead::AwaitCommit(const Epoch& epoch) {
   if (!CallRead()) return;
-  seen_ = {.epoch = epoch.number, .index = node_.engine.visible_index()};
+  seen_ = {epoch.number, node_.engine.visible_index()};
   // The commit needs the acknowledgements of this node and of others.
   node_.engine.PersistNow();
   node_.replicator.ReplicateNow();

@@ -129,7 +129,7 @@ std::optional<ReadThrough::Result> ReadThrough::Find(std::string_view key,
   std::optional<engine::Entry> entry = ports_.engine.Get(key, database);
   if (!entry) return std::nullopt;
   if (entry->type != ValueType::kString) return engine::WrongTypeError();
-  ports_.recent_reads.Note({key, database});
+  ports_.recent_reads.Note({key, {database}});
   return std::move(entry->value);
 }
 

@@ -156,7 +156,7 @@ struct LoadRequest {
   }
   Command Make(Command::Kind kind) const {
     return {.kind = kind,
-            .key = {key, options.database},
+            .key = {key, {options.database}},
             .timeout = options.timeout};
   }
 

@@ -61,7 +61,7 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     if (absl::Status s = CheckDatabase(database, databases); !s.ok()) return s;
-    keys.push_back({key, database});
+    keys.push_back({key, {database}});
   }
   DryRunReply reply;
   const absl::StatusOr<uint64_t> ran = engine.Transact(

@@ -52,7 +52,6 @@ constexpr bool HasMembers(std::index_sequence<kIndex...>) {
   return requires { Struct{AnyValue<kIndex>{}...}; };
 }
 
-using metrics::MaybeConst;
 using metrics::VisitFields;
 
 #define F(name) visit(#name, s.name)

@@ -99,7 +99,7 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
       request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;
   internal::Outcome outcome;
-  if (absl::Status s = internal::Sender::Execute(node, read, outcome); !s.ok())
+  if (absl::Status s = internal::Access::Execute(node, read, outcome); !s.ok())
     return s;
   if (outcome.tuple.size() <= kQueryBytesMax)
     return QueryReply{std::string(outcome.tuple.view())};

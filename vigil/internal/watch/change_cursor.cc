@@ -44,9 +44,7 @@ Position ToPosition(const LogPosition& position) {
 }
 
 LogPosition ToLogPosition(const Position& position) {
-  return {.epoch = position.epoch.number,
-          .leader = position.epoch.leader.value,
-          .index = position.index};
+  return {position.epoch.number, position.epoch.leader.value, position.index};
 }
 
 }  // namespace vigil

@@ -93,8 +93,11 @@ void ChangeReader::MoveTo(const std::optional<LogPosition>& after) {
   // First, so that the history has its epoch.
   const uint64_t last = source_.engine.last_index();
   const replication::LogFacts facts = source_.facts();
-  const Position to =
-      after ? ToPosition(*after) : facts.history.PositionAt(last);
+  Position to = after ? ToPosition(*after) : facts.history.PositionAt(last);
+  // A receipt names its epoch by the number alone.
+  if (const Epoch epoch = facts.history.EpochAt(to.index);
+      after && after->leader == 0 && epoch.number == after->epoch)
+    to.epoch = epoch;
   cursor_ = ChangeCursor(to);
   delivered_ = to.index;
   numbers_.reset();

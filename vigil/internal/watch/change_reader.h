@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "engine/base/tuple.h"
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "engine/log/change_filter.h"
@@ -24,7 +25,6 @@
 #include "engine/record/element_effect.h"
 #include "replication/protocol/log_facts.h"
 #include "vigil/change.h"
-#include "vigil/internal/tuple.h"
 #include "vigil/internal/watch/change_cursor.h"
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/internal/watch/initial_keys.h"

@@ -1,9 +1,7 @@
 #include "vigil/internal/write/ack.h"
 
-#include <charconv>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -30,8 +28,8 @@ absl::Status Unconfirmed(const char* why) {
 absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b) {
   if (a == b || b == Ack::kMemory) return a;
   if (a == Ack::kMemory) return b;
-  if (a.level == b.level) return a.replicas > b.replicas ? a : b;
-  if (a.level != Ack::kReplicas && b.level != Ack::kReplicas)
+  if (a.level() == b.level()) return a.replicas() > b.replicas() ? a : b;
+  if (a.level() != Ack::kReplicas && b.level() != Ack::kReplicas)
     return Ack(Ack::kQuorumDurable);
   return absl::InvalidArgumentError(absl::StrCat(
       "the transaction asks for both '", ToString(a), "' and '", ToString(b),
@@ -49,31 +47,34 @@ int Holders(uint64_t index, const replication::CommitPoint& group) {
 }
 
 std::string ToString(const Ack& ack) {
-  switch (ack.level) {
+  switch (ack.level()) {
     case Ack::kMemory:
       return "kMemory";
     case Ack::kDisk:
       return "kDisk";
     case Ack::kReplicas:
-      return absl::StrCat("kReplicas(", ack.replicas, ")");
+      return absl::StrCat("kReplicas(", ack.replicas(), ")");
     case Ack::kQuorum:
       return "kQuorum";
     case Ack::kQuorumDurable:
       return "kQuorumDurable";
+    case Ack::kDefault:
+      return "kDefault";
   }
   return {};
 }
 
 size_t MarkOf(const PendingAck& ack) {
   if (ack.to_disk) return kDiskMark;
-  switch (ack.to_group.level) {
+  switch (ack.to_group.level()) {
     case Ack::kReplicas:
-      return kReplicasMark + static_cast<size_t>(ack.to_group.replicas) - 1;
+      return kReplicasMark + static_cast<size_t>(ack.to_group.replicas()) - 1;
     case Ack::kQuorumDurable:
       return kQuorumDurableMark;
     case Ack::kMemory:
     case Ack::kDisk:
     case Ack::kQuorum:
+    case Ack::kDefault:
       break;
   }
   return kQuorumMark;
@@ -110,7 +111,7 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
     ack.receipt.reached = Ack::kQuorum;
   if (const int holders = Holders(index, progress.group);
-      ack.to_group.level == Ack::kReplicas && holders > 0) {
+      ack.to_group.level() == Ack::kReplicas && holders > 0) {
     ack.receipt.reached = Ack::Replicas(holders);
   }
 }
@@ -142,7 +143,7 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
 
 absl::Status TimedOut(const PendingAck& ack) {
   const char* const why = ack.to_disk ? "the disk did not sync it in time"
-                          : ack.to_group.level == Ack::kReplicas
+                          : ack.to_group.level() == Ack::kReplicas
                               ? "too few replicas acknowledged in time"
                               : "the quorum did not acknowledge in time";
   if (!ack.applied) return Unconfirmed(why);
@@ -159,19 +160,6 @@ absl::Status Cancelled(const PendingAck& ack) {
                       : "the wait for the write was cancelled; nothing was "
                         "applied"),
       ack);
-}
-
-std::string Receipt::ToString() const {
-  return absl::StrCat(epoch, "-", index);
-}
-
-std::optional<Receipt> Receipt::Parse(std::string_view text) {
-  Receipt receipt;
-  const char* const end = text.data() + text.size();
-  const char* const dash = std::from_chars(text.data(), end, receipt.epoch).ptr;
-  if (dash != end) std::from_chars(dash + 1, end, receipt.index);
-  if (receipt.ToString() != text) return std::nullopt;
-  return receipt;
 }
 
 }  // namespace vigil

@@ -43,7 +43,7 @@ struct PendingAck {
   // What it still waits for: the disk of this node; then the group (kReplicas,
   // kQuorum or kQuorumDurable; kMemory: nothing).
   bool to_disk = false;
-  Ack to_group;
+  Ack to_group = Ack::kMemory;
   // False: the write changed nothing. Its errors then have no receipt, because
   // a receipt says that the write was applied.
   bool applied = true;

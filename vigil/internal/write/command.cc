@@ -31,14 +31,13 @@ std::string EncodeCommand(const Command& command) {
 std::shared_ptr<const Command> DecodeCommand(std::string bytes) {
   const std::shared_ptr<const Command> command = Own(std::move(bytes));
   const bool valid = command->kind <= Command::kLastKind &&
-                     command->ack.level >= Ack::kMemory &&
-                     command->ack.level <= Ack::kQuorumDurable;
+                     command->ack.level() >= Ack::kMemory &&
+                     command->ack.level() <= Ack::kQuorumDurable;
   return valid ? command : nullptr;
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
   const std::shared_ptr<Command> copy = Own(EncodeCommand(command));
-  copy->ack = command.ack;  // it may stand for the default
   copy->timeout = command.timeout;
   copy->wait = command.wait;
   return copy;
@@ -54,9 +53,17 @@ size_t BytesOf(const Command& command) {
 void ForEachKey(const Command& command,
                 absl::FunctionRef<void(const KeyName&)> visit) {
   if (!command.names_rule()) return command.ForEachOfMoreKeys(visit);
-  engine::RuleCall call(command);
-  if (!call.Decode({}).ok()) return;  // the engine will say why
-  for (const KeyName& key : call.keys) visit(key);
+  // It judges nothing: whether the command is valid depends on the limits of the master.
+  const engine::Rule* const rule = engine::FindRule(command.rule);
+  if (rule == nullptr) return;
+  if (!rule->has(engine::Rule::kKeyless)) visit(command.key);
+  command.ForEachOfMoreKeys(visit);
+  if (!rule->has(engine::Rule::kBatch)) return;
+  for (internal::TupleReader commands(command.value); !commands.done();) {
+    const auto nested = commands.Read<Command>();
+    // No batch may have another. So the depth of this call is bounded.
+    if (nested.rule != internal::kBatchRule) ForEachKey(nested, visit);
+  }
 }
 
 bool IsPop(const Command& command) {

@@ -1,4 +1,4 @@
-// What the library does with a Command (vigil/internal/command.h) on its way to the engine,
+// What the library does with a Command (engine/command/command.h) on its way to the engine,
 // and with its Outcome on the way back.
 //
 // Pure.
@@ -11,8 +11,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/command/requests.h"
 #include "engine/draft/limits.h"
-#include "vigil/internal/requests.h"
 #include "vigil/internal/steps.h"
 
 namespace vigil {

@@ -15,7 +15,7 @@ namespace vigil {
 std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
-  engine::TupleWriter(tuple).Add(ack.level, ack.replicas, changed,
+  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(), changed,
                                  status.code(), engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;
   return absl::StrCat(tuple, status.message());
@@ -23,9 +23,9 @@ std::string ProcedureAnswer::Encode() const {
 
 ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
   engine::TupleReader in(tuple);
-  Ack needed = static_cast<Ack::Level>(
+  const auto level = static_cast<Ack::Level>(
       std::min<uint64_t>(in.Unsigned(), Ack::kQuorumDurable));
-  needed.replicas = static_cast<int>(in.Integer());
+  const Ack needed = internal::AckOf(level, in.Read<int>());
   const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());
   const Reason reason = engine::ToReason(in.Unsigned());

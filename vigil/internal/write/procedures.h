@@ -21,7 +21,8 @@ namespace vigil {
 // Outcome::tuple of a kCall. The error of a procedure travels in it, as the result of a
 // write that changed nothing, so that nobody on the way takes it for a refusal.
 struct ProcedureAnswer {
-  Ack ack;  // with what the body asked for; a second copy of the call must wait for it, too
+  // With what the body asked for; a second copy of the call must wait for it, too.
+  Ack ack = Ack::kMemory;
   absl::StatusOr<std::string> result;
   bool changed = false;
 

@@ -33,8 +33,7 @@ absl::StatusOr<internal::Request> ProposalLoop::BatchOf(
   }
   internal::Request batch = ReplayRequest(
       commands, proposal->now, {.ack = proposal->ack, .timeout = left});
-  batch.command().receipt = {.epoch = proposal->point.epoch,
-                             .index = proposal->point.index};
+  batch.command().receipt = proposal->point;
   return batch;
 }
 
@@ -59,8 +58,8 @@ absl::Duration ProposalLoop::PauseMax() const {
   // The first attempt may only have read a replica that lags.
   if (losses_ < 2) return absl::ZeroDuration();
   // Up to 32 ms, which leaves some hundred attempts in the default time-out.
-  constexpr int kDoublingsMax = 5;
-  return absl::Milliseconds(1 << std::min(losses_ - 2, kDoublingsMax));
+  constexpr int kPauseDoublingsMax = 5;
+  return absl::Milliseconds(1 << std::min(losses_ - 2, kPauseDoublingsMax));
 }
 
 absl::Status ProposalLoop::Late() const {

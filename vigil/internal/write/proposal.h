@@ -28,14 +28,15 @@ struct Proposal {
   // Where the body has read: a failover can give a version to another value.
   ReadPoint point = {};
   absl::Status verdict = {};  // of the body
-  Ack ack = {};
+  Ack ack = Ack::kMemory;
   bool stale = false;  // it is known already that the body must run again
 };
 
 // The command that checks and repeats a proposal's run. It refers to `commands`.
 inline internal::Request ReplayRequest(std::string_view commands,
                                        absl::Time now,
-                                       const WriteOptions& options = {}) {
+                                       const WriteOptions& options = {
+                                           .ack = Ack::kMemory}) {
   return internal::Request(
       internal::CommandOf(internal::kBatchRule, options, {}, commands),
       std::optional(now));

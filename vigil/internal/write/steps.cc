@@ -112,7 +112,8 @@ struct WaitingCommand final : StepMachine {
     return ready ? attempt : CallStep{};
   }
   CallStep Abort(absl::Status why) override {
-    return result = std::move(why), CallStep{};
+    result = std::move(why);
+    return {};
   }
 
   const CallStep attempt;
@@ -125,6 +126,17 @@ struct WaitingCommand final : StepMachine {
 void AsyncOperation::Cancel() const {
   const auto waits = waits_.lock();
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
+}
+
+// A client sends the command to the master, which makes a dry run of it.
+AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done,
+                                  AckDelivery delivery) {
+  if (step.command != nullptr && step.command->ack == Ack::kDefault) {
+    Command resolved = *step.command;
+    resolved.ack = Resolve(resolved.ack);
+    step.command = CopyCommand(resolved);
+  }
+  return BeginAwait(step, std::move(done), delivery);
 }
 
 void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
@@ -152,8 +164,8 @@ AsyncOperation HookedAsync::Start(std::shared_ptr<StepMachine> machine,
   const CallStep first = machine->Start(SystemClock().Mono());
   const auto call = std::make_shared<SteppedCall>(*this, std::move(machine),
                                                   std::move(ended));
-  if (absl::Status s = call->Begin(first); !s.ok()) return AsyncOperation(s);
-  return {call, 0};
+  if (absl::Status s = call->Begin(first); !s.ok()) return OperationOf(s);
+  return OperationOf(call, 0);
 }
 
 absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command,
@@ -171,8 +183,7 @@ absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command,
       "the wait for the write was cancelled: its outcome is unknown");
 }
 
-AsyncOperation HookedAsync::ExecuteCommand(const Command& command,
-                                           Done<Outcome> done) {
+AsyncOperation HookedAsync::Call(const Command& command, Done<Outcome> done) {
   if (command.wait <= absl::ZeroDuration())
     return Execute(command, std::move(done), AckDelivery::kPosted);
   const auto call = std::make_shared<WaitingCommand>(command);

@@ -85,8 +85,6 @@ std::optional<ValueView> TransactionImpl::Find(std::string_view key,
                    entry->type};
 }
 
-void TransactionImpl::ReleaseViews() { engine_.ReleaseViews(); }
-
 std::optional<std::string> TransactionImpl::GetRange(
     std::string_view key, uint64_t offset, uint64_t length,
     const ReadOptions& options) {
@@ -107,7 +105,7 @@ std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
 // The body may have looked in order to delete the key, as Redis' DEL does.
 std::nullopt_t TransactionImpl::Missed(std::string_view key,
                                        const ReadOptions& options) const {
-  if (leases_ != nullptr) leases_->Revoke(KeyName(key, options.database));
+  if (leases_ != nullptr) leases_->Revoke(KeyName(key, options));
   return std::nullopt;
 }
 
@@ -144,8 +142,6 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
       *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
-bool TransactionImpl::popped() const { return engine_.popped(); }
-
 absl::Status TransactionImpl::ExecuteCommand(const Command& command,
                                              Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
@@ -154,7 +150,7 @@ absl::Status TransactionImpl::ExecuteCommand(const Command& command,
   return engine_.Execute(command, outcome);
 }
 
-std::optional<TransactResult> TransactionImpl::CommitAndContinue() {
+std::optional<CommitResult> TransactionImpl::CommitAndContinue() {
   if (!committed_ || !misuse().ok() || ack() != committed_->ack)
     return std::nullopt;
   committed_->popped = engine_.popped();
@@ -165,9 +161,17 @@ std::optional<TransactResult> TransactionImpl::CommitAndContinue() {
   return committed_;
 }
 
-[[gnu::flatten]] std::optional<TransactResult> CommitAndContinue(
+[[gnu::flatten]] std::optional<CommitResult> CommitAndContinue(
     Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).CommitAndContinue();
+}
+
+void ReleaseViews(Transaction& transaction) {
+  static_cast<TransactionImpl&>(transaction).engine().ReleaseViews();
+}
+
+bool HasPopped(Transaction& transaction) {
+  return static_cast<TransactionImpl&>(transaction).engine().popped();
 }
 
 bool OverMemoryLimit(Transaction& transaction) {

@@ -13,13 +13,20 @@
 #include "absl/status/status.h"
 #include "engine/concurrency/fork.h"
 #include "engine/engine.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/load_leases.h"
 #include "vigil/transaction.h"
 
 namespace vigil {
 
-// kInvalidArgument: the options contradict each other.
+// The Ack that `options` ask for. A transaction that only reads has no default.
+inline Ack AckOf(const TransactOptions& options, Ack default_ack) {
+  return internal::Resolve(options.ack,
+                           options.read_only ? Ack::kMemory : default_ack);
+}
+
+// kInvalidArgument: the options contradict each other. REQUIRES: their Ack is resolved.
 absl::Status CheckTransactOptions(const TransactOptions& options);
 
 class RunningTransaction : public Transaction {
@@ -47,7 +54,7 @@ class RunningTransaction : public Transaction {
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
-      : timeout_(options.timeout), ack_(options.ack) {
+      : timeout_(options.timeout), ack_(AckOf(options, Ack::kMemory)) {
     running_ = this;
   }
   ~RunningTransaction() override { running_ = nullptr; }
@@ -77,7 +84,6 @@ class TransactionImpl final : public RunningTransaction {
   absl::Time now() override;
   std::optional<ValueView> Find(std::string_view key,
                                 const ReadOptions& options) override;
-  void ReleaseViews() override;
   std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
                                       uint64_t length,
                                       const ReadOptions& options) override;
@@ -88,12 +94,11 @@ class TransactionImpl final : public RunningTransaction {
   uint64_t KeyCount(const ReadOptions& options) override;
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
-  bool popped() const override;
   engine::Transaction& engine() { return engine_; }
   // As the function of hooks.h, which returns nullopt unless it was allowed. `result` is what
   // all those commits have in common.
-  void AllowCommits(const TransactResult& result) { committed_ = result; }
-  std::optional<TransactResult> CommitAndContinue();
+  void AllowCommits(const CommitResult& result) { committed_ = result; }
+  std::optional<CommitResult> CommitAndContinue();
 
  private:
   absl::Status ExecuteCommand(const Command& command,
@@ -103,7 +108,7 @@ class TransactionImpl final : public RunningTransaction {
 
   engine::Transaction& engine_;
   LoadLeases* const leases_;
-  std::optional<TransactResult> committed_;
+  std::optional<CommitResult> committed_;
 };
 
 // For a body that does not run on its caller's thread.

@@ -112,9 +112,9 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
   if (ack == Ack::kDisk) {
     if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
   }
-  if (ack.level == Ack::kReplicas) {
+  if (ack.level() == Ack::kReplicas) {
     const int replicas = port_.commit_point().replicas;
-    if (ack.replicas < 1 || ack.replicas > replicas) {
+    if (ack.replicas() < 1 || ack.replicas() > replicas) {
       return absl::InvalidArgumentError(
           absl::StrCat("ack is '", ToString(ack), "'; the master has ",
                        replicas, " replicas in its group"));

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/reason.h"
+#include "engine/command/command.h"
 #include "vigil/reason.h"
 
 namespace vigil {
@@ -51,8 +52,8 @@ absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   status.SetPayload(
       kReceiptPayload,
       absl::Cord(absl::StrCat(receipt.epoch, " ", receipt.index, " ",
-                              static_cast<int>(receipt.reached.level), " ",
-                              receipt.reached.replicas)));
+                              static_cast<int>(receipt.reached.level()), " ",
+                              receipt.reached.replicas())));
   return status;
 }
 
@@ -67,15 +68,15 @@ std::optional<MasterHint> MasterOf(const absl::Status& status) {
 std::optional<Receipt> ReceiptOf(const absl::Status& status) {
   const auto words = Words(status, kReceiptPayload, 4);
   Receipt receipt;
-  int level = 0;
+  int level = 0, replicas = 0;
   if (!words || !absl::SimpleAtoi((*words)[0], &receipt.epoch) ||
       !absl::SimpleAtoi((*words)[1], &receipt.index) ||
       !absl::SimpleAtoi((*words)[2], &level) || level < Ack::kMemory ||
       level > Ack::kQuorumDurable ||
-      !absl::SimpleAtoi((*words)[3], &receipt.reached.replicas)) {
+      !absl::SimpleAtoi((*words)[3], &replicas)) {
     return std::nullopt;
   }
-  receipt.reached.level = static_cast<Ack::Level>(level);
+  receipt.reached = internal::AckOf(static_cast<Ack::Level>(level), replicas);
   return receipt;
 }
 

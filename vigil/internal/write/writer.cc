@@ -1,6 +1,7 @@
 #include "vigil/internal/write/writer.h"
 
 #include <algorithm>
+#include <cassert>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -60,12 +61,12 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   return Lease(command, outcome);
 }
 
-[[gnu::noinline]] bool Writer::Has(const Receipt& receipt) const {
+[[gnu::noinline]] bool Writer::Has(const LogPosition& receipt) const {
   return receipt.index <= engine_.last_index() &&
          port_.EpochAt(receipt.index).number == receipt.epoch;
 }
 
-int Writer::CountReplicas(const Receipt& receipt) const {
+int Writer::CountReplicas(const LogPosition& receipt) const {
   const replication::CommitPoint group = port_.commit_point();
   if (!group.epoch || (receipt.index != 0 && !Has(receipt))) return 0;
   return Holders(receipt.index, group);
@@ -172,7 +173,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
 }
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::Wait(const Command& command) {
-  const Receipt& receipt = command.receipt;
+  const LogPosition& receipt = command.receipt;
   const absl::StatusOr<Epoch> epoch =
       admission_.CheckAck(command.ack, receipt.index);
   if (!epoch.ok()) return epoch.status();
@@ -238,7 +239,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
                  leases_.Claim(command.key, lease, clock_.Mono(), claim));
   }
   written.ack.epoch = *epoch;
-  written.ack.receipt = {.epoch = epoch->number, .index = engine_.last_index()};
+  written.ack.receipt = {epoch->number, engine_.last_index()};
   return written;
 }
 
@@ -339,7 +340,7 @@ void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send,
   pending.to_disk = ack == Ack::kDisk || SyncsAll();
   if (ack != Ack::kDisk) pending.to_group = ack;
   if (pending.to_disk) port_.RequestSync(index);
-  switch (pending.to_group.level) {
+  switch (pending.to_group.level()) {
     case Ack::kMemory:
     case Ack::kDisk:
       break;
@@ -353,6 +354,8 @@ void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send,
       port_.AskDurable(index);
       port_.RequestSync(index);
       break;
+    case Ack::kDefault:
+      assert(false && "an entry point of the API has not resolved it");
   }
 }
 

@@ -113,7 +113,7 @@ class Writer {
     return engine_.ReadDedupEntry(key);
   }
   // As Node::CountReplicas.
-  int CountReplicas(const Receipt& receipt) const;
+  int CountReplicas(const LogPosition& receipt) const;
   // As in Engine and Replicator.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
@@ -137,7 +137,7 @@ class Writer {
     return sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
   }
   // Whether this node's log has the record of `receipt`.
-  bool Has(const Receipt& receipt) const;
+  bool Has(const LogPosition& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
   absl::StatusOr<Written> Lease(const Command& command, Outcome& outcome);
   Written Touch(const Command& command);

@@ -325,12 +325,12 @@ void ClientSetInfo(Call& call) {
 void ClientAck(Call& call) {
   if (call.size() == 2)
     return call.reply.Bulk(option_text::Format(call.session().ack()));
-  Ack ack;
+  Ack ack = Ack::kMemory;
   const bool parsed = !option_text::Parse(std::string(call[2]), ack);
   // A group has up to 7 members.
   const int64_t replicas = ParseInteger(call[2]).value_or(0);
   if (!parsed || call.size() > 3 ||
-      (ack.level == Ack::kReplicas && (replicas < 1 || replicas > 6))) {
+      (ack.level() == Ack::kReplicas && (replicas < 1 || replicas > 6))) {
     return call.reply.Error(
         "ERR CLIENT ACK takes MEMORY, DISK, QUORUM, QUORUM-DURABLE or a number "
         "of replicas");

@@ -37,7 +37,7 @@ Receipt AwaitedWrite(Node& node, const Receipt& own) {
   if (!end.ok() || (own.index != 0 && own.epoch != end->epoch &&
                     !node.Wait(own, Ack::kMemory, absl::ZeroDuration()).ok()))
     return own;
-  return {.epoch = end->epoch, .index = end->index};
+  return {end->epoch, end->index};
 }
 
 // Who has synced a write to its disk: the answer of WAITAOF.
@@ -71,7 +71,7 @@ class ReplicaWait {
  public:
   struct Goal {
     Receipt write;
-    Ack ack;
+    Ack ack = Ack::kMemory;
     WriteReply on_ack;  // empty: the Ack is not enough
     std::function<WriteReply()>
         poll;  // returns an empty one until it is reached
@@ -89,11 +89,12 @@ class ReplicaWait {
         poll_(std::move(goal.poll)),
         answer_(session.Defer(session.now() + timeout, goal.on_timeout)),
         next_(session.now() + pause_) {
-    ack_ = node_.async().Wait(goal.write, goal.ack, absl::InfiniteDuration(),
-                              [answer = answer_, on_ack = goal.on_ack](
-                                  absl::StatusOr<Receipt> reached) {
-                                if (reached.ok() && on_ack) answer(on_ack);
-                              });
+    ack_ = node_.async()
+               .Wait(goal.write, goal.ack, absl::InfiniteDuration())
+               .Then([answer = answer_,
+                      on_ack = goal.on_ack](absl::StatusOr<Receipt> reached) {
+                 if (reached.ok() && on_ack) answer(on_ack);
+               });
   }
   ReplicaWait(const ReplicaWait&) = delete;
   ~ReplicaWait() { ack_.Cancel(); }
@@ -332,8 +333,9 @@ void WaitAof(Call& call) {
     return copies;
   };
   if (*local == 1 && *replicas > 0)
-    (void)node.async().Wait(write, Ack::kDisk, session.options().write_timeout,
-                            [](const auto&) {});
+    (void)node.async()
+        .Wait(write, Ack::kDisk, session.options().write_timeout)
+        .Then([](const auto&) {});
   ReplicaWait::Start(
       session,
       *replicas == 0

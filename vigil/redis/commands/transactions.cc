@@ -41,7 +41,7 @@ void Watch(Call& call) {
     return call.reply.Error("ERR WATCH inside MULTI is not allowed");
   std::vector<KeyName> keys;
   for (const std::string_view key : call.arguments.subspan(1))
-    keys.emplace_back(key, call.database());
+    keys.emplace_back(key, KeyOptions{call.database()});
   const auto watch = [&](Transaction& data) {
     for (const KeyName& key : keys)
       state.queue.Watch(data.Watch(key.name, {key.database}));

@@ -242,7 +242,8 @@ OptionChanges Config::NodeChanges() const {
   directives::ForEachOfNode(
       unused, changes, [&](const Directive& each, auto& row) {
         if (row.change && was_set(each.name))
-          directives::Load(each.type, Text(each.name), row.change->emplace());
+          directives::Load(each.type, Text(each.name),
+                           row.change->emplace(row.Placeholder()));
       });
   if (changes.priority > kPriorityMax) changes.priority = kPriorityMax;
   return changes;

@@ -72,7 +72,7 @@ void Call::RunAdmitted() {
   }
   command.run(*this);
   // Or an EXEC or a script would keep a copy of each value that it wrote and read.
-  if (context_.data != nullptr) data().ReleaseViews();
+  if (context_.data != nullptr) ReleaseViews(data());
 }
 
 bool Call::Wants(EventClass type) const {

@@ -171,7 +171,7 @@ class Call {
   // kReadOnly, each call counts as a hit or a miss, and for tracking.
   KeyName Key(size_t i) {
     if (command.has(kReadOnly)) Inspect(arguments[i]);
-    return {arguments[i], database()};
+    return {arguments[i], {database()}};
   }
   // For a kBlocking command that has found nothing, and replies as it must in EXEC. If the
   // client may wait, that reply is dropped, and the command runs again when one of its keys

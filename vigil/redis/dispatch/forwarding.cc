@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/tuple.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/tuple.h"
 #include "vigil/reason.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
@@ -136,10 +136,11 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
   const CallOptions options{.all_keys = scope.all_keys,
                             .ack = ack,
                             .timeout = timeout,
-                            .busy_after = scope.busy_after,
-                            .read_at = *read_at};
-  const AsyncOperation call = service.node()->async().Call(
-      kForwardingProcedure, plan.keys, bytes, options, std::move(done));
+                            .busy_after = scope.busy_after};
+  const AsyncOperation call =
+      CallAt(service.node()->async(), *read_at, kForwardingProcedure, plan.keys,
+             bytes, options)
+          .Then(std::move(done));
   if (!call.accepted()) return std::nullopt;
   return pops ? call : AsyncOperation();
 }
@@ -187,7 +188,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
   if (sent.renamed != service.commands().renamed())
     return absl::UnimplementedError("the master has renamed other commands");
   for (const auto& [key, database, version] : sent.watched) {
-    if (VersionIn(data, {key, database}) != version)
+    if (VersionIn(data, {key, {database}}) != version)
       return absl::AbortedError("a watched key has changed");
   }
   OwnedRun job{.context = {.service = service,

@@ -27,7 +27,7 @@ class TransactionBody {
     context_.database = database_;
     if (std::exchange(has_run_, true)) context_.effects = {};
     commands_();
-    context_.effects.popped = data.popped();
+    context_.effects.popped = HasPopped(data);
     context_.data = nullptr;
     if (context_.effects.abort_error.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("a command undid the transaction");
@@ -133,7 +133,7 @@ void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
   writes += command.has(kWrite);
   if (command.has(kAllKeys | kPubSub)) return;
   const auto add = [&](std::string_view key) {
-    keys.emplace_back(key, database);
+    keys.emplace_back(key, KeyOptions{database});
   };
   command.keys.fixed.ForEach(arguments, add);
   if (command.keys.search == KeySpec::Search::kNone) return;
@@ -141,7 +141,7 @@ void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
   found.keys.ForEach(arguments, add);
   if (found.all_keys) flags |= kAllKeys;
   if (found.database && *found.database >= 0 && *found.database < databases)
-    keys.push_back({keys.back().name, static_cast<int>(*found.database)});
+    keys.push_back({keys.back().name, {static_cast<int>(*found.database)}});
 }
 
 std::optional<RunResult> RunNow(Context& context, const Plan& plan,
@@ -159,7 +159,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
   const int database = context.database;
   const Reason standby =
       options.read_only ? Reason::kNone : context.service.refusal();
-  absl::StatusOr<TransactResult> result =
+  absl::StatusOr<CommitResult> result =
       standby == Reason::kNone
           ? Hooks(node).TransactInLoop(plan.keys, run, options,
                                        mode.manual_flush)
@@ -179,7 +179,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
     context.refusal = result.status();
     options.read_only = true;
     options.ack = Ack::kMemory;
-    result = node.Transact(plan.keys, run, options);
+    result = Hooks(node).TransactInLoop(plan.keys, run, options,
+                                        /*manual_flush=*/false);
     if (result.ok()) return RunResult{{}, *result};
   }
   return AgainIfNodeNotShown(run.Failure(result.status(), plan), context,

@@ -17,6 +17,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/transaction.h"
 
@@ -40,7 +41,7 @@ struct Plan {
 
 struct RunResult {
   std::string error = {};  // not empty: the reply, in place of the body's
-  TransactResult applied = {};
+  CommitResult applied = {};
   bool outcome_unknown = false;  // of an error
   bool one_write = false;        // Plan::has_one_write
   bool needs_shown = false;      // of an error; as in Context::Effects
@@ -57,7 +58,7 @@ inline bool RunsWithin(const RedisCommand& command) {
 TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
 struct RunMode {
-  Ack ack;
+  Ack ack = Ack::kMemory;
   bool forward = false;       // RedisServerOptions::forward_writes
   bool manual_flush = false;  // as in TransactInLoop
 };

@@ -26,6 +26,7 @@ absl::Status RedisServerOptions::Validate() const {
           unix_socket_permissions, "0 to 0777");
   require(acl_file.empty() || users.empty(), "acl_file", acl_file,
           "empty if there are users");
+  require(ack != Ack::kDefault, "ack", "kDefault", "another Ack");
   require(threads >= 0 && threads <= 128, "threads", threads, "0 to 128");
   for (const auto& [name, time] : {std::pair("auth_timeout", auth_timeout),
                                    {"write_timeout", write_timeout}}) {
@@ -157,7 +158,7 @@ bool Service::IsStale(absl::Time now) {
 
 absl::Status Service::CheckAck(Ack ack) const {
   if (limits_.has_disk ||
-      (ack.level != Ack::kDisk && ack.level != Ack::kQuorumDurable))
+      (ack.level() != Ack::kDisk && ack.level() != Ack::kQuorumDurable))
     return absl::OkStatus();
   return absl::InvalidArgumentError("the ack " + option_text::Format(ack) +
                                     " needs a node with a data_dir");

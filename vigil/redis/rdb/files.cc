@@ -76,7 +76,7 @@ absl::Status AddKeys(Store& store, int database,
                      absl::Span<const std::string> keys, rdb::AddKey add) {
   const absl::StatusOr<Values> strings = store.GetMany(keys, {database});
   for (size_t i = 0; i < keys.size(); ++i) {
-    const KeyName key{keys[i], database};
+    const KeyName key{keys[i], {database}};
     absl::Status status;
     if (strings.ok() && (*strings)[i]) {
       status = add(key, *(*strings)[i]);
@@ -185,7 +185,7 @@ absl::StatusOr<RdbProgress> ImportRdb(Node& node, const std::string& path,
 absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
                                       const ImportOptions& options) {
   return Import(
-      client, client.admin(), [&] { return client.Status(); }, path, options);
+      client, client.admin(), [&] { return client.status(); }, path, options);
 }
 
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
@@ -201,7 +201,7 @@ absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
   if (!options.via_backup.empty())
     return ExportViaBackup(client.admin(), path, options);
   return ExportAtRest(
-      client, [&] { return client.Status(); }, path, options);
+      client, [&] { return client.status(); }, path, options);
 }
 
 }  // namespace vigil

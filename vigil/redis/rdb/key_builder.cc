@@ -2,8 +2,10 @@
 
 #include <map>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
+#include "vigil/internal/access.h"
 #include "vigil/reason.h"
 #include "vigil/types/hash.h"
 #include "vigil/types/list.h"
@@ -12,22 +14,6 @@
 #include "vigil/types/stream.h"
 
 namespace vigil::redis::rdb {
-namespace {
-
-// Claim() would drop the pending entries that have left the stream.
-class ConsumerRestorer : public Handle<WriteCommands> {
- public:
-  using Handle::Handle;
-
-  WriteOf<WriteCommands, bool> Restore(const Consumer& consumer,
-                                       const AckOptions& options) const {
-    return Write("group.restore_consumer", options, consumer.group,
-                 consumer.name, consumer.seen_at, consumer.active_at,
-                 consumer.pending);
-  }
-};
-
-}  // namespace
 
 absl::Status KeyBuilder::OnPiece(const Key& key, const Piece& piece) {
   if (pieces_++ == 0) {
@@ -167,8 +153,18 @@ absl::Status KeyBuilder::Write(const StreamGroup& group) {
 }
 
 absl::Status KeyBuilder::Write(const Consumer& consumer) {
+  // No call of the API does this: Claim() would drop the pending entries that have left the stream.
+  std::vector<std::tuple<uint64_t, uint64_t, absl::Time, uint64_t>> pending;
+  for (const auto& [id, delivered_at, deliveries] : consumer.pending)
+    pending.emplace_back(id.ms, id.sequence, delivered_at, deliveries);
   return run_(name(), [&](WriteCommands& to) {
-    return ConsumerRestorer(to, name()).Restore(consumer, options_).status();
+    internal::Request restore({.rule = "group.restore_consumer",
+                               .key = name(),
+                               .ack = options_.ack,
+                               .timeout = options_.timeout},
+                              consumer.group, consumer.name, consumer.seen_at,
+                              consumer.active_at, pending);
+    return internal::Access::Execute<bool>(to, std::move(restore)).status();
   });
 }
 

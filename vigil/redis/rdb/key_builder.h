@@ -44,7 +44,7 @@ class KeyBuilder final : public Visitor {
   absl::Status Delete();
   absl::Status CheckSize();
 
-  KeyName name() const { return {key_.name, key_.database}; }
+  KeyName name() const { return {key_.name, {key_.database}}; }
   // `options` with the Ack and the time-out of all writes.
   template <typename Options>
   Options With(Options options) const {

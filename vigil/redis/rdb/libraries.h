@@ -15,7 +15,7 @@
 namespace vigil::redis::rdb {
 
 // It exists only while there is a library.
-inline constexpr KeyName kLibrariesKey{"redis:functions", kProtectedDatabase};
+inline constexpr KeyName kLibrariesKey{"redis:functions", {kProtectedDatabase}};
 
 using Libraries = std::map<std::string, std::string>;  // sources by name
 

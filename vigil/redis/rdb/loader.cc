@@ -114,8 +114,9 @@ class FileLoader final : public Visitor {
         std::min(kBatchBytes, plan_.limits.value_bytes_max)) {
       if (absl::Status s = FlushStrings(); !s.ok()) return s;
     }
-    strings_.batch.In(key.database)
-        .Set(key.name, value, {.expires_at = key.expires_at});
+    strings_.batch.Set(
+        key.name, value,
+        {.expires_at = key.expires_at, .database = key.database});
     strings_.keys.push_back(key);
     strings_.bytes += bytes;
     return absl::OkStatus();
@@ -125,7 +126,7 @@ class FileLoader final : public Visitor {
     const Strings strings = std::exchange(strings_, Strings());
     std::vector<KeyName> names;
     for (const Key& key : strings.keys)
-      names.emplace_back(key.name, key.database);
+      names.emplace_back(key.name, KeyOptions{key.database});
     if (names.empty()) return absl::OkStatus();
     return Run(names, [&](WriteCommands& to) {
       return to.Write(strings.batch, {each_write_.ack, each_write_.timeout})

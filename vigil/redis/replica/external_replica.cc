@@ -1,7 +1,7 @@
 #include "vigil/redis/replica/external_replica.h"
 
 #include "absl/time/clock.h"
-#include "vigil/internal/tuple.h"
+#include "engine/base/tuple.h"
 #include "vigil/reason.h"
 #include "vigil/redis/rdb/libraries.h"
 #include "vigil/redis/rdb/loader.h"

@@ -112,7 +112,7 @@ ValueType BlockingCommand::type() const {
 std::vector<KeyName> BlockingCommand::AwaitedKeys() const {
   std::vector<KeyName> keys;
   command_.ForEachKey(arguments_, [&](std::string_view key) {
-    keys.emplace_back(key, database_);
+    keys.emplace_back(key, KeyOptions{database_});
   });
   if (command_.name == "blmove" || command_.name == "brpoplpush")
     keys.pop_back();  // the destination

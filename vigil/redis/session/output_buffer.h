@@ -31,7 +31,7 @@ class OutputBuffer {
   };
   struct Write {
     Receipt receipt;
-    Ack ack;
+    Ack ack = Ack::kMemory;
     IfMissed if_missed = IfMissed::kFail;
   };
 

@@ -63,7 +63,7 @@ class CommandRun {
           (!user.allows_everything() && CheckRights(user, *command, words)))
         break;
       command->keys.fixed.ForEach(words, [&](std::string_view key) {
-        plan_.keys.emplace_back(key, database);
+        plan_.keys.emplace_back(key, KeyOptions{database});
       });
       plan_.flags |= command->flags;
       commands_[length_] = command;

@@ -295,8 +295,7 @@ bool Session::GoesOn(const Context& context, const RunMode& mode,
       output_.size() > reply.bytes_max() ||
       service_.clients().PausedUntil(command.has(kWrite)) > now_)
     return false;
-  const std::optional<TransactResult> applied =
-      CommitAndContinue(*context.data);
+  const std::optional<CommitResult> applied = CommitAndContinue(*context.data);
   if (!applied) return false;
   if (command.has(kWrite)) {
     // That it has changed nothing must be confirmed, too, which only the usual commit does.
@@ -381,7 +380,7 @@ void Session::FinishJob(OwnedRun& job, const RunResult& result, Reply& reply) {
   in_exec_ = false;
 }
 
-void Session::NoteWrite(const TransactResult& applied, bool one_write,
+void Session::NoteWrite(const CommitResult& applied, bool one_write,
                         const RunMode& mode) {
   if (applied.changed) state_.last_write = applied.receipt;
   if (applied.pending || (applied.changed && mode.manual_flush))
@@ -392,7 +391,7 @@ void Session::NoteWrite(const TransactResult& applied, bool one_write,
 }
 
 void Session::Commit(const Context& context, const RunResult& result) {
-  const TransactResult& applied = result.applied;
+  const CommitResult& applied = result.applied;
   if (applied.changed || applied.pending)
     NoteWrite(applied, result.one_write, run_mode());
   const Context::Effects& effects = context.effects;

@@ -173,7 +173,7 @@ class Session {
   void StartWaiting(std::shared_ptr<OwnedRun> job, Reply& reply);
   void RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
   void FinishJob(OwnedRun& job, const RunResult& result, Reply& reply);
-  void NoteWrite(const TransactResult& applied, bool one_write,
+  void NoteWrite(const CommitResult& applied, bool one_write,
                  const RunMode& mode);
   void Commit(const Context& context, const RunResult& result);
   void Record(const RedisCommand& command, Arguments arguments, int database,

@@ -33,6 +33,12 @@ bool ReplyCount(Call& call, const absl::StatusOr<T>& result) {
   return count > 0;
 }
 
+// As Call::Check, but what is kNotFound is no error, and gets no reply.
+template <typename T>
+bool CheckUnlessMissing(Call& call, const absl::StatusOr<T>& result) {
+  return result.ok() || absl::IsNotFound(result.status()) || call.Check(result);
+}
+
 void ReplyOptionalBulks(Reply& reply, const auto& values) {
   reply.Array(values.size());
   for (const auto& value : values) value ? reply.Bulk(*value) : reply.Null();

@@ -64,7 +64,7 @@ void BitCount(Call& call) {
   const auto bits = ParseCountsBits(call, 4);
   if (!bits || !CheckString(call, call.Inspect(call[1]))) return;
   if (*start < 0 && *end < 0 && *start > *end) return call.reply.Integer(0);
-  const auto bitmap = call.data().Bitmap({call[1], call.database()});
+  const auto bitmap = call.data().Bitmap({call[1], {call.database()}});
   ReplyCount(call, bitmap.Count({*start, end, *bits}));
 }
 
@@ -83,10 +83,10 @@ void BitPos(Call& call) {
   if (!key) return call.reply.Integer(wanted ? -1 : 0);
   if (!CheckString(call, key)) return;
   const auto found = call.data()
-                         .Bitmap({call[1], call.database()})
+                         .Bitmap({call[1], {call.database()}})
                          .Find(wanted, {*start, end, *bits});
-  if (call.Check(found))
-    call.reply.Integer(*found ? static_cast<int64_t>(**found) : -1);
+  if (CheckUnlessMissing(call, found))
+    call.reply.Integer(found.ok() ? static_cast<int64_t>(*found) : -1);
 }
 
 void BitOp(Call& call) {

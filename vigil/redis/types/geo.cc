@@ -86,8 +86,8 @@ void GeoDist(Call& call) {
   const auto unit = call.size() == 5 ? GeoParseUnit(call, 4) : 1;
   if (!unit) return;
   const auto meters = call.data().Geo(call.Key(1)).Distance(call[2], call[3]);
-  if (!call.Check(meters)) return;
-  *meters ? GeoReplyDistance(call, **meters / *unit) : call.reply.Null();
+  if (!CheckUnlessMissing(call, meters)) return;
+  meters.ok() ? GeoReplyDistance(call, *meters / *unit) : call.reply.Null();
 }
 
 enum class GeoSyntax { kRadius, kRadiusByMember, kSearch };
@@ -111,7 +111,7 @@ class GeoSearchCommand {
       query_.order = GeoOrder::kNearestFirst;
     if (!destination_) return ReplyMatches();
     const auto destination =
-        call_.data().Geo({*destination_, call_.database()});
+        call_.data().Geo({*destination_, {call_.database()}});
     StoreResult(
         call_, EventClass::kSortedSet,
         is_search() ? "geosearchstore" : "georadiusstore", *destination_,
@@ -188,8 +188,8 @@ class GeoSearchCommand {
     query_.member = call_[next_++];
     if (!source_exists_) return true;
     const auto score = call_.data().SortedSet(source_).Score(*query_.member);
-    return call_.Check(score) &&
-           (*score ||
+    return CheckUnlessMissing(call_, score) &&
+           (score.ok() ||
             Reject(call_, "ERR could not decode requested zset member"));
   }
 

@@ -70,7 +70,8 @@ void HIncrByFloat(Call& call) {
 
 void HGet(Call& call) {
   const auto value = HashOf(call).Get(call[2]);
-  if (call.Check(value)) *value ? call.reply.Bulk(**value) : call.reply.Null();
+  if (CheckUnlessMissing(call, value))
+    value.ok() ? call.reply.Bulk(*value) : call.reply.Null();
 }
 
 void HMGet(Call& call) {
@@ -84,8 +85,8 @@ void HLen(Call& call) { ReplyCount(call, HashOf(call).Size()); }
 
 void HStrlen(Call& call) {
   const auto size = HashOf(call).ValueSize(call[2]);
-  if (call.Check(size))
-    call.reply.Integer(static_cast<int64_t>(size->value_or(0)));
+  if (CheckUnlessMissing(call, size))
+    call.reply.Integer(static_cast<int64_t>(size.value_or(0)));
 }
 
 void ReplyHashEntries(Call& call, absl::Span<const HashHandle<>::Entry> entries,

@@ -56,8 +56,8 @@ std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
       i += count;
       continue;
     }
-    const ExpireIf when = Is(call[i], "nx")   ? ExpireIf::kNever
-                          : Is(call[i], "xx") ? ExpireIf::kAlready
+    const ExpireIf when = Is(call[i], "nx")   ? ExpireIf::kNoExpiry
+                          : Is(call[i], "xx") ? ExpireIf::kHasExpiry
                           : Is(call[i], "gt") ? ExpireIf::kGreater
                           : Is(call[i], "lt") ? ExpireIf::kLess
                                               : ExpireIf::kAlways;

@@ -71,7 +71,7 @@ void Expire(Call& call) {
   if (!key || (xx && key->expires_at == absl::InfiniteFuture()))
     return call.reply.Integer(0);
   SetExpiry(call, *at,
-            nx   ? ExpireIf::kNever
+            nx   ? ExpireIf::kNoExpiry
             : gt ? ExpireIf::kGreater
             : lt ? ExpireIf::kLess
                  : ExpireIf::kAlways);
@@ -122,8 +122,8 @@ void Copy(Call& call) {
       return;
     }
   }
-  const auto copied =
-      call.data().Key(call.Key(1)).CopyTo({call[2], *database}, options);
+  options.database = database;
+  const auto copied = call.data().Key(call.Key(1)).CopyTo(call[2], options);
   if (!ReplyCount(call, copied)) return;
   call.Notify(EventClass::kNew, "new", call[2], *database);
   call.Notify(EventClass::kGeneric, "copy_to", call[2], *database);
@@ -132,7 +132,8 @@ void Copy(Call& call) {
 void Move(Call& call) {
   const auto database = call.Database(2);
   if (!database) return;
-  const auto moved = call.data().Key(call.Key(1)).MoveTo({call[1], *database});
+  const auto moved =
+      call.data().Key(call.Key(1)).MoveTo(call[1], {.database = database});
   if (!ReplyCount(call, moved)) return;
   call.Notify(EventClass::kNew, "new", call[1], *database);
   call.Notify(EventClass::kGeneric, "move_from", call[1]);

@@ -50,9 +50,9 @@ void LLen(Call& call) { ReplyCount(call, ListAt(call, 1).Size()); }
 void LIndex(Call& call) {
   // The key is judged before the index.
   const auto value = ListAt(call, 1).Get(ParseInteger(call[2]).value_or(0));
-  if (!call.Check(value)) return;
-  if (!*value) return call.reply.Null();
-  if (call.Integer(2)) call.reply.Bulk(**value);
+  if (!CheckUnlessMissing(call, value)) return;
+  if (!value.ok()) return call.reply.Null();
+  if (call.Integer(2)) call.reply.Bulk(*value);
 }
 
 void LRange(Call& call) {
@@ -118,10 +118,10 @@ void LInsert(Call& call) {
   const auto list = ListAt(call, 1);
   const auto size = after ? list.InsertAfter(call[3], call[4])
                           : list.InsertBefore(call[3], call[4]);
-  if (!call.Check(size)) return;
-  if (!size->value) return call.reply.Integer(call.Inspect(call[1]) ? -1 : 0);
+  if (!CheckUnlessMissing(call, size)) return;
+  if (!size.ok()) return call.reply.Integer(call.Inspect(call[1]) ? -1 : 0);
   call.Notify(EventClass::kList, "linsert", call[1]);
-  call.reply.Integer(static_cast<int64_t>(*size->value));
+  call.reply.Integer(static_cast<int64_t>(size->value));
 }
 
 void LSet(Call& call) {
@@ -162,7 +162,7 @@ void LTrim(Call& call) {
 std::optional<PoppedValues> PopLists(Call& call, Arguments keys, ListEnd end,
                                      uint64_t count) {
   auto popped = call.data()
-                    .List({keys[0], call.database()})
+                    .List({keys[0], {call.database()}})
                     .PopAny(keys.subspan(1), end, count);
   if (!call.Check(popped)) return std::nullopt;
   if (!popped->value.values.empty())
@@ -224,14 +224,14 @@ void MoveBetweenLists(Call& call, ListEnd from, ListEnd to) {
     if (!timeout) return;
   }
   const auto moved = ListAt(call, 1).MoveTo(call[2], from, to);
-  if (!call.Check(moved)) return;
-  if (!moved->value) {
+  if (!CheckUnlessMissing(call, moved)) return;
+  if (!moved.ok()) {
     if (timeout) call.Block(*timeout);
     return call.reply.Null();
   }
   NotifyListPush(call, to, call[2]);
   NotifyListPop(call, from, call[1]);
-  call.reply.Bulk(*moved->value);
+  call.reply.Bulk(moved->value);
 }
 
 // And BLMOVE.

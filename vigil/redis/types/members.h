@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "vigil/redis/dispatch/call.h"
-#include "vigil/types/members.h"
 #include "vigil/types/sorted_set.h"
 
 namespace vigil::redis {

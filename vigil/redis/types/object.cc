@@ -85,7 +85,7 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
 void ObjectEncoding(Call& call) {
   const auto value = call.Get(call[2]);
   if (!value) return call.reply.Null();
-  call.reply.Bulk(EncodingOf(call, {call[2], call.database()}, *value));
+  call.reply.Bulk(EncodingOf(call, {call[2], {call.database()}}, *value));
 }
 
 void ObjectRefCount(Call& call) {

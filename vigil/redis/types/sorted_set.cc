@@ -100,7 +100,8 @@ void ZCard(Call& call) { ReplyCount(call, ZSet(call).Size()); }
 
 void ZScore(Call& call) {
   const auto score = ZSet(call).Score(call[2]);
-  if (call.Check(score)) ZReplyScore(call, *score);
+  if (CheckUnlessMissing(call, score))
+    score.ok() ? ZReplyScore(call, *score) : call.reply.Null();
 }
 
 void ZMScore(Call& call) {
@@ -119,11 +120,12 @@ void ZRank(Call& call) {
     return call.reply.Error(kSyntaxError);
   const auto set = ZSet(call);
   const auto rank = set.Rank(call[2], from);
-  if (!call.Check(rank)) return;
-  if (!*rank) return with_score ? call.reply.NullArray() : call.reply.Null();
+  if (!CheckUnlessMissing(call, rank)) return;
+  if (!rank.ok())
+    return with_score ? call.reply.NullArray() : call.reply.Null();
   if (with_score) call.reply.Array(2);
-  call.reply.Integer(static_cast<int64_t>(**rank));
-  if (with_score) ZReplyScore(call, set.Score(call[2]).value_or(std::nullopt));
+  call.reply.Integer(static_cast<int64_t>(*rank));
+  if (with_score) ZReplyScore(call, set.Score(call[2]).value_or(0));
 }
 
 void ZRandMember(Call& call) {
@@ -215,7 +217,7 @@ void ZRemRange(Call& call) {
 std::optional<PoppedMembers> ZPopFrom(Call& call, const MultiPop& pop) {
   auto result =
       call.data()
-          .SortedSet({pop.keys[0], call.database()})
+          .SortedSet({pop.keys[0], {call.database()}})
           .PopAny(pop.keys.subspan(1),
                   pop.from_back ? ScoreEnd::kMax : ScoreEnd::kMin, pop.count);
   if (!call.Check(result)) return std::nullopt;
@@ -324,7 +326,7 @@ void ZCombine(Call& call) {
   if (stores)
     return StoreResult(call, EventClass::kSortedSet, call.command.name, call[1],
                        [&] { return (ZSet(call).*store)(*keys, how, {}); });
-  const auto first = call.data().SortedSet({keys->front(), call.database()});
+  const auto first = call.data().SortedSet({keys->front(), {call.database()}});
   ZReplyMembers(call, (first.*combine)(keys->subspan(1), how), with_scores);
 }
 
@@ -333,7 +335,7 @@ void ZInterCard(Call& call) {
   if (!keys) return;
   const auto limit = ParseIntersectionLimit(call, 2 + keys->size());
   if (!limit) return;
-  const auto first = call.data().SortedSet({keys->front(), call.database()});
+  const auto first = call.data().SortedSet({keys->front(), {call.database()}});
   ReplyCount(call, first.IntersectionSize(keys->subspan(1), *limit));
 }
 

@@ -146,10 +146,10 @@ void Get(Call& call) {
 
 void GetDel(Call& call) {
   const auto got = call.data().Key(call.Key(1)).GetAndDelete();
-  if (!call.Check(got)) return;
-  if (!got->value) return call.reply.Null();
+  if (!CheckUnlessMissing(call, got)) return;
+  if (!got.ok()) return call.reply.Null();
   call.Notify(EventClass::kGeneric, "del", call[1]);
-  call.reply.Bulk(*got->value);
+  call.reply.Bulk(got->value);
 }
 
 void GetEx(Call& call) {
@@ -163,7 +163,7 @@ void GetEx(Call& call) {
   if (!call.Check(got)) return;
   if (options->unit || key->expires_at != absl::InfiniteFuture())
     NotifyExpiry(call, call[1], options->expires_at);
-  call.reply.Bulk(*got->value);
+  call.reply.Bulk(got->value);
 }
 
 void MGet(Call& call) {
@@ -336,7 +336,7 @@ void Lcs(Call& call) {
         "ERR If you want both the length and indexes, please just use IDX.");
   }
   auto found = call.data()
-                   .Key({call[1], call.database()})
+                   .Key({call[1], {call.database()}})
                    .LongestCommonSubsequence(call[2]);
   if (!call.Check(found)) return;
   auto& [runs, common] = *found;

@@ -102,9 +102,9 @@ void XGroupDelConsumer(Call& call) {
   const auto group = FindXGroup(call);
   if (!group) return;
   const auto pending = group->RemoveConsumer(call[4]);
-  if (!call.Check(pending)) return;
-  call.reply.Integer(pending->value.value_or(0));
-  if (pending->value)
+  if (!CheckUnlessMissing(call, pending)) return;
+  call.reply.Integer(pending.ok() ? pending->value : 0);
+  if (pending.ok())
     call.Notify(EventClass::kStream, "xgroup-delconsumer", call[2]);
 }
 

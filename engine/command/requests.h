@@ -1,7 +1,7 @@
-// Not part of the API: the commands of the calls that WriteCommands, Async and Batch have in
+// The commands of the calls that WriteCommands, Async and Batch have in
 // common, and their results. The rules are in engine/types/string.cc and key.cc.
-#ifndef VIGIL_INTERNAL_REQUESTS_H_
-#define VIGIL_INTERNAL_REQUESTS_H_
+#ifndef VIGIL_ENGINE_COMMAND_REQUESTS_H_
+#define VIGIL_ENGINE_COMMAND_REQUESTS_H_
 
 #include <cstdint>
 #include <optional>
@@ -9,25 +9,28 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "vigil/internal/command.h"
+#include "engine/command/command.h"
 #include "vigil/items.h"
 #include "vigil/operation.h"
+#include "vigil/procedure.h"
 
-#pragma GCC visibility push(default)
 namespace vigil::internal {
 
 template <typename Options>
 Command CommandOf(RuleId rule, const Options& options,
                   std::string_view key = {}, std::string_view value = {}) {
   return {.rule = rule,
-          .key = {key, options.database},
+          .key = {key, {options.database}},
           .value = value,
           .ack = options.ack,
           .timeout = options.timeout};
 }
 
 // The *expiry* of a rule: each is left out if it is infinite.
-inline auto Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteFuture()) {
+using ExpiryArgument =
+    std::pair<std::optional<absl::Duration>, std::optional<absl::Time>>;
+inline ExpiryArgument Expiry(absl::Duration ttl,
+                             absl::Time at = absl::InfiniteFuture()) {
   return std::pair(
       ttl == absl::InfiniteDuration() ? std::nullopt : std::optional(ttl),
       at == absl::InfiniteFuture() ? std::nullopt : std::optional(at));
@@ -79,14 +82,14 @@ inline Request DeleteManyRequest(Items<std::string_view> keys,
                                  const WriteOptions& options) {
   Request request(CommandOf("key.delete_many", options));
   for (const std::string_view key : keys)
-    request.AddKey({key, options.database});
+    request.AddKey({key, {options.database}});
   return request;
 }
 inline Request RenameRequest(std::string_view key, std::string_view new_key,
                              const RenameOptions& options) {
   Request request(CommandOf("key.rename", options, key),
                   options.only_if_absent ? When::kIfAbsent : When::kAlways);
-  request.AddKey({new_key, options.database});
+  request.AddKey({new_key, {options.database}});
   return request;
 }
 inline Request ExpireRequest(std::string_view key, absl::Duration ttl,
@@ -110,12 +113,27 @@ inline Request SwapRequest(int a, int b, const WriteOptions& options) {
 inline Request FlushRequest(bool all, const WriteOptions& options) {
   return Request(CommandOf("database.flush", options), all);
 }
-inline Request WaitRequest(const Receipt& receipt, Ack ack,
+inline Request WaitRequest(const LogPosition& receipt, Ack ack,
                            absl::Duration timeout) {
   return Request({.kind = Command::Kind::kWait,
                   .ack = ack,
                   .receipt = receipt,
                   .timeout = timeout});
+}
+// `read_at`: see CallAt in vigil/internal/hooks.h.
+inline Request CallRequest(std::string_view name,
+                           absl::Span<const KeyName> keys,
+                           std::string_view argument,
+                           const CallOptions& options,
+                           const LogPosition& read_at = {}) {
+  Request request({.kind = Command::Kind::kCall,
+                   .value = argument,
+                   .ack = options.ack,
+                   .receipt = read_at,
+                   .timeout = options.timeout},
+                  name, options.all_keys, options.busy_after);
+  for (const KeyName& key : keys) request.AddKey(key);
+  return request;
 }
 
 // The rules that a Batch can have all return the front of an OperationResult.
@@ -158,11 +176,16 @@ inline void Outcome::ReadInto(BatchResult& result) const {
   result.receipt = receipt;
 }
 template <>
+inline void Outcome::ReadInto(CallResult& result) const {
+  TupleReader in(tuple.view());
+  const bool changed = in.Bool();
+  result = {std::string(in.rest()), changed, receipt};
+}
+template <>
 inline void Outcome::ReadInto(Receipt& result) const {
   result = receipt;
 }
 
 }  // namespace vigil::internal
-#pragma GCC visibility pop
 
-#endif  // VIGIL_INTERNAL_REQUESTS_H_
+#endif  // VIGIL_ENGINE_COMMAND_REQUESTS_H_

@@ -1,4 +1,4 @@
-// Not part of the API. Tuples: the arguments and results of commands, as bytes. Writer and
+// Tuples: the arguments and results of commands, as bytes. Writer and
 // reader agree on the order and the types; the bytes do not tell them.
 //
 //   integer, bool, enum   a zigzag varint
@@ -13,12 +13,17 @@
 //
 //   static auto Members(auto& self) { return std::tie(self.member, self.score); }
 //
+// The API must not show an encoding. So for one of its structs that is a function beside it:
+//
+//   auto TupleMembers(MaybeConst<GeoBox> auto& s) { return std::tie(s.width, s.height); }
+//
 // Reading never fails: beyond the end everything is zero or empty, and the members of a
 // struct keep their values. So any bytes from the network are some arguments.
-#ifndef VIGIL_INTERNAL_TUPLE_H_
-#define VIGIL_INTERNAL_TUPLE_H_
+#ifndef VIGIL_ENGINE_BASE_TUPLE_H_
+#define VIGIL_ENGINE_BASE_TUPLE_H_
 
 #include <bit>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -28,12 +33,23 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "vigil/internal/bytes.h"
+#include "engine/base/bytes.h"
 
-#pragma GCC visibility push(default)
+namespace vigil {
+
+template <typename S, typename Struct>
+concept MaybeConst = std::same_as<std::remove_const_t<S>, Struct>;
+
+}  // namespace vigil
+
 namespace vigil::internal {
 
 static_assert(std::endian::native == std::endian::little);
+
+template <typename T>
+auto TupleMembers(T& value) -> decltype(T::Members(value)) {
+  return T::Members(value);
+}
 
 // `Out` is ByteBuffer or std::string.
 template <typename Out = ByteBuffer>
@@ -74,13 +90,16 @@ class TupleWriter {
       Append(ms + (ms != INT64_MAX && absl::Milliseconds(ms) < value));
     } else if constexpr (std::is_same_v<T, absl::Time>) {
       Append(value - absl::UnixEpoch());
-    } else if constexpr (requires { T::Members(value); }) {
-      Append(T::Members(value));
+    } else if constexpr (requires { TupleMembers(value); }) {
+      Append(TupleMembers(value));
     } else if constexpr (requires { value.has_value(); }) {
       Append(value.has_value());
       if (value) Append(*value);
     } else if constexpr (requires { value.begin(); }) {
-      for (const auto& item : value) Append(true), Append(item);
+      for (const auto& item : value) {
+        Append(true);
+        Append(item);
+      }
       Append(false);
     } else {
       std::apply([this](const auto&... each) { (this->Append(each), ...); },
@@ -133,8 +152,8 @@ class TupleReader {
                                 : absl::Milliseconds(ms);
     } else if constexpr (std::is_same_v<T, absl::Time>) {
       value = absl::UnixEpoch() + Read<absl::Duration>();
-    } else if constexpr (requires { T::Members(value); }) {
-      auto members = T::Members(value);
+    } else if constexpr (requires { TupleMembers(value); }) {
+      auto members = TupleMembers(value);
       Read(members);
     } else if constexpr (requires { value.has_value(); }) {
       if (More()) Read(value.emplace());
@@ -169,6 +188,5 @@ class TupleReader {
 };
 
 }  // namespace vigil::internal
-#pragma GCC visibility pop
 
-#endif  // VIGIL_INTERNAL_TUPLE_H_
+#endif  // VIGIL_ENGINE_BASE_TUPLE_H_

@@ -1,6 +1,6 @@
-// Not part of the API: a buffer for bytes that are usually few, and varints.
-#ifndef VIGIL_INTERNAL_BYTES_H_
-#define VIGIL_INTERNAL_BYTES_H_
+// A buffer for bytes that are usually few, and varints.
+#ifndef VIGIL_ENGINE_BASE_BYTES_H_
+#define VIGIL_ENGINE_BASE_BYTES_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -11,7 +11,6 @@
 #include <string_view>
 #include <utility>
 
-#pragma GCC visibility push(default)
 namespace vigil::internal {
 
 // Returns the end of the copy. The two must not overlap.
@@ -185,6 +184,5 @@ inline int64_t UnZigZag(uint64_t value) {
 }
 
 }  // namespace vigil::internal
-#pragma GCC visibility pop
 
-#endif  // VIGIL_INTERNAL_BYTES_H_
+#endif  // VIGIL_ENGINE_BASE_BYTES_H_

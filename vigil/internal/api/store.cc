@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "vigil/node.h"
+#include "vigil/internal/access.h"
 #include "vigil/operation.h"
-#include "vigil/types/handle.h"
 
 namespace vigil {
 namespace {
@@ -41,9 +40,9 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
         "keys of the protected database are deleted only by name");
   }
   // No scan finds the keys that are being loaded (write/load_leases.h).
-  const auto revoked = internal::Sender::Execute<Receipt>(
+  const auto revoked = internal::Access::Execute<Receipt>(
       *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
-                                .key = {prefix, options.database},
+                                .key = {prefix, {options.database}},
                                 .timeout = options.timeout}));
   if (!revoked.ok()) return revoked.status();
 
@@ -67,28 +66,6 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
   if (!scanned.ok()) return scanned;
   if (last.ok()) last->deleted = deleted;
   return last;
-}
-
-absl::StatusOr<FreshValue> Node::Get(std::string_view key,
-                                     const Freshness& freshness,
-                                     const ReadOptions& options,
-                                     Duration timeout) const {
-  absl::StatusOr<Value> value;
-  const absl::StatusOr<ReadPoint> point = Read(
-      freshness, [&] { value = Get(key, options); }, timeout);
-  if (!point.ok()) return point.status();
-  if (!value.ok()) return value.status();
-  return FreshValue{*std::move(value), *point};
-}
-
-absl::Status Node::Scan(const ScanOptions& options,
-                        const PageVisitor& visit) const {
-  for (ScanOptions next = options;;) {
-    const absl::StatusOr<ScanPage> page = Scan(next);
-    if (!page.ok() || !visit(page->keys) || page->cursor == 0)
-      return page.status();
-    next.cursor = page->cursor;
-  }
 }
 
 }  // namespace vigil

@@ -1,11 +1,11 @@
-// Not part of the API. Command: any write, or a read of a handle. It is one value from the
+// Command: any write, or a read of a handle. It is one value from the
 // call to the rule that decides it (engine/types/rule.h), on this node or on the master.
 //
 //   Set, Hash().Get, ... ─▶ Command ─▶ [forwarded as it is] ─▶ rule ─▶ Outcome ─▶ SetResult, ...
 //
 // Only the call and its rule know what the arguments and the result mean.
-#ifndef VIGIL_INTERNAL_COMMAND_H_
-#define VIGIL_INTERNAL_COMMAND_H_
+#ifndef VIGIL_ENGINE_COMMAND_COMMAND_H_
+#define VIGIL_ENGINE_COMMAND_COMMAND_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -15,12 +15,41 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "vigil/internal/bytes.h"
-#include "vigil/internal/tuple.h"
+#include "engine/base/bytes.h"
+#include "engine/base/tuple.h"
 #include "vigil/operation.h"
+#include "vigil/status.h"
 
-#pragma GCC visibility push(default)
+namespace vigil {
+
+// The structs of the API that rules read or write, as tuples.
+auto TupleMembers(MaybeConst<Value> auto& s) {
+  return std::tie(s.data, s.version, s.expires_at);
+}
+auto TupleMembers(MaybeConst<OperationResult> auto& s) {
+  return std::tie(s.applied, s.size, s.integer, s.expires_at, s.real);
+}
+auto TupleMembers(MaybeConst<QueueStatus> auto& s) {
+  return std::tie(s.ready, s.running, s.delayed, s.dead, s.oldest_age);
+}
+auto TupleMembers(MaybeConst<LockStatus> auto& s) {
+  return std::tie(s.holder, s.token, s.waiters, s.silence, s.ttl);
+}
+
+}  // namespace vigil
+
 namespace vigil::internal {
+
+// The only place that replaces Ack::kDefault. The entry points of the API call it, so the
+// layers behind them never see that level.
+inline Ack Resolve(Ack ack, Ack default_ack) {
+  return ack.level() == Ack::kDefault ? default_ack : ack;
+}
+
+// From the two numbers that are sent.
+inline Ack AckOf(Ack::Level level, int replicas) {
+  return level == Ack::kReplicas ? Ack::Replicas(replicas) : Ack(level);
+}
 
 // A rule, by the FNV-1a hash of its name. So no list of numbers has to be kept.
 struct RuleId {
@@ -76,10 +105,10 @@ struct Command {
   std::string_view arguments = {};  // a tuple
   std::string_view value = {};      // one more argument, which is not copied
   uint64_t seed = 0;                // unless 0: of the rule's random numbers
-  Ack ack = {};
+  Ack ack = Ack::kMemory;
   // Of a kWait: the write. Of others, unless it is empty: the end of the log from which
   // their versions were read. They are applied only if the master's log has that record.
-  Receipt receipt = {};
+  LogPosition receipt = {};
 
   // These two are not sent.
   absl::Duration timeout = {};
@@ -88,14 +117,14 @@ struct Command {
   static auto Members(auto& self) {
     return std::tie(self.kind, self.rule.number, self.key.name,
                     self.key.database, self.more_keys, self.arguments,
-                    self.value, self.seed, self.ack.level, self.ack.replicas,
+                    self.value, self.seed, self.ack.level_, self.ack.replicas_,
                     self.receipt.epoch, self.receipt.index);
   }
   bool names_rule() const { return kind <= Kind::kRead; }
   template <typename Visit>
   void ForEachOfMoreKeys(Visit visit) const {
     for (TupleReader in(more_keys); !in.done();)
-      visit(KeyName{in.String(), in.Read<int>()});
+      visit(KeyName{in.String(), {in.Read<int>()}});
   }
 };
 
@@ -170,6 +199,5 @@ struct Outcome {
 };
 
 }  // namespace vigil::internal
-#pragma GCC visibility pop
 
-#endif  // VIGIL_INTERNAL_COMMAND_H_
+#endif  // VIGIL_ENGINE_COMMAND_COMMAND_H_

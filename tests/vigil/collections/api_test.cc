@@ -1,0 +1,84 @@
+// What the API refuses to compile, and the calls of a store that no other test has.
+#include <string>
+#include <vector>
+
+#include "tests/vigil/collections/private_store.h"
+#include "vigil/vigil.h"
+
+namespace vigil {
+namespace {
+
+// Each of these once compiled, and then did harm.
+template <typename T>
+concept HasANumberAsKey = requires(T& store, Transaction::Body body) {
+  store.Update({"stock", 0}, body);
+};
+template <typename T>
+concept HasANumberAsDatabase = requires(T& store) {
+  store.Hash({"cart", 3});
+};
+template <typename T>
+concept CopiesToANumber = requires(T& key) {
+  key.CopyTo({"cart", 3});
+};
+template <typename T>
+concept SetsTheLevel = requires(T& options) {
+  options.ack.level = Ack::kQuorum;
+};
+
+using Api = PrivateStoreTest;
+
+TEST_F(Api, WhatOnceDidHarmDoesNotCompile) {
+  EXPECT_FALSE(HasANumberAsKey<Store>);
+  EXPECT_FALSE(HasANumberAsDatabase<Store>);
+  EXPECT_FALSE(CopiesToANumber<KeyHandle<>>);
+  EXPECT_FALSE(SetsTheLevel<SetOptions>);
+  EXPECT_TRUE(SetOptions().ack != Ack::kMemory);
+}
+
+TEST_F(Api, SetManyIsOneRecord) {
+  const Receipt receipt = node_
+                              ->SetMany({{"a", "1"}, {"b", "2"}},
+                                        {.ttl = absl::Hours(1), .database = 2})
+                              .value();
+  for (const char* key : {"a", "b"}) {
+    const Value value = node_->Get(key, {.database = 2}).value();
+    EXPECT_EQ(value.version, receipt.index);
+    EXPECT_NE(value.expires_at, absl::InfiniteFuture());
+  }
+}
+
+TEST_F(Api, ABatchExpiresAfterADurationAsAStoreDoes) {
+  ASSERT_TRUE(
+      node_->Write(Batch().Set("k", "v").Expire("k", absl::Hours(1))).ok());
+  EXPECT_GT(node_->TimeToLive("k").value(), absl::Minutes(30));
+  EXPECT_LE(node_->TimeToLive("k").value(), absl::Minutes(61));
+}
+
+TEST_F(Api, AHandleOwnsAKeyOfAnyLength) {
+  for (const size_t bytes : {0, 64, 65}) {
+    const std::vector<HashHandle<>> copies = {
+        node_->Hash(std::string(bytes, 'k'))};
+    EXPECT_EQ(copies[0].key().name, std::string(bytes, 'k'));
+  }
+}
+
+TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      Node::Open({.default_ack = Ack::kDefault}).status()));
+}
+
+TEST_F(Api, ADeleteWinsOverALoadAlsoBesideAValueAboveTheDefaultLimit) {
+  const auto node = Node::Open({.value_bytes_max = 64 << 20}).value();
+  const auto load = [&]() -> absl::StatusOr<std::string> {
+    EXPECT_TRUE(node->Write(Batch().Delete("k").Set("other",
+                                                    std::string(17 << 20, 'x')))
+                    .ok());
+    return "stale";
+  };
+  EXPECT_EQ(node->GetOrLoad("k", load).value(), "stale");
+  EXPECT_FALSE(node->Exists("k").value());
+}
+
+}  // namespace
+}  // namespace vigil

@@ -1,0 +1,90 @@
+// Access: the library's way to what is private in the classes of the API.
+#ifndef VIGIL_INTERNAL_ACCESS_H_
+#define VIGIL_INTERNAL_ACCESS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/command/requests.h"
+#include "vigil/async.h"
+#include "vigil/batch.h"
+#include "vigil/types/handle.h"
+#include "vigil/values.h"
+#include "vigil/write_commands.h"
+
+namespace vigil::internal {
+
+struct Access {
+  // --- The entry point of all blocking commands.
+
+  static Ack Resolve(const WriteCommands& target, Ack ack) {
+    return internal::Resolve(ack, target.default_ack_);
+  }
+  // It resolves the Ack of `command`. `outcome` means something only if it returns OK.
+  static absl::Status ExecuteInPlace(WriteCommands& target, Command& command,
+                                     Outcome& outcome) {
+    command.ack = Resolve(target, command.ack);
+    return target.ExecuteCommand(command, outcome);
+  }
+  static absl::Status Execute(WriteCommands& target, Command command,
+                              Outcome& outcome) {
+    return ExecuteInPlace(target, command, outcome);
+  }
+  template <typename Result>
+  static absl::StatusOr<Result> Execute(WriteCommands& target,
+                                        Request&& request) {
+    Outcome outcome;
+    absl::Status status = ExecuteInPlace(target, request.command(), outcome);
+    if (!status.ok()) return status;
+    return outcome.AsStatusOr<Result>();
+  }
+
+  // --- Asynchronous calls: one that is refused or cannot be cancelled, and one that can.
+
+  static AsyncOperation Operation(absl::Status status) {
+    AsyncOperation operation;
+    operation.status_ = std::move(status);
+    return operation;
+  }
+  static AsyncOperation Operation(std::weak_ptr<Cancellable> waits,
+                                  uint64_t number) {
+    AsyncOperation operation;
+    operation.waits_ = std::move(waits);
+    operation.number_ = number;
+    return operation;
+  }
+
+  // --- Batches, handles and values.
+
+  static Batch& Add(Batch& batch, Command command) {
+    command.ack = Ack::kMemory;  // only that of the batch counts
+    TupleWriter(batch.commands_).Add(command);
+    ++batch.size_;
+    return batch;
+  }
+  // It refers to `batch`.
+  static Command CommandOf(const Batch& batch, const WriteOptions& options) {
+    return internal::CommandOf(kBatchRule, options, {}, batch.commands_);
+  }
+  static auto& FenceAck(MaybeConst<Batch> auto& batch) {
+    return batch.fence_ack_;
+  }
+
+  static WriteCommands& BlockingTarget(const Handle& handle) {
+    return *handle.blocking_;
+  }
+  static Async& AsyncTarget(const Handle& handle) { return *handle.async_; }
+
+  static Values NewValues(size_t size) { return Values(size); }
+  static void Put(Values& values, size_t i, const ValueView& found) {
+    values.Put(i, found);
+  }
+};
+
+}  // namespace vigil::internal
+
+#endif  // VIGIL_INTERNAL_ACCESS_H_

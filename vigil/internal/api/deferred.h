@@ -1,0 +1,38 @@
+// Makes a Deferred of a command.
+#ifndef VIGIL_INTERNAL_API_DEFERRED_H_
+#define VIGIL_INTERNAL_API_DEFERRED_H_
+
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "vigil/async.h"
+#include "vigil/internal/steps.h"
+
+namespace vigil {
+
+// Converts the outcome of a command to the result of its call.
+template <typename T>
+using Decoder = absl::StatusOr<T> (*)(const internal::Outcome&);
+
+template <typename T>
+absl::StatusOr<T> DecodeAs(const internal::Outcome& outcome) {
+  return outcome.AsStatusOr<T>();
+}
+
+template <typename T>
+Deferred<T> Defer(Async& async, const internal::Command& command,
+                  Decoder<T> decode = DecodeAs<T>) {
+  return [&hooks = Hooks(async), copy = CopyCommand(command),
+          decode](Done<T> done) {
+    if (!done) return hooks.Call(*copy, nullptr);
+    return hooks.Call(
+        *copy, [decode, done = std::move(done)](
+                   const absl::StatusOr<internal::Outcome>& outcome) mutable {
+          done(outcome.ok() ? decode(*outcome) : outcome.status());
+        });
+  };
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_API_DEFERRED_H_

@@ -1,0 +1,151 @@
+// How a method of a handle calls its rule (engine/types/). One body serves both targets:
+//
+//   template <typename Target>
+//   ReadOf<Target, uint64_t> HashHandle<Target>::Size() const {
+//     return ReadCall(*this, "hash.size");
+//   }
+#ifndef VIGIL_INTERNAL_API_HANDLE_CALL_H_
+#define VIGIL_INTERNAL_API_HANDLE_CALL_H_
+
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "vigil/internal/access.h"
+#include "vigil/internal/api/deferred.h"
+#include "vigil/types/handle.h"
+
+namespace vigil {
+
+auto TupleMembers(MaybeConst<MemberScanOptions> auto& s) {
+  return std::tie(s.cursor, s.pattern, s.count);
+}
+auto TupleMembers(MaybeConst<SampleOptions> auto& s) {
+  return std::tie(s.count, s.repeat);
+}
+template <typename T>
+auto TupleMembers(MemberPage<T>& s) {
+  return std::tie(s.items, s.cursor);
+}
+
+// A rule, and the keys that it gets after that of the handle.
+struct RuleAndKeys {
+  consteval RuleAndKeys(const char* name) : id(name) {}  // NOLINT
+  RuleAndKeys(internal::RuleId named, absl::Span<const std::string_view> with,
+              std::optional<int> in = {})
+      : id(named), keys(with), database(in) {}
+
+  internal::RuleId id;
+  absl::Span<const std::string_view> keys = {};
+  std::optional<int> database = {};  // of `keys`; nullopt: that of the handle
+};
+
+// kNotFound. It does not allocate.
+const absl::Status& NoSuchElement();
+
+// For a rule whose result is an optional T, or a list with one at most.
+template <typename T>
+absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
+  internal::TupleReader in(outcome.tuple.view());
+  if (!in.More()) return NoSuchElement();
+  absl::StatusOr<T> result(internal::kInPlace);
+  if constexpr (requires { result->receipt; }) {
+    in.Read(result->value);
+    result->receipt = outcome.receipt;
+  } else {
+    in.Read(*result);
+  }
+  return result;
+}
+
+// A command that becomes the result which the calling method declares: it is executed for an
+// absl::StatusOr, and copied for a Deferred. Lifetime: the statement that makes it.
+class HandleCall {
+ public:
+  template <typename... Arguments>
+  HandleCall(const Handle& handle, internal::Command::Kind kind,
+             const RuleAndKeys& rule, const PopOptions& options,
+             const Arguments&... arguments)
+      : handle_(handle),
+        request_({.kind = kind,
+                  .rule = rule.id,
+                  .key = handle.key(),
+                  .ack = options.ack,
+                  .timeout = options.timeout,
+                  .wait = options.wait},
+                 arguments...) {
+    if (!rule.keys.empty()) AddKeys(rule);
+  }
+
+  template <typename T>
+  operator Deferred<T>() && {  // NOLINT
+    return Defer<T>(internal::Access::AsyncTarget(handle_), request_.command());
+  }
+  template <typename T>
+  operator absl::StatusOr<T>() && {  // NOLINT
+    internal::Outcome outcome;
+    if (absl::Status s = Execute(outcome); !s.ok()) return s;
+    return outcome.AsStatusOr<T>();
+  }
+
+  // For a method that returns one element (store.h has the rule).
+  struct Found {
+    template <typename T>
+    operator Deferred<T>() && {  // NOLINT
+      return Defer<T>(internal::Access::AsyncTarget(call.handle_),
+                      call.request_.command(), DecodeFound<T>);
+    }
+    template <typename T>
+    operator absl::StatusOr<T>() && {  // NOLINT
+      internal::Outcome outcome;
+      if (absl::Status s = call.Execute(outcome); !s.ok()) return s;
+      return DecodeFound<T>(outcome);
+    }
+
+    HandleCall& call;
+  };
+  Found OrNotFound() && { return {*this}; }
+
+ private:
+  void AddKeys(const RuleAndKeys& rule);
+  absl::Status Execute(internal::Outcome& outcome);
+
+  const Handle& handle_;
+  internal::Request request_;
+};
+
+template <typename... Arguments>
+[[gnu::flatten]] HandleCall WaitingReadCall(const Handle& handle,
+                                            const RuleAndKeys& rule,
+                                            Duration wait,
+                                            const Arguments&... arguments) {
+  return {handle,
+          internal::Command::Kind::kRead,
+          rule,
+          {.wait = wait},
+          arguments...};
+}
+
+template <typename... Arguments>
+HandleCall ReadCall(const Handle& handle, const RuleAndKeys& rule,
+                    const Arguments&... arguments) {
+  return WaitingReadCall(handle, rule, absl::ZeroDuration(), arguments...);
+}
+
+// Of `options` it takes `ack`, `timeout` and, if there is one, `wait`.
+template <typename Options, typename... Arguments>
+[[gnu::flatten]] HandleCall WriteCall(const Handle& handle,
+                                      const RuleAndKeys& rule,
+                                      const Options& options,
+                                      const Arguments&... arguments) {
+  PopOptions all{.ack = options.ack, .timeout = options.timeout};
+  if constexpr (requires { options.wait; }) all.wait = options.wait;
+  return {handle, internal::Command::Kind::kWrite, rule, all, arguments...};
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_API_HANDLE_CALL_H_

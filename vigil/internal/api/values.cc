@@ -1,0 +1,44 @@
+// The methods of the plain values of the API.
+#include "vigil/values.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/operation.h"
+
+namespace vigil {
+
+void Values::Put(size_t i, const ValueView& found) {
+  // Each further block is as large as all blocks before it.
+  constexpr size_t kFirstBlockBytes = 4096;
+  const std::string_view bytes = found.data;
+  if (bytes.size() > free_) {
+    free_ = std::max({bytes.size(), allocated_, kFirstBlockBytes});
+    allocated_ += free_;
+    blocks_.push_back(std::make_unique_for_overwrite<char[]>(free_));
+    next_ = blocks_.back().get();
+  }
+  views_[i].emplace(found).data = {next_, bytes.size()};
+  next_ = std::copy(bytes.begin(), bytes.end(), next_);
+  free_ -= bytes.size();
+}
+
+std::string LogPosition::ToString() const {
+  if (leader == 0) return absl::StrCat(epoch, "-", index);
+  return absl::StrCat(epoch, "-", index, "-", leader);
+}
+
+std::optional<LogPosition> LogPosition::Parse(std::string_view text) {
+  LogPosition position;
+  const char* next = text.data();
+  const char* const end = next + text.size();
+  for (uint64_t* part : {&position.epoch, &position.index, &position.leader}) {
+    next = std::from_chars(next, end, *part).ptr;
+    if (next != end) ++next;
+  }
+  if (position.ToString() != text) return std::nullopt;
+  return position;
+}
+
+}  // namespace vigil
