@@ -1,2 +1,3 @@
 vigil_test(recipes_test unit PRIVATE_STORE SOURCES *_test.cc
-  LINK vigil_recipes vigil_test_group protobuf::libprotobuf)
+  LINK vigil_recipes vigil_test_group protobuf::libprotobuf
+  CRASH *.WithDirectories*)
