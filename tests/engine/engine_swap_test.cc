@@ -15,7 +15,8 @@ namespace {
 
 constexpr int kLast = kProtectedDatabase - 1;
 
-// Swaps the first and the last database repeatedly until it is destroyed.
+// Swaps the first and the last database after each write, until it is destroyed. Not more
+// often: a write that meets a swap begins again, and a slow one might never end.
 class Swapper {
  public:
   explicit Swapper(Engine& engine)
@@ -23,6 +24,9 @@ class Swapper {
           while (!stop_) {
             EXPECT_TRUE(SwapDatabases(engine, 0, kLast, kForever).ok());
             ++swaps_;
+            const uint64_t last = engine.last_index();
+            while (!stop_ && engine.last_index() == last)
+              std::this_thread::yield();
           }
         }) {}
   ~Swapper() {

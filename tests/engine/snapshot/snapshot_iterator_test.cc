@@ -63,7 +63,7 @@ TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
 
 // So the receiver can write them to its disk without sorting or merging.
 TEST_F(SnapshotIteratorTest, VisitsTheKeysInTheOrderOfTheStateOnDisk) {
-  options_.shards = EngineOptions().shards;
+  options_.shards = 64;  // as SortKeyOf() expects
   OpenMasterOnDisk();
   for (int i = 0; i < 10'000; ++i) Set("k" + std::to_string(i), "v");
   uint64_t before = 0;
