@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "absl/base/config.h"
 #include "absl/time/time.h"
+#include "engine/base/thread_sanitizer.h"
 #include "vigil/policies.h"
 
 namespace vigil::engine {
@@ -20,11 +20,7 @@ struct EngineOptions {
   // A power of two. With 64 shards, two writers need different locks in
   // 98 of 100 cases. A flush locks them all, and ThreadSanitizer ends a process in
   // which a thread holds more than 64 locks.
-#ifdef ABSL_HAVE_THREAD_SANITIZER
-  int shards = 16;
-#else
-  int shards = 64;
-#endif
+  int shards = kThreadSanitizer ? 16 : 64;
   int databases = 16;
   size_t key_bytes_max = 64 << 10;
   size_t value_bytes_max = 16 << 20;

@@ -16,6 +16,7 @@
 #include <mutex>
 
 #include "absl/base/thread_annotations.h"
+#include "engine/base/thread_sanitizer.h"
 #include "engine/concurrency/futex.h"
 #include "engine/concurrency/mutex.h"
 
@@ -26,10 +27,14 @@ class ABSL_LOCKABLE FairMutex {
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if (!TryLock()) LockSlowly();
   }
+  // For the order of locks it counts as Lock(), which its callers go on to if it fails.
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
-    return !Starving() && TakeIfFree();
+    const bool taken = !Starving() && TakeIfFree();
+    if (kThreadSanitizer && taken) AnnotateLocked(this);
+    return taken;
   }
   void Unlock() ABSL_UNLOCK_FUNCTION() {
+    AnnotateUnlocking(this);
     if (word_.exchange(kFree, std::memory_order_release) == kAwaited)
       FutexWake(word_);
   }
@@ -62,6 +67,7 @@ class ABSL_LOCKABLE FairMutex {
       asleep_since_ = Time();
     }
     --waiting_;
+    AnnotateLocked(this);
   }
 
   std::atomic<uint64_t> word_{kFree};

@@ -11,6 +11,7 @@
 #include <mutex>
 
 #include "absl/base/thread_annotations.h"
+#include "engine/base/thread_sanitizer.h"
 #include "engine/concurrency/clock.h"
 
 namespace vigil {
@@ -44,6 +45,10 @@ class ABSL_LOCKABLE Mutex {
   Mutex& operator=(const Mutex&) = delete;
 
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
+    if constexpr (kThreadSanitizer) {
+      CheckLockOrder(&mu_);
+      return mu_.lock();  // it learns no order from try_lock()
+    }
     if (!mu_.try_lock() && !SpinToLock([this] { return mu_.try_lock(); }))
       mu_.lock();
   }
