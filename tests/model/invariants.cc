@@ -84,7 +84,7 @@ Violation Check(const Model& model, const State& state) {
   for (Epoch older = 1; older < model.scope.epochs; ++older) {
     // With unclean elections, only kQuorumDurable is promised.
     const Log acknowledged = state.streams[older].Prefix(
-        model.scope.unclean ? 0 : state.committed[older]);
+        model.scope.unclean ? 0 : state.Acknowledged(older));
     const Log durably = state.streams[older].Prefix(state.durably[older]);
     for (Epoch later = older + 1; later <= model.scope.epochs; ++later) {
       const Log& stream = state.streams[later];

@@ -30,6 +30,10 @@ State Model::Initial() const {
   master.held = 1;
   state.streams[1] = log;
   state.committed[1] = 1;
+  if (scope.replicas_commit) {
+    master.reported = master.begun;
+    state.reports[1] = {.held = 1, .has_committed = true};
+  }
   return state;
 }
 

@@ -18,7 +18,7 @@
 namespace vigil::model {
 namespace {
 
-// Several times the states of the largest scope (some 420,000).
+// Several times the states of the largest scope (some 620,000).
 constexpr size_t kStatesMax = 3'000'000;
 
 class ModelCase : public testing::TestWithParam<Case> {};

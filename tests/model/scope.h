@@ -35,6 +35,7 @@ struct Scope {
   bool witnesses = false;  // nobody has voted for the last epoch
   bool progress = false;   // a state from which the group cannot go on is wrong
   bool handovers = false;
+  bool replicas_commit = false;  // a replica may complete the quorum itself
   Budget budget;
   // Memberships that a change may lead to; 0 ends the list.
   std::array<Members, kTargets> targets{};

@@ -76,7 +76,10 @@ struct Member {
   // record (0: it has its first one), and what the old identity had promised.
   uint8_t new_identity = 0;
   Epoch lost_promise = 0;
-  uint8_t padding[3] = {};
+  // Scope::replicas_commit. Like `begun`, but as the replicas know it: a wipe does
+  // not clear it.
+  uint8_t reported = 0;
+  uint8_t padding[2] = {};
 
   Position position() const { return fuzzy ? kept : log.LastPosition(); }
   // Whether this log names the identity that it has now.
@@ -96,20 +99,36 @@ struct Budget {
   uint8_t reads = 0;
 };
 
+// The most that the master of an epoch has said of itself. Like its stream, this
+// may still be delivered at any time.
+struct Report {
+  uint8_t held = 0;
+  uint8_t has_committed = 0;
+};
+
 struct State {
   std::array<Member, kMembers> members{};
   // By epoch: all that its master has ever appended. Any prefix of it may still
   // be delivered at any time.
   std::array<Log, kEpochs + 1> streams{};
-  // How far each stream was acknowledged at kQuorum, or read.
+  // How far each stream was acknowledged at kQuorum by its master, or read.
   std::array<uint8_t, kEpochs + 1> committed{};
   // How far it was acknowledged at kQuorumDurable.
   std::array<uint8_t, kEpochs + 1> durably{};
+  // Scope::replicas_commit. How far a replica has acknowledged a stream at kQuorum,
+  // if that was beyond `committed`. No master knows of it.
+  std::array<uint8_t, kEpochs + 1> concluded{};
+  std::array<Report, kEpochs + 1> reports{};
   Budget left;
   Position read_must_see;  // the greatest commit when the read arrived
+  uint8_t read_saw = 0;    // Scope::replicas_commit: the end of the log then
   uint8_t reading = 0;
   Violation violation = Violation::kNone;
-  uint8_t padding[3] = {};
+
+  // How far anyone has acknowledged the stream of `epoch` at kQuorum.
+  int Acknowledged(Epoch epoch) const {
+    return std::max(committed[epoch], concluded[epoch]);
+  }
 
   // Sorts members `from` to `to` - 1: symmetric states become equal.
   void Sort(int from, int to) {

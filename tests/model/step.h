@@ -20,6 +20,7 @@ enum class Action : uint8_t {
   kFsync,
   kHello,
   kReceive,
+  kReceiveUnheard,
   kBeginFullSync,
   kAppendJoint,
   kAppendFinal,

@@ -79,6 +79,9 @@ std::string ToString(const Scope& scope, const Step& step) {
     case Action::kReceive:
       return absl::StrCat(node, " receives the stream of ", epoch, " up to ",
                           number);
+    case Action::kReceiveUnheard:
+      return absl::StrCat(node, " receives the stream of ", epoch, " up to ",
+                          number, ", its acknowledgement is lost");
     case Action::kBeginFullSync:
       return absl::StrCat(node, " begins a full sync from ", epoch);
     case Action::kAppendJoint:
@@ -134,7 +137,7 @@ std::string ToString(const Scope& scope, const State& state) {
     if (state.streams[epoch].empty()) continue;
     absl::StrAppend(&text, "     epoch ", Name(scope, epoch), ": ",
                     Name(scope, state.streams[epoch]), " | acknowledged up to ",
-                    state.committed[epoch], "\n");
+                    state.Acknowledged(epoch), "\n");
   }
   return text;
 }

@@ -30,6 +30,13 @@ struct Variant {
   bool continue_by_list_of_epochs = false;
   bool sync_without_nonce = false;
   bool full_sync_gives_up_old_log = false;
+  // A replica completes the quorum.
+  bool replica_counts_unheld = false;
+  bool replica_commits_of_four = false;
+  bool replica_commits_in_joint = false;
+  bool newcomer_commits = false;
+  bool replica_counts_removed_master = false;
+  bool replica_commits_first = false;
   // Restart and loss.
   bool restarted_master_resumes = false;
   bool newcomer_keeps_identity = false;
@@ -53,6 +60,7 @@ struct Variant {
   bool read_by_earlier_round = false;
   bool read_before_commit = false;
   bool read_beyond_commit = false;
+  bool read_at_masters_commit = false;
   // Handover.
   bool handover_without_drain = false;
   bool handover_without_pause = false;

@@ -33,6 +33,7 @@ void StepDown(State& state, int member) {
     self.reader = 0;
     state.reading = 0;
     state.read_must_see = {};
+    state.read_saw = 0;
   }
   self.master = 0;
   self.drained = 0;
@@ -87,6 +88,15 @@ Members Fsynced(const Model& model, const State& state, Epoch epoch,
   return fsynced;
 }
 
+// "Each message of a master says how far the master holds its log."
+void UpdateReport(State& state, int master) {
+  Member& self = state.members[master];
+  Report& report = state.reports[self.master];
+  self.reported |= 1 << self.master;
+  report.held = self.held;
+  if (state.committed[self.master] > 0) report.has_committed = true;
+}
+
 }  // namespace
 
 // "The commit position moves only to a record of the master's own epoch held
@@ -112,6 +122,7 @@ void Commit(const Model& model, State& state, int master) {
     }
     if (!model.scope.fsync) break;
   }
+  if (model.scope.replicas_commit) UpdateReport(state, master);
 }
 
 namespace {
@@ -176,11 +187,12 @@ void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
   state.violation = Evaluate(model, state, member, epoch);
   if (state.violation != Violation::kNone) return;
   for (Epoch older = 1; all_members && older < epoch; ++older) {
-    const Log acknowledged =
-        state.streams[older].Prefix(state.committed[older]);
-    if (!self.log.StartsWith(acknowledged) &&
-        !IsOverlooked(model, state, self, epoch, acknowledged)) {
-      state.committed[older] = 0;
+    for (uint8_t* index : {&state.committed[older], &state.concluded[older]}) {
+      const Log acknowledged = state.streams[older].Prefix(*index);
+      if (!self.log.StartsWith(acknowledged) &&
+          !IsOverlooked(model, state, self, epoch, acknowledged)) {
+        *index = 0;
+      }
     }
   }
   self.held = static_cast<uint8_t>(self.log.size());

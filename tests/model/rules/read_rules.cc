@@ -10,7 +10,7 @@ namespace {
 
 Position GreatestCommit(const State& state) {
   for (Epoch epoch = kEpochs; epoch > 0; --epoch) {
-    const int committed = state.committed[epoch];
+    const int committed = state.Acknowledged(epoch);
     if (committed > 0)
       return state.streams[epoch].Prefix(committed).LastPosition();
   }
@@ -45,6 +45,8 @@ void Arrives(const Model& model, const State& state, int master, Moves& moves) {
   --next.left.reads;
   next.reading = true;
   next.read_must_see = GreatestCommit(state);
+  if (model.scope.replicas_commit)
+    next.read_saw = static_cast<uint8_t>(self.log.size());
   moves.Add({Action::kReadArrives, static_cast<uint8_t>(master), self.master},
             next);
 }
@@ -72,6 +74,9 @@ void AnswerReads(const Model& model, const State& state, int master,
   int shown = state.committed[self.master];
   if (model.variant.read_before_commit) shown = self.log.size();
   if (shown == 0) return;
+  // A replica may have acknowledged more than the master has committed. So a read
+  // sees the end of the log, and "returns only when everything that it saw is committed".
+  if (shown < state.read_saw && !model.variant.read_at_masters_commit) return;
   if (model.variant.read_beyond_commit) shown = self.log.size();
   const Position must = state.read_must_see;
   const bool sees =
@@ -82,6 +87,7 @@ void AnswerReads(const Model& model, const State& state, int master,
   next.committed[self.master] = static_cast<uint8_t>(shown);
   next.reading = false;
   next.read_must_see = {};
+  next.read_saw = 0;
   for (Member& member : next.members) {
     member.reader = false;
     member.confirmed = false;

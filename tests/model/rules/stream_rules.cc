@@ -1,5 +1,6 @@
 // Writing, streaming, acknowledging; becoming formed and exact.
 #include <algorithm>
+#include <bit>
 
 #include "tests/model/rules/member_rules.h"
 #include "tests/model/rules/rules.h"
@@ -100,7 +101,7 @@ void Hello(const Model& model, const State& state, int member, Epoch epoch,
 void Take(const Model& model, State& state, int member, Epoch epoch,
           const Log& log) {
   Member& self = state.members[member];
-  Dealings& with = self.with[epoch];
+  const Dealings& with = self.with[epoch];
   const int kept = std::min(CommonIndex(self.log, log), log.size());
   self.durable = std::min(self.durable, Narrow(kept));
   self.log = log;
@@ -113,12 +114,55 @@ void Take(const Model& model, State& state, int member, Epoch epoch,
       for (Dealings& each : self.with) each.formed_at = 0;
     }
   }
-  // "Unformed nodes do not acknowledge."
+}
+
+// "Unformed nodes do not acknowledge."
+void Acknowledge(const Model& model, State& state, int member, Epoch epoch) {
+  Member& self = state.members[member];
+  Dealings& with = self.with[epoch];
   const int master = MasterOf(state, epoch);
   if (master < 0 || !self.formed) return;
   if (!self.IsRecordedIn(state.members[master].log)) return;
-  with.acked = std::max(with.acked, Narrow(log.size()));
+  with.acked = std::max(with.acked, Narrow(self.log.size()));
   Commit(model, state, master);
+}
+
+// "If C is 2 ... The last configuration in its own log must name both as members, and
+// must not be joint."
+bool IsQuorumWithMaster(const Model& model, const State& state, int member,
+                        Epoch epoch) {
+  const Variant& variant = model.variant;
+  const Member& self = state.members[member];
+  const Configuration configuration = model.ConfigurationOf(self.log);
+  if (configuration.joint() && !variant.replica_commits_in_joint) return false;
+  if (std::popcount(configuration.of_new) > 3 &&
+      !variant.replica_commits_of_four)
+    return false;
+  const bool named = configuration.Names(member) && self.IsRecordedIn(self.log);
+  if (!named && !variant.newcomer_commits) return false;
+  for (int i = 0; i < model.scope.nodes; ++i) {
+    if ((state.members[i].reported >> epoch & 1) && configuration.Names(i))
+      return true;
+  }
+  return variant.replica_counts_removed_master;
+}
+
+// "A record that both hold is committed, and the replica need not wait to be told."
+// The master may be long gone. The replica has just taken its stream, and so "has
+// promised exactly its epoch".
+void Conclude(const Model& model, State& state, int member, Epoch epoch) {
+  const Variant& variant = model.variant;
+  const Member& self = state.members[member];
+  const Report& report = state.reports[epoch];
+  if (!self.formed) return;
+  if (!IsQuorumWithMaster(model, state, member, epoch)) return;
+  // "The master must have reported a commit in this epoch."
+  if (!report.has_committed && !variant.replica_commits_first) return;
+  const int both_hold = variant.replica_counts_unheld
+                            ? self.log.size()
+                            : std::min<int>(self.log.size(), report.held);
+  if (both_hold > state.Acknowledged(epoch))
+    state.concluded[epoch] = Narrow(both_hold);
 }
 
 // "Equal to the replica's position: continue. Else rewind", or a full sync. The
@@ -143,6 +187,18 @@ void Receive(const Model& model, const State& state, int member, Epoch epoch,
     }
     Take(model, next, member, epoch,
          continues ? self.log.ContinuedBy(stream, size) : stream.Prefix(size));
+    // Only a read can tell that the master knows less than a replica.
+    if (model.scope.replicas_commit && state.left.reads > 0) {
+      State unheard = next;
+      Conclude(model, unheard, member, epoch);
+      if (unheard.concluded != next.concluded) {
+        moves.Add(
+            {Action::kReceiveUnheard, Narrow(member), epoch, Narrow(size)},
+            unheard);
+      }
+    }
+    Acknowledge(model, next, member, epoch);
+    if (model.scope.replicas_commit) Conclude(model, next, member, epoch);
     moves.Add({Action::kReceive, Narrow(member), epoch, Narrow(size)}, next);
   }
 }
