@@ -41,18 +41,21 @@ Replicator::Replicator(const Options& options, MemberState state,
                        engine::Engine& engine, Transport& transport,
                        const Clock& clock, Logger logger,
                        std::function<void()> on_role,
-                       std::function<void()> on_log, DroppedOptions dropped)
+                       std::function<void()> on_log, DroppedOptions dropped,
+                       std::function<void(std::string_view)> on_attachment)
     : patience_(options),
       engine_(engine),
       clock_(clock),
       logger_(logger),
+      nonce_(RandomFromSystem() | 1),
+      on_attachment_(std::move(on_attachment)),
       inbox_(kInboxBytes, engine.progress()),
       requests_(inbox_),
       links_(options, engine, transport, *this, clock, marks_),
       publisher_(options, engine, links_, marks_, std::move(on_role),
                  std::move(on_log)),
       driver_(
-          options, std::move(state), /*nonce=*/RandomFromSystem(),
+          options, std::move(state), nonce_,
           /*seed=*/RandomFromSystem(), std::move(dropped),
           {engine, clock, std::move(logger), links_, requests_, publisher_}),
       loop_(engine, clock, inbox_, driver_, links_) {}
@@ -158,10 +161,14 @@ void Replicator::OnMessage(LinkId link, Message message) {
   const size_t bytes = DataBytes(message);
   std::optional<ReplicaAck> ack;
   if (const auto* is_ack = std::get_if<ReplicaAck>(&message)) ack = *is_ack;
+  std::string attachment;
+  if (auto* records = std::get_if<Records>(&message))
+    attachment.swap(records->attachment);
   inbox_.PutData(ToEvent(link, std::move(message), engine_, snapshot()), bytes);
   loop_.TakeTurn();
   // After TakeTurn has woken the waiting writers: they may have more to send.
   if (ack) links_.Acknowledged(link, *ack);
+  if (!attachment.empty() && on_attachment_) on_attachment_(attachment);
 }
 
 void Replicator::OnClosed(LinkId link, std::string why) {

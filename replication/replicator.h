@@ -25,6 +25,8 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "engine/base/logger.h"
@@ -55,11 +57,13 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // is_settled_master() has changed, and `on_log` after log_facts() has changed
   // so that a reader of the log can continue. Both are called in a turn, one
   // call at a time, and must not block or call back in. `dropped`: what happens
-  // to writes that the group does not have.
+  // to writes that the group does not have. `on_attachment` gets what the master has sent with
+  // SendLogTo(), on a thread of the transport, outside a turn; it may call back in.
   Replicator(const Options& options, MemberState state, engine::Engine& engine,
              Transport& transport, const Clock& clock, Logger logger,
              std::function<void()> on_role, std::function<void()> on_log = {},
-             DroppedOptions dropped = {});
+             DroppedOptions dropped = {},
+             std::function<void(std::string_view)> on_attachment = {});
   ~Replicator() override;
 
   // `on_tick` is called with each tick. It may be empty. `is_watched` says whether
@@ -126,12 +130,24 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void AskQuorum();
   // A caller waits for the replicas to get what is in the log now.
   void ReplicateNow() { links_.SendLogNow(); }
+  // The replica with this nonce() waits for what is in the log now. Returns whether
+  // `attachment` has gone with it, in one message. Even then it is lost if the stream ends.
+  // `acknowledge`: a caller waits for that replica's acknowledgement. `back_in`: when it is expected to
+  // wait for the log again; zero: it is not.
+  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge,
+                 absl::Duration back_in = {}) {
+    return links_.SendLogTo(nonce, std::move(attachment), acknowledge, back_in);
+  }
+  // Identifies this start of the node. Never 0.
+  uint64_t nonce() const { return nonce_; }
   // Notified when the epoch or the index of commit_point() has changed, or a
   // value that AskHeld or AskDurable asked for. If only the index has changed,
   // only the waiters whose records are now committed wake up.
   IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 
   // --- For readers.
+  // As of the last step. It answers most of AskRecord and AskCommit without a turn.
+  FollowedLog followed() const { return snapshot().followed(); }
   // This node's data have every write that was acknowledged before this time;
   // {}: not known yet. It rises with each confirmed AskRead, and about once a
   // second by itself.
@@ -212,6 +228,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   engine::Engine& engine_;
   const Clock& clock_;
   const Logger logger_;
+  const uint64_t nonce_;
+  const std::function<void(std::string_view)> on_attachment_;
   mutable Mutex locks_mu_;
   mutable LockWatchdog locks_ ABSL_GUARDED_BY(locks_mu_);
   Inbox inbox_;

@@ -54,7 +54,8 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   // published: writers that see it ask again.
   if (now.epoch != snapshot_.commit_point().epoch) waiters_.ForgetWanted();
   if (master != nullptr) snapshot_.SetInterim(core.is_interim());
-  const CommitPoint before = snapshot_.SetCommitPoint(now, master);
+  const CommitPoint before =
+      snapshot_.SetCommitPoint(now, master, core.followed());
   if (master != nullptr) ChooseQuick(core);
   if (now == before) return;
   marks_.commit = now.index;

@@ -85,9 +85,16 @@ EndedEpoch StatusSnapshot::ended_epoch() const {
   return ended_;
 }
 
-CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
-                                           const MasterCore* master) {
+FollowedLog StatusSnapshot::followed() const {
   MutexLock lock(mu_);
+  return followed_;
+}
+
+CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
+                                           const MasterCore* master,
+                                           const FollowedLog& followed) {
+  MutexLock lock(mu_);
+  followed_ = followed;
   if (commit_point_.epoch && now.epoch != commit_point_.epoch)
     ended_ = {commit_point_, durable_as_master_};
   if (master != nullptr) {

@@ -81,6 +81,7 @@ class StatusSnapshot {
   }
   CommitPoint commit_point() const;
   EndedEpoch ended_epoch() const;
+  FollowedLog followed() const;
   bool isolated() const { return isolated_; }
   // Counts for write_terms() at once, before the core has it.
   void SetReplicasNeeded(int replicas);
@@ -97,7 +98,8 @@ class StatusSnapshot {
 
   // --- The thread that runs the core.
   // `master` is nullptr on a replica. Returns the previous commit point.
-  CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* master);
+  CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* master,
+                             const FollowedLog& followed = {});
   // This node is no longer master of any epoch.
   void EndEpoch();
   // Before the commit point of a new epoch, which lets writers in.
@@ -131,6 +133,7 @@ class StatusSnapshot {
   UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
   uint64_t durable_as_master_ ABSL_GUARDED_BY(mu_) = 0;
   EndedEpoch ended_ ABSL_GUARDED_BY(mu_);
+  FollowedLog followed_ ABSL_GUARDED_BY(mu_);
   std::atomic<bool> isolated_{false};
   std::atomic<bool> interim_{false};
   std::atomic<bool> application_healthy_{true};

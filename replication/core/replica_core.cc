@@ -312,12 +312,14 @@ void ReplicaCore::OnRecords(
   if (records.epoch != epoch() || (!linked() && !replacing()))
     return Abort("records out of order, or of another epoch", now, actions);
   const bool new_round = records.round > stream_.round;
-  ++stream_.seen;
+  stream_.seen += !records.ack_later;
+  stream_.ack_later = records.ack_later && !new_round;
   congested_ = records.sent_ns != 0 &&
                stream_.delay.OnMessage({records.sent_ns}, now) > kLateRecords &&
                !records.records.empty();
   stream_.commit = std::max(stream_.commit, records.commit);
   stream_.master_last = std::max(stream_.master_last, records.end);
+  stream_.master_held = std::max(stream_.master_held, records.held);
   stream_.round = std::max(stream_.round, records.round);
   stream_.read_index =
       std::max(stream_.read_index, std::pair(records.read, records.read_index));
@@ -330,7 +332,9 @@ void ReplicaCore::OnRecords(
     const bool due =
         !stream_.switched &&
         now - acked_ >= std::min(options_.heartbeat / 2, kAnswerAfter);
-    if (new_round || due) Acknowledge(progress, now, actions);
+    if (new_round || due || (stream_.owes_ack && !stream_.ack_later))
+      Acknowledge(progress, now, actions);
+    CommitWhatBothHold(progress);
     return Sync(std::min(records.sync, progress.last), actions);
   }
   if (replacing() && !resync_->AcceptsRecords())
@@ -358,7 +362,34 @@ void ReplicaCore::Sync(uint64_t index, Actions& actions) {
 void ReplicaCore::OnProgress(const LogProgressed& progress, MonoTime now,
                              Actions& actions) {
   stream_.switched = false;
-  if (linked()) Acknowledge(progress, now, actions);
+  if (!linked()) return;
+  stream_.owes_ack = true;
+  if (!stream_.ack_later || !state_.formed ||
+      progress.durable != stream_.acked_durable)
+    Acknowledge(progress, now, actions);
+  CommitWhatBothHold(progress);
+}
+
+// Once the master has reported a commit, every later record is of its own epoch.
+bool ReplicaCore::CompletesQuorum(uint64_t last) const {
+  if (!linked() || chained() || observer() || !state_.formed ||
+      stream_.switched || stream_.commit == 0)
+    return false;
+  const Configuration& group = state_.configurations.At(last);
+  return group.commit_quorum() == 2 && !group.joint() &&
+         group.Find(state_.id) != nullptr &&
+         group.Find(master().master_id) != nullptr;
+}
+
+void ReplicaCore::CommitWhatBothHold(const LogProgressed& progress) {
+  const uint64_t both = std::min(stream_.master_held, progress.held);
+  if (both > stream_.commit && CompletesQuorum(progress.last))
+    stream_.commit = both;
+}
+
+FollowedLog ReplicaCore::Followed(uint64_t last) const {
+  if (!linked() || stream_.switched) return {};
+  return {epoch(), last, stream_.commit, CompletesQuorum(last)};
 }
 
 void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
@@ -377,6 +408,8 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now,
     actions.push_back(Persist{state_});
   }
   acked_ = now;
+  stream_.owes_ack = false;
+  stream_.acked_durable = progress.durable;
   actions.push_back(SendAck{link(),
                             {.epoch = epoch(),
                              .held = progress.held,

@@ -20,6 +20,9 @@
 // holds the log up to the index that the master had when it read the nonce of
 // this start.
 //
+// In a group of two or three, what the master and this node hold is committed. So this node
+// raises its commit index without waiting to be told.
+//
 // MemberState (lineage, history, configurations, formed) changes only by a
 // Welcome of the epoch that this node was told to follow, and by configurations
 // among the records. Those are on disk before the records are applied.
@@ -41,6 +44,7 @@
 #include "replication/core/resync_progress.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
+#include "replication/protocol/commit_point.h"
 #include "replication/protocol/options.h"
 #include "vigil/status.h"
 
@@ -133,6 +137,8 @@ class ReplicaCore {
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
+  // `last` is the end of this node's log.
+  FollowedLog Followed(uint64_t last) const;
   // The last message, also of a stream that has ended, had records and was late; or the next is overdue.
   bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
@@ -145,6 +151,7 @@ class ReplicaCore {
     uint64_t formed_at = 0;  // formed when the log is held up to here
     uint64_t commit = 0;
     uint64_t master_last = 0;
+    uint64_t master_held = 0;
     uint64_t sync_requested = 0;
     uint64_t seen = 0;   // Records messages read
     uint64_t round = 0;  // of ReadIndex, to be echoed
@@ -153,6 +160,9 @@ class ReplicaCore {
     // A resync has replaced the log, and no LogProgressed has said yet where
     // the new one ends.
     bool switched = false;
+    bool ack_later = false;  // as the last message has said
+    bool owes_ack = false;   // it holds more than it has acknowledged
+    uint64_t acked_durable = 0;
     QueueingDelay delay;
   };
 
@@ -174,6 +184,8 @@ class ReplicaCore {
                  const std::vector<ConfigurationLog::Entry>& configurations,
                  const LogProgressed& progress, MonoTime now, Actions& actions);
   void Sync(uint64_t index, Actions& actions);
+  bool CompletesQuorum(uint64_t last) const;
+  void CommitWhatBothHold(const LogProgressed& progress);
   void Acknowledge(const LogProgressed& progress, MonoTime now,
                    Actions& actions);
 

@@ -460,8 +460,11 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   } else {
     relay_.Link(link, {hello.name, hello.address, hello.id}, now, actions_);
   }
-  actions_.push_back(
-      Feed{link, std::move(answer), hello.staged.value_or(StagedSync{})});
+  using enum Feed::Holding;
+  const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
+  actions_.push_back(Feed{link, std::move(answer),
+                          hello.staged.value_or(StagedSync{}), hello.nonce,
+                          master_ ? holding : kUntold});
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {

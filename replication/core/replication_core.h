@@ -82,6 +82,7 @@ class ReplicationCore {
   // Whether the group keeps what a quorum has acknowledged (policy.h).
   bool is_strict() const;
   uint64_t commit() const;
+  FollowedLog followed() const { return replica_.Followed(log_.last); }
   const MasterCore* master() const {
     return master_ ? &master_->core() : nullptr;
   }

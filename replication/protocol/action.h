@@ -189,9 +189,14 @@ struct CloseLink {
 // Answers a Hello and, after a Welcome, feeds the link until it is closed. For
 // a full sync the feeder sets `from` to the index where its snapshot began.
 struct Feed {
+  // When the sender holds a record, for Records::held. A replica tells nothing.
+  enum class Holding { kUntold, kPersisted, kSynced };
+
   LinkId link = 0;
   std::variant<Welcome, Refused> answer;
-  StagedSync staged;  // where a resumed full sync continues
+  StagedSync staged;   // where a resumed full sync continues
+  uint64_t nonce = 0;  // the Hello's
+  Holding holding = Holding::kUntold;
 };
 // Keys that the replica on this link asks for. Its feeder answers.
 struct FeedKeys {

@@ -23,6 +23,24 @@ struct CommitPoint {
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };
 
+// How far a replica has come in the log of its master.
+struct FollowedLog {
+  Epoch
+      epoch;  // of that master; {}: this node has no stream, or is in a resync
+  uint64_t last = 0;
+  uint64_t commit = 0;
+  // What this node and the master hold is committed (protocol.md, "Acknowledgement").
+  bool completes_quorum = false;
+
+  // False: not known from this alone.
+  bool Has(uint64_t epoch_number, uint64_t index) const {
+    return epoch && epoch.number == epoch_number && index <= last;
+  }
+  bool HasCommitted(const Epoch& in, uint64_t index) const {
+    return epoch && epoch == in && index <= commit;
+  }
+};
+
 // How far an epoch had come when this node ceased to be its master.
 struct EndedEpoch {
   CommitPoint group;

@@ -123,6 +123,12 @@ struct Records {
   uint64_t read = 0;
   uint64_t read_index = 0;
   int64_t sent_ns = 0;  // by the sender's monotonic clock; 0: not known
+  uint64_t held = 0;    // the master holds its log up to here; 0: not told
+  // For the layer above, which gets it after the records. It may be lost.
+  std::string attachment = {};
+  // Nobody waits for the acknowledgement, so that of a later message will do. This message
+  // does not count for ReplicaAck::seen.
+  bool ack_later = false;
 };
 
 // A replica whose last records were this late expects more behind them. If there are none, the

@@ -41,7 +41,7 @@ VIGIL_PROTO_FIELDS(v1::Entries, F(records), F(at), F(floor))
 VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))
 VIGIL_PROTO_FIELDS(v1::Records, F(epoch), F(first), F(last), F(records),
                    F(commit), F(end), F(sync), F(round), F(read), F(read_index),
-                   F(sent_ns))
+                   F(sent_ns), F(held), F(attachment), F(ack_later))
 // Without `part`: PartCollector joins parts before they are read.
 VIGIL_PROTO_FIELDS(v1::FromMaster, ONE_OF(welcome, value, Welcome),
                    ONE_OF(refused, value, Refused),

@@ -135,7 +135,20 @@ Records FeedSource::Heartbeat(const ReadMark& read) const {
           .sync = marks_.sync,
           .round = marks_.round,
           .read = read.read,
-          .read_index = read.index};
+          .read_index = read.index,
+          .held = held()};
+}
+
+uint64_t FeedSource::held() const {
+  switch (feed_.holding) {
+    case Feed::Holding::kPersisted:
+      return engine_.persisted_index();
+    case Feed::Holding::kSynced:
+      return engine_.durable_index();
+    case Feed::Holding::kUntold:
+      break;
+  }
+  return 0;
 }
 
 }  // namespace vigil::replication

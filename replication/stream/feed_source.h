@@ -90,6 +90,7 @@ class FeedSource {
   Progress SendSlice(engine::LogSlice slice, uint64_t last,
                      const Wanted& wanted, Send send);
   Records Heartbeat(const ReadMark& read) const;
+  uint64_t held() const;
 
   Feed feed_;
   const size_t message_bytes_;

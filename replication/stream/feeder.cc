@@ -1,5 +1,6 @@
 #include "replication/stream/feeder.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 #include <variant>
@@ -10,6 +11,9 @@ namespace {
 // A caller gets a message of its own while the replica has fewer unread messages
 // than this. After that, reads that need an echo share the next message.
 constexpr uint64_t kUnseenMax = 4;
+
+// With `message_bytes` of the log, it fits into the room that a link promises.
+constexpr size_t kAttachmentBytesMax = 256 << 10;
 
 }  // namespace
 
@@ -31,6 +35,27 @@ void Feeder::FlushNow() {
   SendIfDue();
   // To a distant replica, Pace() sends it before the acknowledgement has come.
   if (awaited_) engine_.WakeFollower();
+}
+
+bool Feeder::SendWith(std::string attachment, bool acknowledge) {
+  bool sent = false;
+  const auto send = [&](Message message) {
+    Records& records = std::get<Records>(message);
+    records.attachment = std::move(attachment);
+    records.ack_later =
+        !acknowledge && clock_.Mono() < unasked_since_.load() + kPaceMax;
+    return sent = Send(std::move(message));
+  };
+  FeedSource::Progress progress = FeedSource::kBehind;
+  if (attachment.size() <= kAttachmentBytesMax && turn_.TryLock()) {
+    if (source_.follows_log() && link_->HasRoom())
+      progress =
+          source_.SendRecent({.read = read_mark(), .heartbeat = true}, send);
+    turn_.Unlock();
+  }
+  if (progress == FeedSource::kEnded) Close();
+  progress == FeedSource::kLevel ? SendIfDue() : FlushNow();
+  return sent;
 }
 
 void Feeder::Acknowledged(const ReplicaAck& ack) {
@@ -62,9 +87,9 @@ void Feeder::Put(RewindKeys keys) {
   worker_.Wake();
 }
 
-bool Feeder::Pace(absl::Duration heartbeat) {
+bool Feeder::Pace(absl::Duration heartbeat, absl::Duration pace) {
   const absl::Duration silence = clock_.Mono() - sent_at_;
-  if (silence < kPace) return false;
+  if (silence < pace) return false;
   (silence < heartbeat ? paced_ : beats_) = true;
   SendIfDue();
   return true;
@@ -137,17 +162,28 @@ FeedSource::Wanted Feeder::TakeWanted() {
   if (awaited_.exchange(false) &&
       engine_.persisted_index() < engine_.last_index())
     engine_.PersistNow();
-  MutexLock lock(mu_);
-  return {.read = read_,
+  const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();
+  return {.read = read_mark(),
           .commit = paced_.exchange(false),
-          .heartbeat = beats_.exchange(false)};
+          .heartbeat = beats_.exchange(false) || asks_for_ack};
+}
+
+ReadMark Feeder::read_mark() {
+  MutexLock lock(mu_);
+  return read_;
 }
 
 bool Feeder::Send(Message message) {
   if (Records* records = std::get_if<Records>(&message)) {
-    records->sent_ns = clock_.Mono().ns;
-    const uint64_t number = ++messages_.sent;
-    if (!records->records.empty()) messages_.with_records = number;
+    const MonoTime now = clock_.Mono();
+    records->sent_ns = now.ns;
+    if (!records->ack_later) {
+      const uint64_t number = ++messages_.sent;
+      if (!records->records.empty()) messages_.with_records = number;
+      unasked_since_ = MonoTime::InfiniteFuture();
+    } else if (!records->records.empty()) {
+      unasked_since_ = std::min(unasked_since_.load(), now);
+    }
   }
   if (closed_ || !link_->Send(std::move(message))) return false;
   sent_at_ = clock_.Mono();

@@ -1,6 +1,7 @@
 // Feeder: feeds one replica (feed_source.h), on any thread that has a reason to.
 //
 //   a writer waits for replicas ──▶ FlushNow ─────┐
+//   the replica itself waits ─────▶ SendWith ─────┤
 //   an acknowledgement has come ──▶ Acknowledged ─┼─▶ the next message ─▶ link
 //   the replicator's thread ──────▶ Pace ─────────┘          │ would block
 //                                                            ▼
@@ -12,6 +13,9 @@
 // flight are acknowledged, and the thread that receives the acknowledgement
 // sends them. A single writer thus sends at once, while 64 writers share
 // messages. Records that nobody waits for, and heartbeats, are sent by Pace().
+//
+// The replica does not acknowledge a message of SendWith() unless somebody waits for that. A
+// later message asks for it: the next pace, or after kPaceMax another SendWith().
 //
 // These threads never wait for the replica or for the disk. They leave that to
 // the feeder's own thread, which exists only while the replica is not level.
@@ -31,6 +35,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
@@ -46,6 +51,10 @@ namespace vigil::replication {
 // waits for the record.
 inline constexpr absl::Duration kPace = absl::Milliseconds(1);
 
+// While a replica keeps writing: how long its acknowledgement may be put off, and how far the
+// pace may slow down (LinkTable::SendLogTo).
+inline constexpr absl::Duration kPaceMax = absl::Milliseconds(10);
+
 class Feeder {
  public:
   // Sends the answer in `feed`. `engine`, `clock` and `marks` must outlive it.
@@ -56,6 +65,9 @@ class Feeder {
   // A caller waits for the replica to get what is now in the log, or in the
   // marks.
   void FlushNow();
+  // Sends what is now in the log, with `attachment` in the same message. False: that cannot be
+  // done at once; then it acts as FlushNow(). `acknowledge`: a caller waits for that.
+  bool SendWith(std::string attachment, bool acknowledge);
   void Acknowledged(const ReplicaAck& ack);
   // An answer for the replica's reads (message.h).
   void TellRead(const ReadMark& read);
@@ -64,9 +76,9 @@ class Feeder {
   // closed.
   void Put(RewindKeys keys);
   // Sends whatever is new, or a heartbeat if the stream has been silent for
-  // `heartbeat`. False: the last message was sent less than kPace ago, so this
+  // `heartbeat`. False: the last message was sent less than `pace` ago, so this
   // has done nothing, and must be called again.
-  bool Pace(absl::Duration heartbeat);
+  bool Pace(absl::Duration heartbeat, absl::Duration pace = kPace);
 
   void Close();
   // After Close(): whether the destructor would return at once.
@@ -77,6 +89,7 @@ class Feeder {
   void SendIfDue();
   MonoTime CatchUp();
   FeedSource::Wanted TakeWanted();
+  ReadMark read_mark();
   bool Send(Message message);
 
   const std::shared_ptr<Link> link_;
@@ -89,13 +102,15 @@ class Feeder {
   std::atomic<bool> paced_{false};
   std::atomic<bool> beats_{false};
 
-  // Records messages are numbered from 1.
+  // Records messages are numbered from 1, except those with ack_later.
   struct {
     std::atomic<uint64_t> sent{0};
     std::atomic<uint64_t> with_records{0};  // the last one that had any
     std::atomic<uint64_t> seen{0};          // by the replica
   } messages_;
   std::atomic<MonoTime> sent_at_;  // a message of any kind
+  // When the first records were sent whose acknowledgement has not been asked for.
+  std::atomic<MonoTime> unasked_since_{MonoTime::InfiniteFuture()};
 
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.

@@ -1,5 +1,6 @@
 #include "replication/stream/link_table.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -32,6 +33,7 @@ void LinkTable::Execute(Feed action) {
       std::holds_alternative<Welcome>(action.answer)
           ? MonoTime::InfiniteFuture()
           : clock_.Mono() + options_.first_message_timeout();
+  it->second.nonce = action.nonce;
   it->second.feeder =
       std::make_shared<Feeder>(it->second.link, std::move(action),
                                options_.message_bytes, engine_, clock_, marks_);
@@ -70,8 +72,11 @@ void LinkTable::Acknowledged(LinkId link, const ReplicaAck& ack) {
 }
 
 bool LinkTable::Pace(absl::Duration heartbeat) {
+  const MonoTime now = clock_.Mono();
+  absl::Duration pace = kPace;
+  if (MutexLock lock(mu_); now < slow_until_) pace = slow_pace_;
   bool all = true;
-  for (const auto& feeder : Feeders()) all &= feeder->Pace(heartbeat);
+  for (const auto& feeder : Feeders()) all &= feeder->Pace(heartbeat, pace);
   return all;
 }
 
@@ -81,6 +86,25 @@ void LinkTable::SendLogNow() {
 
 void LinkTable::SendToQuorumNow() {
   for (const auto& feeder : Feeders(/*quick=*/true)) feeder->FlushNow();
+}
+
+bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment,
+                          bool acknowledge, absl::Duration back_in) {
+  const MonoTime now = clock_.Mono();
+  std::shared_ptr<Feeder> newest;
+  {
+    MutexLock lock(mu_);
+    if (2 * back_in > kPace) {
+      slow_pace_ = std::min(2 * back_in, kPaceMax);
+      slow_until_ = now + slow_pace_;
+    }
+    for (const auto& [id, inbound] : inbound_) {
+      if (inbound.nonce == nonce) newest = inbound.feeder;
+    }
+  }
+  if (newest) return newest->SendWith(std::move(attachment), acknowledge);
+  SendLogNow();  // it may follow through another replica
+  return false;
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {

@@ -4,7 +4,7 @@
 // A closed stream is destroyed only when that takes no time, so the replicator
 // never waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(),
+// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(),
 // feeds() and Pace() may be called from any thread, the rest by the thread that
 // runs the core.
 // Lifetime: the arguments of the constructor must outlive it. The destructor
@@ -14,6 +14,7 @@
 
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -64,6 +65,10 @@ class LinkTable final : public Links {
   // record at once delays the others. So only the quickest ones get it at once,
   // and the rest within a millisecond, like records that nobody waits for.
   void SendToQuorumNow();
+  // As Replicator::SendLogTo. While a replica comes back for more, the pace is two of its round
+  // trips. So that replica needs no paced message, and the others get fewer than it does.
+  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge,
+                 absl::Duration back_in);
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);
@@ -78,6 +83,7 @@ class LinkTable final : public Links {
     MonoTime welcome_by;
     // Shared with the threads that are sending on it.
     std::shared_ptr<Feeder> feeder;
+    uint64_t nonce = 0;  // of the replica that is fed
   };
   using FeederList = absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax>;
 
@@ -102,6 +108,8 @@ class LinkTable final : public Links {
   Mutex mu_;
   std::map<LinkId, Inbound> inbound_ ABSL_GUARDED_BY(mu_);
   std::vector<LinkId> quick_ ABSL_GUARDED_BY(mu_);
+  absl::Duration slow_pace_ ABSL_GUARDED_BY(mu_);
+  MonoTime slow_until_ ABSL_GUARDED_BY(mu_);
   LinkId accepted_ ABSL_GUARDED_BY(mu_) = 0;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };

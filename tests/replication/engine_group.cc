@@ -134,10 +134,13 @@ void EngineGroup::Open(Node& node) {
       DroppedOptions{.dir = options_.folder.empty()
                                 ? ""
                                 : options_.folder + "/" + node.name,
-                     .listener = [&node](const DroppedReport& report) {
-                       if (node.on_dropped) node.on_dropped(report);
-                     }});
-  node.replicator->Start(nullptr, [this] { return options_.watched; });
+                     .listener =
+                         [&node](const DroppedReport& report) {
+                           if (node.on_dropped) node.on_dropped(report);
+                         }},
+      [&node](std::string_view attachment) { node.on_attachment(attachment); });
+  node.replicator->Start([&node] { node.on_tick(); },
+                         [this] { return options_.watched; });
   network_.Listen(node.address, *node.replicator);
 }
 

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -39,22 +40,22 @@ GroupOptions LittleLog();
 // No master considers itself isolated, however slow a loaded machine is.
 GroupOptions Patient();
 
-// A callback for changes of the role or of the log. It may be set while it is
-// running.
+// A callback of the replicator. It may be set while it is running.
+template <typename... Arguments>
 class Hook {
  public:
-  void operator=(std::function<void()> hook) {
+  void operator=(std::function<void(Arguments...)> hook) {
     MutexLock lock(mu_);
     hook_ = std::move(hook);
   }
-  void operator()() {
+  void operator()(Arguments... arguments) {
     MutexLock lock(mu_);
-    if (hook_) hook_();
+    if (hook_) hook_(arguments...);
   }
 
  private:
   Mutex mu_;
-  std::function<void()> hook_ ABSL_GUARDED_BY(mu_);
+  std::function<void(Arguments...)> hook_ ABSL_GUARDED_BY(mu_);
 };
 
 class EngineGroup {
@@ -66,9 +67,11 @@ class EngineGroup {
     std::unique_ptr<engine::Engine> engine;
     std::unique_ptr<Transport> port;
     std::unique_ptr<Replicator> replicator;
-    Hook on_role;
-    Hook on_log;
-    Hook in_switch;  // of a rewind, before it is on disk
+    Hook<> on_role;
+    Hook<> on_log;
+    Hook<> on_tick;
+    Hook<std::string_view> on_attachment;
+    Hook<> in_switch;  // of a rewind, before it is on disk
     // Set this before anything can be dropped. It is not called after Close().
     std::function<void(const DroppedReport&)> on_dropped;
 

@@ -206,6 +206,71 @@ TEST_F(ReplicaTest, ContinuesWhereItsLogEnds) {
   EXPECT_EQ(core.master_last(), 28u);
 }
 
+// The replica gets the records 26 to 28, and then holds them.
+class QuorumOfTwo : public ReplicaTest {
+ protected:
+  const Actions& Take(Records records) {
+    Receive(std::move(records));
+    last = 28;
+    core.OnProgress({.last = last, .held = last}, At(1), Cleared());
+    return actions;
+  }
+  static Records Held(uint64_t by_master) {
+    Records records = Log(26, 28);
+    records.held = by_master;
+    return records;
+  }
+  uint64_t CommitIn(const Configuration& group,
+                    const Records& records = Held(28)) {
+    last = 25;
+    core.Stop("again", Cleared());
+    state.configurations = group;
+    Follow(master);
+    link = core.link();
+    Welcome welcome = Continue();
+    welcome.configurations = group;
+    Receive(welcome);
+    Take(records);
+    return core.commit();
+  }
+};
+
+TEST_F(QuorumOfTwo, CommitsWhatItAndItsMasterHold) {
+  EXPECT_EQ(CommitIn(Group(2)), 28u);
+  EXPECT_EQ(CommitIn(Group(3)), 28u);
+  EXPECT_EQ(CommitIn(Group(3), Held(27)), 27u);
+  EXPECT_EQ(CommitIn(Group(3), Held(29)), 28u);
+  EXPECT_EQ(CommitIn(Group(3), Held(0)), 20u);
+}
+
+TEST_F(QuorumOfTwo, WaitsToBeToldUnlessEveryConditionHolds) {
+  EXPECT_EQ(CommitIn(Group(4)), 20u) << "C is 3";
+  Configuration joint = Group(3);
+  joint.before = Group(2).members;
+  EXPECT_EQ(CommitIn(joint), 20u);
+  for (const int absent : {0, 1}) {
+    Configuration others = Group(4);
+    others.members.erase(others.members.begin() + absent);
+    EXPECT_EQ(CommitIn(others), 20u) << absent;
+  }
+  Records first = Held(28);
+  first.commit = 0;
+  EXPECT_EQ(CommitIn(Group(3), first), 0u);
+  state.formed = false;
+  EXPECT_EQ(CommitIn(Group(3)), 20u);
+}
+
+TEST_F(QuorumOfTwo, PutsOffItsAcknowledgementUntilTheMasterAsksForIt) {
+  Receive(Continue());
+  Records records = Held(28);
+  records.ack_later = true;
+  EXPECT_EQ(Find<SendAck>(Take(records)), nullptr);
+  const SendAck* sent = Find<SendAck>(Receive(Records{.epoch = E(3)}));
+  ASSERT_NE(sent, nullptr);
+  EXPECT_EQ(sent->ack.held, 28u);
+  EXPECT_EQ(sent->ack.seen, 1u);
+}
+
 TEST_F(DivergedReplica, KeepsItsOldStateUntilTheNewOneIsExact) {
   const MemberState before = state;
   const BeginStaging* begin = Find<BeginStaging>(Receive(Full()));

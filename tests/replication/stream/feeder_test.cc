@@ -31,7 +31,7 @@ class Replica final : public Link {
     sender_ = std::this_thread::get_id();
     if (!std::holds_alternative<Records>(message)) return true;
     const auto& records = std::get<Records>(message);
-    ++seen_;
+    seen_ += !records.ack_later;
     if (!records.records.empty()) {
       in_order_ &= records.first == last_ + 1 && records.last >= records.first;
       last_ = records.last;
@@ -167,6 +167,38 @@ TEST_F(FeederTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
     feeder_.Acknowledged(replica_->ack());
   }
   EXPECT_TRUE(replica_->last_came_from_this_thread());
+}
+
+TEST_F(FeederTest,
+       AReplicaThatWritesIsAskedForAnAcknowledgementOnlyNowAndThen) {
+  const uint64_t before = replica_->seen();
+  const auto send_after = [&](absl::Duration pause) {
+    clock_.Advance(pause);
+    const uint64_t index = Set();
+    EXPECT_TRUE(feeder_.SendWith("answer", /*acknowledge=*/false));
+    EXPECT_EQ(replica_->last(), index);
+    return replica_->seen() - before;
+  };
+  EXPECT_EQ(send_after(kHeartbeat), 0u);
+  EXPECT_EQ(send_after(kPaceMax / 2), 0u);
+  EXPECT_EQ(send_after(kPaceMax / 2), 1u);
+  EXPECT_EQ(send_after({}), 1u);
+  PaceAfter(kPace);
+  EXPECT_EQ(replica_->seen() - before, 2u);
+}
+
+TEST_F(FeederTest, ACallerWhoWaitsGetsTheAcknowledgementThatWasPutOff) {
+  const uint64_t before = replica_->seen();
+  Set();
+  ASSERT_TRUE(feeder_.SendWith("answer", /*acknowledge=*/false));
+  feeder_.FlushNow();
+  EXPECT_EQ(replica_->seen(), before + 1);
+}
+
+TEST_F(FeederTest, AnAttachmentDoesNotWaitForALargeRecord) {
+  const uint64_t index = Set(1 << 20);
+  EXPECT_FALSE(feeder_.SendWith("answer", /*acknowledge=*/false));
+  replica_->Await(index);
 }
 
 TEST_F(FeederTest, WhileSomethingIsOnItsWayMoreGathers) {
@@ -342,6 +374,34 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   disk.Answer();
   returned->Await(last);
   EXPECT_TRUE(returned->in_order());
+  links.CloseAll();
+}
+
+TEST(LinkTable, ThePaceSlowsWhileAReplicaComesBackForMore) {
+  ManualClock clock;
+  const auto engine =
+      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  InProcessNetwork network;
+  const auto transport = network.From("a:1");
+  const FeedMarks marks;
+  NullHandler handler;
+  LinkTable links({}, *engine, *transport, handler, clock, marks);
+  const auto replica = std::make_shared<Replica>();
+  links.Execute(Feed{links.Accept(replica),
+                     Welcome{.epoch = {1, NodeId{9}}},
+                     {},
+                     /*nonce=*/7});
+  const auto pace_after_answer = [&](absl::Duration back_in) {
+    // Until the feeder's thread has sent the Welcome, and rests.
+    while (!links.SendLogTo(7, "answer", /*acknowledge=*/false, back_in))
+      std::this_thread::yield();
+    absl::Duration pace;
+    for (; !links.Pace(absl::Seconds(1)); pace += kPace) clock.Advance(kPace);
+    return pace;
+  };
+  EXPECT_EQ(pace_after_answer(2 * kPace), 4 * kPace);
+  EXPECT_EQ(pace_after_answer(absl::Seconds(1)), kPaceMax);
+  EXPECT_EQ(pace_after_answer(absl::ZeroDuration()), kPace);
   links.CloseAll();
 }
 
