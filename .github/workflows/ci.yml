@@ -39,6 +39,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 0  # the test of upgrades builds the last release
       - uses: actions/cache@v4
         with:
           path: /var/cache/ccache

@@ -1,0 +1,197 @@
+"""Replaces the servers of a strict group one by one, while clients write to all of them.
+
+    rolling_upgrade_test.py NEW-VIGIL-SERVER OLD-VIGIL-SERVER
+"""
+
+import collections
+import concurrent.futures
+import os
+import re
+import signal
+import sys
+import threading
+import unittest
+
+import redis
+
+from server_fixture import PROGRAM, report, votes
+from deployment import until
+from vigil_server_test import WithFiles
+
+NEW, OLD = os.path.abspath(PROGRAM), os.path.abspath(sys.argv.pop(1))
+PIPELINES = 1, 1, 12  # the commands in flight on each connection to a server
+ROUNDS = 20  # without an error, on each connection in each stage: a few seconds
+COUNTER = "counter"
+
+
+class Writer:
+    """One connection, which sends no write twice. A write that gets an error, or no reply, may or
+    may not be applied. Other threads may read the numbers of rounds; the rest only after `run`."""
+
+    def __init__(self, name, port, pipeline):
+        self.name, self.pipeline = name, pipeline
+        self.connection = redis.Connection("127.0.0.1", port, socket_timeout=30,
+                                           decode_responses=True)
+        self.sent = []
+        self.replies = {}  # of the acknowledged commands, by their index in `sent`
+        self.rounds = 0
+        self.good_rounds = 0  # since the last error
+
+    def command(self, index):
+        """An INCR of a new key shows a write that is applied twice, even if it got no reply."""
+        key = f"{self.name}:{index}"
+        return [("SET", key, key), ("INCR", key), ("INCR", COUNTER)][index % 3]
+
+    def round(self):
+        """Returns whether all commands were acknowledged."""
+        if not self.good_rounds:  # writes to a server that is down or loading would be unknown
+            self.connection.send_command("PING")
+            self.connection.read_response()
+        indexes = range(len(self.sent), len(self.sent) + self.pipeline)
+        commands = [self.command(index) for index in indexes]
+        self.sent += commands
+        self.connection.send_packed_command(self.connection.pack_commands(commands))
+        for index in indexes:
+            try:
+                self.replies[index] = self.connection.read_response()
+            except redis.ResponseError as error:
+                print(f"{self.name}: {error}")
+        return all(index in self.replies for index in indexes)
+
+    def run(self, ended):
+        while not ended.is_set():
+            try:
+                good = self.round()
+            except redis.ConnectionError:  # not a time-out: a server that runs must reply
+                self.connection.disconnect()
+                good = False
+            self.good_rounds = self.good_rounds + 1 if good else 0
+            self.rounds += 1
+            if not good:
+                ended.wait(0.02)  # leaves the processors to the server that starts
+        self.connection.disconnect()
+
+
+class RollingUpgrade(WithFiles):
+    def test_no_write_is_lost_or_applied_twice(self):
+        self.start_old_group()
+        self.start_writers()
+        first, second, third = self.servers
+        self.stage("all are old", [first])
+
+        self.upgrade(second)
+        self.stage("one is new", [first])
+        self.hand_over(first, second)
+        self.stage("a handover from old to new", [second])
+        master = self.kill(second)
+        self.stage("a failover from new to old", [master])
+
+        self.upgrade(third if master is first else first)
+        last = master
+        self.stage("two are new", [last])
+        master = self.kill(last)
+        self.stage("a failover from old to new", [master])
+        self.hand_over(master, last)
+        self.stage("a handover from new to old", [last])
+
+        self.upgrade(last)
+        self.stage("all are new", self.others(last))
+        # Only if the two versions have different protocols.
+        report(re.findall("all nodes are upgraded.*", self.deployment.logs()) or "one protocol")
+
+        self.stop_writers()
+        self.check_data()
+
+    def start_old_group(self):
+        self.deployment.program = OLD
+        self.servers = self.group_of_three()
+        self.deployment.program = NEW  # which tearDown stops
+        for server in self.servers:
+            server.redis.config_set("replica-forward-writes", "yes")
+            server.command += ["--replica-forward-writes", "yes"]
+
+    def start_writers(self):
+        self.writers = [Writer(f"{server.port}-{number}", server.port, pipeline)
+                        for server in self.servers for number, pipeline in enumerate(PIPELINES)]
+        self.ended = threading.Event()
+        threads = self.enterContext(concurrent.futures.ThreadPoolExecutor(len(self.writers)))
+        self.addCleanup(self.ended.set)
+        self.runs = [threads.submit(writer.run, self.ended) for writer in self.writers]
+
+    def stop_writers(self):
+        self.ended.set()
+        for run in self.runs:
+            run.result()
+
+    def others(self, server):
+        return [each for each in self.servers if each is not server]
+
+    def master_among(self, servers):
+        return until(lambda: next((each for each in servers if each.redis.role()[0] == "master"),
+                                  None))
+
+    def upgrade(self, server):
+        server.stop(signal.SIGTERM)
+        server.command[0] = NEW
+        server.start().ready()
+
+    def hand_over(self, master, successor):
+        master.redis.execute_command("FAILOVER", "TO", "127.0.0.1", successor.port)
+
+    def kill(self, master):
+        """Returns the successor. The killed server restarts with the version that it had."""
+        master.stop()
+        successor = self.master_among(self.others(master))
+        master.start().ready()
+        return successor
+
+    def stage(self, name, candidates):
+        """Waits until the group is whole under one of these masters, and every writer succeeds."""
+        print(f"stage: {name}")
+        master = self.master_among(candidates)
+        for replica in self.others(master):
+            until(lambda: replica.redis.role()[2:4] == [master.port, "connected"])
+            until(lambda: votes(replica))
+        until(lambda: not any(field.endswith("_down_reason") for field in master.redis.info()))
+
+        before = [writer.rounds for writer in self.writers]
+        for writer, run, rounds in zip(self.writers, self.runs, before):
+            until(lambda: run.done() or min(writer.good_rounds, writer.rounds - rounds) >= ROUNDS)
+            if run.done():
+                run.result()  # raises what has ended the writer
+        self.assertEqual(master.redis.role()[0], "master")
+
+    def check_data(self):
+        acknowledged, unknown, counts, unknown_counts = {}, {}, [], 0
+        for writer in self.writers:
+            for index, (verb, key, *_) in enumerate(writer.sent):
+                reply = writer.replies.get(index)
+                if key != COUNTER:
+                    self.assertIn(reply, (None, "OK" if verb == "SET" else 1), key)
+                    (acknowledged if reply else unknown)[key] = key if verb == "SET" else "1"
+                elif reply:
+                    counts.append(reply)
+                else:
+                    unknown_counts += 1
+        report(f"{len(acknowledged) + len(counts)} writes acknowledged, "
+               f"{len(unknown) + unknown_counts} of unknown outcome")
+
+        self.become_one_group(self.servers, "after")
+        keys = [COUNTER, *acknowledged, *unknown]
+        data, *copies = [dict(zip(keys, server.redis.mget(keys))) for server in self.servers]
+        self.none("lost or applied twice",
+                  [key for key, value in acknowledged.items() if data[key] != value])
+        self.none("applied twice",
+                  [key for key, value in unknown.items() if data[key] not in (None, value)])
+        self.none("counts given twice",
+                  [count for count, times in collections.Counter(counts).items() if times > 1])
+        self.assertIn(int(data[COUNTER]), range(max(counts), len(counts) + unknown_counts + 1))
+        for copy in copies:
+            self.none("differ between servers", [key for key in keys if copy[key] != data[key]])
+
+    def none(self, fault, found):
+        self.assertFalse(found[:10], f"{len(found)} {fault}")
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)
