@@ -52,10 +52,14 @@ class NodeWriters final : public WriteCommands {
     network_.Listen(node.address, server());
     if (forwarding == nullptr) return;
     node.on_role = [this] { TakeRole(); };
+    node.on_attachment = [this](std::string_view bytes) {
+      forwarder().OnAttachment(bytes);
+    };
     TakeRole();
   }
   ~NodeWriters() override {
     node_.on_role = nullptr;
+    node_.on_attachment = nullptr;
     forwarder().Stop();
     loads->Stop();
     reader->Stop();
@@ -69,6 +73,14 @@ class NodeWriters final : public WriteCommands {
 
   Forwarder& forwarder() { return commands.forwarder(); }
   ForwardServer& server() { return commands.server(); }
+  // Hands a request to this node, past the network.
+  ForwardReply Serve(const ForwardRequest& request) {
+    const auto reply = std::make_shared<std::promise<ForwardReply>>();
+    server().Serve({.requests = {request}}, [reply](ForwardAnswer answer) {
+      if (!answer.replies.empty()) reply->set_value(answer.replies[0]);
+    });
+    return reply->get_future().get();
+  }
   UnreplicatedStatus unreplicated() const {
     return commands.admission().unreplicated();
   }

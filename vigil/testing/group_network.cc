@@ -1,6 +1,7 @@
 #include "vigil/testing/group_network.h"
 
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -29,7 +30,7 @@ class SentinelCalls final : public sentinel::Transport {
     const auto ask = [=](const Handlers& node, Respond respond) {
       node.monitor.Answer(question,
                           [=](absl::StatusOr<sentinel::Answer> answer) {
-                            respond([=] { done({answer}); });
+                            respond([=] { done({answer}); }, /*last=*/true);
                           });
     };
     caller_.Call(address, timeout, ask, [=](Fault fault) {
@@ -49,17 +50,26 @@ class ForwardCalls final : public ForwardTransport {
   ForwardCalls(Switchboard& board, const std::string& from)
       : caller_(board, from) {}
 
-  void Call(const std::string& address, const ForwardRequest& request,
-            Answered answered) override {
-    const auto serve = [=](const Handlers& node, Respond respond) {
-      node.forwarding.Serve(request, [=](ForwardReply reply) {
-        respond(std::bind_front(answered, std::move(reply)));
-      });
+  void Send(const std::string& address, const ForwardBatch& batch,
+            Listener& listener) override {
+    const auto serve = [batch, &listener](const Handlers& node,
+                                          Respond respond) {
+      // The call ends when the master has nothing more to say.
+      const std::shared_ptr<void> end(
+          nullptr, [respond](void*) { respond([] {}, /*last=*/true); });
+      node.forwarding.Serve(
+          batch, [respond, end, &listener](ForwardAnswer answer) {
+            respond([&listener,
+                     answer = std::move(answer)] { listener.OnAnswer(answer); },
+                    /*last=*/false);
+          });
     };
-    const auto failed = [=](Fault fault) {
-      answered(fault == Fault::kLost ? ErrorOf(fault)
-                                     : NotSentError("no connection"));
-    };
+    const auto failed =
+        [&listener, number = batch.number,
+         not_sent = NotSentError(batch, "no connection")](Fault fault) {
+          listener.OnBroken(number,
+                            fault == Fault::kLost ? ErrorOf(fault) : not_sent);
+        };
     if (!caller_.IsConnected(address) ||
         caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)
       failed(Fault::kUnreachable);
@@ -83,10 +93,10 @@ class AdminCalls final : public admin::AdminTransport {
                 std::function<void(admin::RpcResult)> done) override {
     using Fate = admin::RpcResult::Fate;
     const auto serve = [=](const Handlers& node, Respond respond) {
-      node.admin.Serve(request, timeout,
-                       [=](absl::StatusOr<admin::Reply> reply) {
-                         respond([=] { done({Fate::kAnswered, reply}); });
-                       });
+      node.admin.Serve(
+          request, timeout, [=](absl::StatusOr<admin::Reply> reply) {
+            respond([=] { done({Fate::kAnswered, reply}); }, /*last=*/true);
+          });
     };
     // Later than the node gives up, so that its own error arrives.
     return caller_.Call(

@@ -20,6 +20,7 @@ class Pipe {
     while (messages_.size() >= kRoom && !cut_) changed_.Wait(mu_);
     if (cut_) return false;
     messages_.emplace_back(SystemClock().Mono(), message);
+    ++pushed_;
     changed_.NotifyAll();
     return true;
   }
@@ -27,6 +28,11 @@ class Pipe {
   bool HasRoom() {
     MutexLock lock(mu_);
     return messages_.size() < kRoom;
+  }
+
+  int pushed() {
+    MutexLock lock(mu_);
+    return pushed_;
   }
 
   // Returns nullopt once the stream is cut, which loses the messages in flight.
@@ -66,6 +72,7 @@ class Pipe {
   std::deque<std::pair<MonoTime, Message>> messages_
       ABSL_GUARDED_BY(mu_);  // by when each was sent
   absl::Duration delay_ ABSL_GUARDED_BY(mu_);
+  int pushed_ ABSL_GUARDED_BY(mu_) = 0;
   bool cut_ ABSL_GUARDED_BY(mu_) = false;
   bool frozen_ ABSL_GUARDED_BY(mu_) = false;
 };
@@ -200,6 +207,14 @@ void InProcessNetwork::Listen(const std::string& address,
                               LinkAcceptor& acceptor) {
   MutexLock lock(mu_);
   acceptors_[address] = &acceptor;
+}
+
+int InProcessNetwork::messages() {
+  MutexLock lock(mu_);
+  int messages = 0;
+  for (const auto& stream : streams_)
+    messages += stream->up.pushed() + stream->down.pushed();
+  return messages;
 }
 
 void InProcessNetwork::Unlisten(const std::string& address) {

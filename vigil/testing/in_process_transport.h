@@ -47,6 +47,8 @@ class InProcessNetwork {
   void Freeze(const std::string& address, bool frozen);
   // Each message between `a` and `b` takes so long, from now on.
   void Delay(const std::string& a, const std::string& b, absl::Duration delay);
+  // That were sent on the present links, in both directions.
+  int messages();
 
  private:
   class Port;

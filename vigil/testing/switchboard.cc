@@ -96,16 +96,18 @@ void Switchboard::Deliver(uint64_t call, const Request& request,
                           const Listener& listener) {
   listener.clock.Mono();
   if (MutexLock lock(mu_); !calls_.contains(call)) return;
-  request(listener.handlers, [this, call](std::function<void()> tell) {
-    MutexLock lock(mu_);
-    if (calls_.contains(call)) End(call, /*is_fault=*/false, std::move(tell));
-  });
+  request(listener.handlers,
+          [this, call](std::function<void()> tell, bool last) {
+            MutexLock lock(mu_);
+            if (calls_.contains(call))
+              Tell(call, /*is_fault=*/false, last, std::move(tell));
+          });
 }
 
 void Switchboard::Fail(uint64_t call, Fault fault) {
   if (!calls_.contains(call)) return;
-  End(call, /*is_fault=*/true,
-      std::bind_front(std::move(calls_.at(call).failed), fault));
+  Tell(call, /*is_fault=*/true, /*last=*/true,
+       std::bind_front(std::move(calls_.at(call).failed), fault));
 }
 
 void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
@@ -115,11 +117,15 @@ void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
   }
 }
 
-void Switchboard::End(uint64_t call, bool is_fault,
-                      std::function<void()> tell) {
+void Switchboard::Tell(uint64_t call, bool is_fault, bool last,
+                       std::function<void()> tell) {
   Caller& caller = calls_.at(call).caller;
   const std::string from = is_fault ? caller.address_ : calls_.at(call).to;
-  calls_.erase(call);
+  if (last) {
+    calls_.erase(call);
+  } else {
+    ++caller.unended_;
+  }
   caller.untold_faults_ += is_fault;
   Carry(from, caller.address_, caller.thread_,
         [this, &caller, is_fault, tell = std::move(tell)] {

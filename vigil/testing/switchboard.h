@@ -32,8 +32,8 @@ class Switchboard {
     kUnreachable,  // not sent: the way is cut
     kLost,         // the request may have arrived
   };
-  // Takes what the caller's thread is to do with the answer.
-  using Respond = std::function<void(std::function<void()>)>;
+  // Takes what the caller's thread is to do with an answer. The call ends with the `last` one.
+  using Respond = std::function<void(std::function<void()>, bool last)>;
   using Request = std::function<void(const NodeNetwork::Handlers&, Respond)>;
 
   class Caller {
@@ -96,7 +96,7 @@ class Switchboard {
   void Fail(uint64_t call, Fault fault) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Lose(absl::FunctionRef<bool(const OpenCall&)> which)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void End(uint64_t call, bool is_fault, std::function<void()> tell)
+  void Tell(uint64_t call, bool is_fault, bool last, std::function<void()> tell)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;

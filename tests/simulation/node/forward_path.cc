@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "vigil/internal/forward/answer_coding.h"
+
 namespace vigil::simulation {
 
 // Few slots: each is soon used again, while copies of its last write may still
@@ -12,7 +14,12 @@ ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},
       core_({.slots = with_.world.profile.collections ? 6u : 2u},
-            with_.world.random.Next()) {}
+            with_.world.random.Next()) {
+  with_.member.on_attachment = [this](const std::string& bytes) {
+    Step([this, answer = DecodeAttachment(session_, bytes).value()](
+             MonoTime now) { core_.OnAnswer(answer, now); });
+  };
+}
 
 // As RouteTo in vigil/internal/node/node_parts.cc.
 std::optional<ForwardRoute> ForwardPath::Route() const {
@@ -26,8 +33,12 @@ std::optional<ForwardRoute> ForwardPath::Route() const {
 }
 
 void ForwardPath::OnRoleChanged() {
-  with_.host.Post({}, [this, route = Route()] {
-    core_.OnRoute(route, with_.clock.Mono());
+  Step([this, route = Route()](MonoTime now) { core_.OnRoute(route, now); });
+}
+
+void ForwardPath::Step(std::function<void(MonoTime now)> change) {
+  with_.host.Post({}, [this, change = std::move(change)] {
+    change(with_.clock.Mono());
     CarryOut();
   });
 }
@@ -41,8 +52,8 @@ void ForwardPath::Write(const Command& command, Done done) {
   CarryOut();
 }
 
-// At once, so that nothing can hold up a Send (ForwardCore::IsHeldUp).
 void ForwardPath::CarryOut() {
+  core_.Flush(with_.clock.Mono());
   for (ForwardCore::Action& action : core_.TakeActions())
     std::visit([this](auto& each) { Execute(each); }, action);
   PlanWake();
@@ -63,38 +74,61 @@ void ForwardPath::PlanWake() {
 }
 
 void ForwardPath::Execute(ForwardCore::Send& send) {
-  const auto pending = pending_.find(send.write);
-  if (pending == pending_.end()) return;  // the write has ended meanwhile
-  const ForwardRequest request{.session = session_,
-                               .slot = send.slot,
-                               .sequence = send.sequence,
-                               .epoch = send.route.epoch,
-                               .in_doubt = send.in_doubt,
-                               .command = pending->second.command,
-                               .time_left = send.time_left};
-  const auto answered = [this, write = send.write,
-                         copy = send.copy](absl::StatusOr<ForwardReply> reply) {
-    with_.host.Post({}, [this, write, copy, reply = std::move(reply)] {
-      core_.OnAnswer(write, copy, reply, with_.clock.Mono());
-      CarryOut();
+  ForwardBatch batch{
+      .number = send.batch,
+      .replica = with_.member.view().nonce,
+      .completes_quorum = with_.member.followed().completes_quorum,
+      .repeat = send.repeat};
+  for (const ForwardCore::Copy& copy : send.copies) {
+    Pending& pending = pending_.at(copy.write);
+    pending.epoch = send.route.epoch;
+    batch.requests.push_back(
+        copy.Request(session_, send.route, pending.command));
+  }
+  const auto answered =
+      [this, number = send.batch](absl::StatusOr<ForwardAnswer> answer) {
+        Step([this, number, answer = std::move(answer)](MonoTime now) {
+          answer.ok() ? core_.OnAnswer(*answer, now)
+                      : core_.OnBroken(number, answer.status(), now);
+        });
+      };
+  with_.calls.Call(with_.host.machine(), with_.machine_at(send.route.address),
+                   batch,
+                   with_.host.Guarded<absl::StatusOr<ForwardAnswer>>(answered));
+}
+
+void ForwardPath::Execute(ForwardCore::AwaitCommit& wait) {
+  const auto then = [this, call = wait.call](bool committed) {
+    Step([this, call, committed](MonoTime now) {
+      core_.OnCommitted(call, committed, now);
     });
   };
-  with_.calls.Call(with_.host.machine(), with_.machine_at(send.route.address),
-                   request,
-                   with_.host.Guarded<absl::StatusOr<ForwardReply>>(answered));
+  if (with_.member.followed().HasCommitted(wait.epoch, wait.index))
+    return then(true);
+  with_.member.AskCommit(
+      wait.epoch, wait.index, wait.deadline,
+      [then](const replication::ReadAnswer& answer) {
+        then(answer.outcome == replication::ReadOutcome::kConfirmed);
+      });
 }
 
 void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
-  with_.member.AskRecord(wait.receipt.epoch, wait.receipt.index, wait.deadline,
-                         [this, write = wait.write](const auto&) {
-                           core_.OnCaughtUp(write);
-                           CarryOut();
-                         });
+  const auto then = [this, write = wait.write](const replication::ReadAnswer&) {
+    Step([this, write](MonoTime) { core_.OnCaughtUp(write); });
+  };
+  const Receipt& record = wait.receipt;
+  if (with_.member.followed().Has(record.epoch, record.index)) return then({});
+  with_.member.AskRecord(record.epoch, record.index, wait.deadline, then);
 }
 
 void ForwardPath::Execute(ForwardCore::Finish& finish) {
-  auto pending = pending_.extract(finish.write);
-  pending.mapped().done(std::move(finish.result));
+  const Pending pending = std::move(pending_.extract(finish.write).mapped());
+  // The master has left the wait for the quorum to this node.
+  if (finish.result.ok() && finish.result->record != 0 &&
+      IsQuorum(finish.result->receipt.reached))
+    with_.world.checks.OnToldAsCommitted({pending.epoch, finish.result->record},
+                                         pending.epoch);
+  pending.done(std::move(finish.result));
 }
 
 }  // namespace vigil::simulation

@@ -42,11 +42,15 @@ class ForwardPath {
   struct Pending {
     std::shared_ptr<const Command> command;
     Done done;
+    Epoch epoch = {};  // of the last copy
   };
   std::optional<ForwardRoute> Route() const;
+  // Has `change` tell the core something, in a later turn of the process.
+  void Step(std::function<void(MonoTime now)> change);
   void CarryOut();
   void PlanWake();
   void Execute(ForwardCore::Send& send);
+  void Execute(ForwardCore::AwaitCommit& wait);
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   // What is under way to an earlier master may still arrive there.

@@ -108,7 +108,13 @@ void Member::ChangeMembers(const ChangeRequest& request, MonoTime deadline,
 
 void Member::OnMessage(LinkId link, Message message) {
   if (Welcome* welcome = std::get_if<Welcome>(&message)) MaybeReplay(*welcome);
-  if (Records* log = std::get_if<Records>(&message)) MaybeDamage(log->records);
+  if (Records* log = std::get_if<Records>(&message)) {
+    MaybeDamage(log->records);
+    // After the records, unless the core is busy.
+    if (!log->attachment.empty())
+      host_.Post(2 * kContextSwitch,
+                 [this, bytes = log->attachment] { on_attachment(bytes); });
+  }
   if (Entries* data = std::get_if<Entries>(&message))
     MaybeDamage(data->records);
   Put(ToEvent(link, std::move(message), engine_, publisher_.snapshot()));
@@ -181,6 +187,7 @@ void Member::ProcessNext() {
 
 void Member::AfterStep() {
   OnCommit();
+  if (!host_.dead()) probe_.OnFollowed(followed());
   if (std::exchange(acted_, false) && !host_.dead()) probe_.OnStatus();
 }
 

@@ -84,6 +84,13 @@ class Member final : public replication::MemberPort,
     return publisher_.snapshot().ended_epoch();
   }
   void AskDurable(uint64_t index);
+  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge) {
+    return links_.SendLogTo(nonce, std::move(attachment), acknowledge);
+  }
+  std::function<void(const std::string&)> on_attachment;
+  replication::FollowedLog followed() const {
+    return publisher_.snapshot().followed();
+  }
 
   // --- For readers, as in Replicator. The answers come in a later turn of the
   // process.

@@ -1,5 +1,6 @@
 #include "tests/simulation/node/member_probe.h"
 
+#include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -66,6 +67,16 @@ void MemberProbe::OnCommit(const replication::CommitPoint& commit) {
   if (commit.durable == 0) return;
   world_.checks.OnToldAsCommitted(history_.PositionAt(commit.durable),
                                   commit.epoch, /*durable=*/true);
+}
+
+// So must what a replica concludes to be committed.
+void MemberProbe::OnFollowed(const replication::FollowedLog& log) {
+  const Position at{log.epoch, log.commit};
+  if (log.commit <= log.last && log.commit != 0 &&
+      std::exchange(followed_commit_, at) != at) {
+    host_.Observe();
+    world_.checks.OnToldAsCommitted(at, log.epoch);
+  }
 }
 
 void MemberProbe::BeforeEvent(const replication::Event& event) {

@@ -23,6 +23,7 @@ class MemberProbe {
   // The member has published its status, or a new commit point.
   void OnStatus();
   void OnCommit(const replication::CommitPoint& commit);
+  void OnFollowed(const replication::FollowedLog& log);
 
   Branch branch() const { return {lineage_, history_, engine_.last_index()}; }
 
@@ -58,6 +59,7 @@ class MemberProbe {
   // Of the engine's log. During a switch to another log the core is ahead.
   Lineage lineage_;
   History history_;
+  Position followed_commit_;  // the last one that was checked
 };
 
 }  // namespace vigil::simulation

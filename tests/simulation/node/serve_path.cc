@@ -1,14 +1,22 @@
 #include "tests/simulation/node/serve_path.h"
 
+#include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+
+#include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil::simulation {
 namespace {
 
 // The process dies after one in so many writes, while the answer leaves.
 constexpr uint64_t kCrash = 30;
+
+// Of so many answers, one leaves before the disk has its records, and one not with the log.
+constexpr uint64_t kDiskIsLate = 4;
+constexpr uint64_t kStreamIsBusy = 4;
 
 // A batch is known by its message. It has none if its body has given up.
 Operation Described(const Command& command) {
@@ -44,13 +52,43 @@ Operation Described(const Command& command) {
 
 }  // namespace
 
-void ServePath::Serve(const ForwardRequest& request, Answer answer) {
+void ServePath::Serve(const ForwardBatch& batch, Respond respond) {
   with_.host.Post(
       absl::Microseconds(20),
-      [this, request, answer = std::move(answer)] { Apply(request, answer); });
+      [this, batch, respond = std::move(respond)] { Apply(batch, respond); });
 }
 
-void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
+void ServePath::Apply(const ForwardBatch& batch, const Respond& respond) {
+  ForwardAnswer answer{.batch = batch.number};
+  if (batch.repeat) {
+    const ForwardAnswer& kept = attached_[batch.replica];
+    return respond(kept.batch == batch.number ? kept : answer);
+  }
+  for (const ForwardRequest& request : batch.requests) {
+    if (auto reply = Apply(request, batch.completes_quorum, respond))
+      answer.replies.push_back(*std::move(reply));
+    if (with_.host.dead()) return;
+  }
+  const bool needs_disk =
+      std::ranges::any_of(answer.replies, [](const ForwardReply& reply) {
+        return reply.kind == ForwardReply::Kind::kUncommitted;
+      });
+  if (needs_disk && !with_.world.Bad(kDiskIsLate)) {
+    with_.engine.Persist().IgnoreError();
+    with_.member.OnLogMoved();
+  }
+  const bool waits = answer.replies.size() < batch.requests.size();
+  if (with_.world.Bad(kStreamIsBusy) ||
+      !with_.member.SendLogTo(
+          batch.replica,
+          EncodeAttachment(batch.requests.front().session, answer), waits))
+    return respond(std::move(answer));
+  attached_[batch.replica] = std::move(answer);
+}
+
+std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request,
+                                             bool completes_quorum,
+                                             const Respond& respond) {
   const uint64_t last = with_.engine.last_index();
   ForwardedAttempt attempt;
   const std::optional<Written> written = attempt.Apply(
@@ -66,10 +104,18 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
              with_.engine.last_index() > last) {
     with_.world.checks.writes.OnRefusalRecorded(op.value);
   }
-  if (!written) return answer(attempt.reply);
+  if (!written) return attempt.reply;
+  if (completes_quorum && attempt.LeaveAckToSender(request, written->ack)) {
+    with_.writes.Await(*written,
+                       [](const auto&) {});  // for the disk to take it
+    return attempt.reply;
+  }
+  if (written->ack.to_group == Ack::kQuorum) with_.writes.AskQuorum();
+  const bool at_once = written->ack.reached();
+  const auto reply = std::make_shared<ForwardReply>();
   with_.writes.Await(
-      *written, [this, attempt, request,
-                 answer](const absl::StatusOr<Receipt>& receipt) mutable {
+      *written, [this, attempt, request, respond, at_once,
+                 reply](const absl::StatusOr<Receipt>& receipt) mutable {
         const Ack ack = request.command->ack;
         if (receipt.ok() && IsQuorum(ack)) {
           with_.world.checks.OnToldAsCommitted(
@@ -81,8 +127,10 @@ void ServePath::Apply(const ForwardRequest& request, const Answer& answer) {
                                              *receipt, with_.host.machine());
         }
         attempt.Complete(receipt);
-        answer(std::move(attempt.reply));
+        *reply = std::move(attempt.reply);
+        if (!at_once) respond({.replies = {*reply}});
       });
+  return at_once ? std::optional(*reply) : std::nullopt;
 }
 
 void ServePath::OnApplied(Operation op, const Written& written) {

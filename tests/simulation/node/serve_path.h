@@ -5,6 +5,10 @@
 #ifndef VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
 #define VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
 
+#include <cstdint>
+#include <map>
+#include <optional>
+
 #include "engine/engine.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/node/member.h"
@@ -28,14 +32,20 @@ class ServePath final : public ForwardHandler {
   };
   explicit ServePath(const Surroundings& surroundings) : with_(surroundings) {}
 
-  // REQUIRES: the command is an Append, a Publish, or the batch of an Update.
-  void Serve(const ForwardRequest& request, Answer answer) override;
+  // REQUIRES: each command is an Append, a Publish, or the batch of an Update.
+  void Serve(const ForwardBatch& batch, Respond respond) override;
 
  private:
-  void Apply(const ForwardRequest& request, const Answer& answer);
+  void Apply(const ForwardBatch& batch, const Respond& respond);
+  // Nullopt: the reply waits for its Ack, and then goes to `respond`.
+  std::optional<ForwardReply> Apply(const ForwardRequest& request,
+                                    bool completes_quorum,
+                                    const Respond& respond);
   void OnApplied(Operation op, const Written& written);
 
   const Surroundings with_;
+  // By replica, the last answer that went with the log.
+  std::map<uint64_t, ForwardAnswer> attached_;
 };
 
 }  // namespace vigil::simulation

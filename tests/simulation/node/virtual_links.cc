@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "replication/stream/feeder.h"
+
 namespace vigil::simulation {
 
 using replication::FeedSource;
@@ -16,15 +18,18 @@ class VirtualLinks::Feeder {
  public:
   Feeder(const replication::Options& options, replication::Feed feed,
          engine::Engine& engine, const replication::FeedMarks& marks)
-      : heartbeat_(options.heartbeat),
+      : nonce(feed.nonce),
+        heartbeat_(options.heartbeat),
         refuses_(std::holds_alternative<replication::Refused>(feed.answer)),
         source_(std::move(feed), options.message_bytes, engine, marks) {}
 
   // The next message, if one is due.
   std::optional<Message> Take(MonoTime now) {
     const auto keep = std::bind_front(&Feeder::Keep, this);
-    const FeedSource::Wanted wanted{.read = read,
-                                    .heartbeat = now >= sent_at_ + heartbeat_};
+    const FeedSource::Wanted wanted{
+        .read = read,
+        .heartbeat =
+            std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_};
     for (auto progress = FeedSource::kBehind;
          unsent_.empty() && !ended && progress == FeedSource::kBehind;) {
       progress = source_.SendNext(wanted, keep);
@@ -37,12 +42,26 @@ class VirtualLinks::Feeder {
     return message;
   }
 
+  // What is new in the log, in one message, if that can be sent next.
+  std::optional<replication::Records> TakeRecent(MonoTime now) {
+    if (ended || !unsent_.empty() || !source_.follows_log())
+      return std::nullopt;
+    source_.SendRecent({.read = read, .heartbeat = true},
+                       std::bind_front(&Feeder::Keep, this));
+    if (unsent_.empty()) return std::nullopt;
+    sent_at_ = now;
+    return std::get<replication::Records>(
+        std::move(std::exchange(unsent_, {}).front()));
+  }
+
   // False: the keys were not expected, or cannot be looked up.
   bool Put(const RewindKeys& keys) {
     return source_.AnswerKeys(keys, std::bind_front(&Feeder::Keep, this));
   }
 
+  const uint64_t nonce;
   replication::ReadMark read;
+  bool asks_for_ack = false;
   bool ended = false;  // it will never make another message
   // A call of Pump() is planned, soon or for the next heartbeat.
   bool woken = false;
@@ -104,6 +123,26 @@ void VirtualLinks::SendLogNow() {
   for (const auto& [link, feeder] : feeders_) Wake(link);
 }
 
+bool VirtualLinks::SendLogTo(uint64_t nonce, std::string attachment,
+                             bool acknowledge) {
+  for (const auto& [link, feeder] : feeders_) {
+    if (feeder->nonce != nonce || !in_.streams.HasRoom(in_.end, link)) continue;
+    std::optional<replication::Records> records =
+        feeder->TakeRecent(in_.clock.Mono());
+    if (!records) continue;
+    records->attachment = std::move(attachment);
+    records->ack_later = !acknowledge;
+    in_.host.Observe();
+    in_.streams.Send(in_.end, link, *std::move(records));
+    in_.host.Post(replication::kPaceMax, [this, id = link] {
+      if (Feeder* const later = Find(id)) later->asks_for_ack = true;
+      Wake(id);
+    });
+    return true;
+  }
+  return false;
+}
+
 void VirtualLinks::Close(LinkId link) {
   feeders_.erase(link);
   in_.streams.Close(in_.end, link, "closed by the peer");
@@ -124,6 +163,7 @@ void VirtualLinks::Pump(LinkId link) {
   Feeder* const feeder = Find(link);
   if (feeder == nullptr) return;
   feeder->woken = false;
+  in_.host.Observe();  // a message says what this node holds
   while (in_.streams.HasRoom(in_.end, link)) {
     std::optional<Message> message = feeder->Take(in_.clock.Mono());
     if (!message) break;

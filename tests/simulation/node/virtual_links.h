@@ -45,6 +45,8 @@ class VirtualLinks final : public replication::Links {
   void SetQuick(const std::vector<LinkId>&) override {}  // all send at once
   void Close(LinkId link) override;
 
+  // As Replicator::SendLogTo.
+  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge);
   // Lets the feed of `link` send soon, while its stream has room.
   void Wake(LinkId link);
   replication::FeedMarks& marks() { return marks_; }

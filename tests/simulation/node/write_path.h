@@ -57,6 +57,10 @@ class WritePath final : private ReplicationPort {
   // Answers the writes that have reached their Ack, or their time-out.
   void Advance();
 
+  void AskQuorum() override {
+    host_.Post({}, [this] { disk_.FlushNow(); });
+  }
+
   Writer& writer() { return writer_; }
 
  private:
@@ -83,9 +87,6 @@ class WritePath final : private ReplicationPort {
   void RequestSync(uint64_t index) override { disk_.RequestSync(index); }
   void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
   void AskDurable(uint64_t index) override { member_.AskDurable(index); }
-  void AskQuorum() override {
-    host_.Post({}, [this] { disk_.FlushNow(); });
-  }
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override {
     done();
   }

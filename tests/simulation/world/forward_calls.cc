@@ -15,47 +15,53 @@ constexpr absl::Duration kLate = absl::Milliseconds(100);
 void ForwardCalls::Listen(int machine, ForwardHandler* handler) {
   handlers_[machine] = handler;
   if (handler != nullptr) return;
-  for (const auto& [id, call] : waiting_) {
-    if (call.to == machine) Break(id);
-  }
+  std::erase_if(newest_, [&](const auto& each) {
+    if (each.first.first == machine) Break(each.second);
+    return each.first.first == machine;
+  });
 }
 
-void ForwardCalls::Call(int from, int to, const ForwardRequest& request,
+void ForwardCalls::Call(int from, int to, const ForwardBatch& batch,
                         Answered answered) {
-  const uint64_t id = ++called_;
-  waiting_[id] = {to, std::move(answered)};
+  const auto connection =
+      std::make_shared<Connection>(Connection{from, to, std::move(answered)});
+  newest_[{to, from}] = connection;
   absl::Duration delay = world_.network.Delay();
   if (world_.profile.broken_streams && world_.Bad(kBreaks)) {
     world_.Fault("broken_call", "*");
-    Break(id);
+    Break(connection);
     delay += world_.random.Between({}, kLate);
   }
   world_.scheduler.After(
-      delay, [this, id, from, to, request] { Arrive(id, from, to, request); });
+      delay, [this, connection, batch] { Arrive(connection, batch); });
 }
 
-void ForwardCalls::Arrive(uint64_t id, int from, int to,
-                          const ForwardRequest& request) {
-  ForwardHandler* const handler = handlers_[to];
-  if (!world_.network.Reaches(from, to)) return Break(id);
-  if (handler == nullptr) return Finish(id, NotSentError("connection refused"));
-  handler->Serve(request, [this, id, from, to](ForwardReply reply) {
-    if (!world_.network.Reaches(to, from)) return Break(id);
-    world_.scheduler.After(
-        world_.network.Delay(),
-        [this, id, reply = std::move(reply)] { Finish(id, reply); });
+void ForwardCalls::Arrive(const Shared& connection, const ForwardBatch& batch) {
+  ForwardHandler* const handler = handlers_[connection->to];
+  if (!world_.network.Reaches(connection->from, connection->to))
+    return Break(connection);
+  if (handler == nullptr) {
+    // Not the last word: the end of the process may have broken earlier ones.
+    if (connection->answered)
+      connection->answered(NotSentError(batch, "connection refused"));
+    return;
+  }
+  handler->Serve(batch, [this, connection](ForwardAnswer answer) {
+    if (!world_.network.Reaches(connection->to, connection->from))
+      return Break(connection);
+    world_.scheduler.After(world_.network.Delay(),
+                           [connection, answer = std::move(answer)] {
+                             if (connection->answered)
+                               connection->answered(answer);
+                           });
   });
 }
 
-void ForwardCalls::Break(uint64_t id) {
-  world_.scheduler.After(world_.random.Between({}, kLate), [this, id] {
-    Finish(id, absl::UnavailableError("the connection broke"));
+void ForwardCalls::Break(const Shared& connection) {
+  world_.scheduler.After(world_.random.Between({}, kLate), [connection] {
+    if (const Answered answered = std::exchange(connection->answered, nullptr))
+      answered(absl::UnavailableError("the connection broke"));
   });
-}
-
-void ForwardCalls::Finish(uint64_t id, absl::StatusOr<ForwardReply> answer) {
-  auto call = waiting_.extract(id);
-  if (!call.empty()) call.mapped().answered(std::move(answer));
 }
 
 }  // namespace vigil::simulation

@@ -1,6 +1,6 @@
 // ForwardCalls: the connections on which nodes send writes to their master.
 //
-// Each call has a connection of its own, so a later one may arrive first. A
+// Each batch has a connection of its own, so a later one may arrive first. A
 // connection may break. Then the sender learns of it, but not whether the
 // request has arrived: it may be lost, or only its answer, or it may come later
 // than the sender's next copy.
@@ -9,8 +9,10 @@
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_FORWARD_CALLS_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_FORWARD_CALLS_H_
 
-#include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
+#include <utility>
 
 #include "tests/simulation/world/world.h"
 #include "vigil/internal/forward/forward_transport.h"
@@ -19,28 +21,30 @@ namespace vigil::simulation {
 
 class ForwardCalls {
  public:
-  using Answered = ForwardTransport::Answered;
+  // An error: the connection has broken.
+  using Answered = std::function<void(absl::StatusOr<ForwardAnswer>)>;
 
   explicit ForwardCalls(World& world) : world_(world) {}
 
   // `handler`: the process on this machine; nullptr: none runs any more.
   void Listen(int machine, ForwardHandler* handler);
-  // `answered` is called once, even if the sender has died by then.
-  void Call(int from, int to, const ForwardRequest& request, Answered answered);
+  // `answered` is called even if the sender has died by then.
+  void Call(int from, int to, const ForwardBatch& batch, Answered answered);
 
  private:
-  struct Waiting {
+  struct Connection {
+    int from = 0;
     int to = 0;
-    Answered answered;
+    Answered answered;  // empty once it has had an error
   };
-  void Arrive(uint64_t id, int from, int to, const ForwardRequest& request);
-  void Break(uint64_t id);
-  void Finish(uint64_t id, absl::StatusOr<ForwardReply> answer);
+  using Shared = std::shared_ptr<Connection>;
+  void Arrive(const Shared& connection, const ForwardBatch& batch);
+  void Break(const Shared& connection);
 
   World& world_;
   std::map<int, ForwardHandler*> handlers_;
-  std::map<uint64_t, Waiting> waiting_;
-  uint64_t called_ = 0;
+  // By master and sender. Its end stands for that of the earlier ones.
+  std::map<std::pair<int, int>, Shared> newest_;
 };
 
 }  // namespace vigil::simulation

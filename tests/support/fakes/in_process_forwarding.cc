@@ -1,5 +1,7 @@
 #include "tests/support/fakes/in_process_forwarding.h"
 
+#include <algorithm>
+
 #include "absl/status/status.h"
 
 namespace vigil {
@@ -15,18 +17,18 @@ class InProcessForwardPort final : public ForwardTransport {
       : network_(network), address_(std::move(address)) {}
   ~InProcessForwardPort() override { Close(); }
 
-  void Call(const std::string& address, const ForwardRequest& request,
-            Answered answered) override {
-    network_.Send(address_, address, request, std::move(answered));
+  void Send(const std::string& address, const ForwardBatch& batch,
+            Listener& listener) override {
+    network_.Send(address_, address, batch, listener);
   }
   void KeepOnly(const std::string& address) override {
-    network_.Break([&](const InProcessForwarding::Call& call) {
-      return call.from == address_ && call.to != address;
+    network_.Break([&](const InProcessForwarding::Connection& each) {
+      return each.from == address_ && each.to != address;
     });
   }
   void Close() override {
-    network_.Break([&](const InProcessForwarding::Call& call) {
-      return call.from == address_;
+    network_.Break([&](const InProcessForwarding::Connection& each) {
+      return each.from == address_;
     });
     network_.AwaitQuiet();
   }
@@ -48,7 +50,7 @@ void InProcessForwarding::Unlisten(const std::string& address) {
     handlers_.erase(address);
     while (serving_[address] > 0) changed_.Wait(mu_);
   }
-  Break([&](const Call& call) { return call.to == address; });
+  Break([&](const Connection& each) { return each.to == address; });
 }
 
 std::unique_ptr<ForwardTransport> InProcessForwarding::From(
@@ -67,13 +69,13 @@ void InProcessForwarding::LoseRequests(int count) {
 }
 
 void InProcessForwarding::HoldAnswers(bool held) {
-  std::vector<std::pair<std::shared_ptr<Call>, ForwardReply>> freed;
+  std::vector<std::pair<Shared, ForwardAnswer>> freed;
   {
     MutexLock lock(mu_);
     holding_ = held;
     if (!held) freed.swap(held_);
   }
-  for (const auto& [call, reply] : freed) Answer(call, reply);
+  for (const auto& [connection, answer] : freed) Answer(connection, answer);
 }
 
 std::vector<ForwardRequest> InProcessForwarding::requests() const {
@@ -81,72 +83,88 @@ std::vector<ForwardRequest> InProcessForwarding::requests() const {
   return requests_;
 }
 
+int InProcessForwarding::messages() const {
+  MutexLock lock(mu_);
+  return messages_;
+}
+
 void InProcessForwarding::Send(const std::string& from, const std::string& to,
-                               const ForwardRequest& request,
-                               ForwardTransport::Answered answered) {
-  const auto call = std::make_shared<Call>(Call{from, to, nullptr});
+                               const ForwardBatch& sent,
+                               ForwardTransport::Listener& listener) {
+  ForwardBatch batch = sent;
+  Shared connection;
   ForwardHandler* handler = nullptr;
   {
     MutexLock lock(mu_);
-    requests_.push_back(request);
-    const auto it = handlers_.find(to);
-    if (it != handlers_.end() && lose_requests_ == 0) {
-      handler = it->second;
-      call->answered = std::move(answered);
-      calls_.push_back(call);
-      ++serving_[to];
-    } else if (lose_requests_ > 0) {
+    ++messages_;
+    requests_.insert(requests_.end(), batch.requests.begin(),
+                     batch.requests.end());
+    for (const Shared& each : connections_) {
+      if (each->from == from && each->to == to) connection = each;
+    }
+    if (connection == nullptr)
+      connection =
+          connections_.emplace_back(new Connection{from, to, listener});
+    connection->last_batch = std::max(connection->last_batch, batch.number);
+    if (holding_ || lose_answers_ > 0) batch.replica = 0;
+    if (lose_requests_ > 0) {
       --lose_requests_;
+    } else if (handlers_.contains(to)) {
+      handler = handlers_.at(to);
+      ++serving_[to];
     }
   }
-  if (handler == nullptr) return answered(Broken());
-  handler->Serve(request, [this, call](const ForwardReply& reply) {
-    Answer(call, reply);
+  if (handler == nullptr)
+    return Break(
+        [&](const Connection& each) { return &each == connection.get(); });
+  handler->Serve(batch, [this, connection](ForwardAnswer answer) {
+    Answer(connection, std::move(answer));
   });
   MutexLock lock(mu_);
   --serving_[to];
   changed_.NotifyAll();
 }
 
-void InProcessForwarding::Answer(const std::shared_ptr<Call>& call,
-                                 const ForwardReply& reply) {
-  ForwardTransport::Answered answered;
+void InProcessForwarding::Answer(const Shared& connection,
+                                 ForwardAnswer answer) {
   bool lost = false;
   {
     MutexLock lock(mu_);
-    if (holding_) {
-      held_.emplace_back(call, reply);
-      return;
-    }
-    if (!call->answered) return;
-    answered = std::exchange(call->answered, nullptr);
-    calls_.remove(call);
-    lost = lose_answers_ > 0;
-    if (lost) --lose_answers_;
+    if (std::ranges::count(connections_, connection) == 0) return;
+    if (holding_)
+      held_.emplace_back(connection, ForwardAnswer{.replies = std::exchange(
+                                                       answer.replies, {})});
+    lost = lose_answers_ > 0 && !answer.replies.empty();
+    lose_answers_ -= lost;
+    ++messages_;
     ++telling_;
   }
   if (lost) {
-    answered(Broken());
+    Break([&](const Connection& each) { return &each == connection.get(); });
   } else {
-    answered(reply);
+    connection->listener.OnAnswer(std::move(answer));
   }
   MutexLock lock(mu_);
   --telling_;
   changed_.NotifyAll();
 }
 
-void InProcessForwarding::Break(const std::function<bool(const Call&)>& which) {
-  std::vector<ForwardTransport::Answered> broken;
+void InProcessForwarding::Break(
+    const std::function<bool(const Connection&)>& which) {
+  std::vector<Connection> broken;
   {
     MutexLock lock(mu_);
-    for (auto it = calls_.begin(); it != calls_.end();) {
-      const auto call = it++;
-      if (!which(**call)) continue;
-      broken.push_back(std::exchange((*call)->answered, nullptr));
-      calls_.erase(call);
-    }
+    connections_.remove_if([&](const Shared& each) {
+      if (which(*each)) broken.push_back(*each);
+      return which(*each);
+    });
+    ++telling_;
   }
-  for (const auto& answered : broken) answered(Broken());
+  for (const Connection& each : broken)
+    each.listener.OnBroken(each.last_batch, Broken());
+  MutexLock lock(mu_);
+  --telling_;
+  changed_.NotifyAll();
 }
 
 void InProcessForwarding::AwaitQuiet() {

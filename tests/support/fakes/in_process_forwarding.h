@@ -33,39 +33,42 @@ class InProcessForwarding {
   // The transport of the node at `address`.
   std::unique_ptr<ForwardTransport> From(const std::string& address);
 
-  // Loses the next `count` answers: the connection breaks instead.
+  // While answers are to be lost or held, none goes with the log.
+  // Loses the next `count` answers that have replies: the connection breaks instead.
   void LoseAnswers(int count);
-  // Loses the next `count` requests before they arrive.
+  // Loses the next `count` batches before they arrive.
   void LoseRequests(int count);
-  // Delays all answers while `held` is true.
+  // Delays all replies while `held` is true. The sender still learns that its batches have come.
   void HoldAnswers(bool held);
 
   // All requests that were sent, in order.
   std::vector<ForwardRequest> requests() const;
+  // Batches and answers, except those that went with the log.
+  int messages() const;
 
  private:
   friend class InProcessForwardPort;
-  struct Call {
+  struct Connection {
     std::string from;
     std::string to;
-    ForwardTransport::Answered answered;  // empty: already called
+    ForwardTransport::Listener& listener;
+    uint64_t last_batch = 0;
   };
-  using Calls = std::list<std::shared_ptr<Call>>;
+  using Shared = std::shared_ptr<Connection>;
 
   void Send(const std::string& from, const std::string& to,
-            const ForwardRequest& request, ForwardTransport::Answered answered);
-  void Answer(const std::shared_ptr<Call>& call, const ForwardReply& reply);
-  // Breaks the connections of the calls for which `which` returns true.
-  void Break(const std::function<bool(const Call&)>& which);
+            const ForwardBatch& batch, ForwardTransport::Listener& listener);
+  void Answer(const Shared& connection, ForwardAnswer answer);
+  void Break(const std::function<bool(const Connection&)>& which);
   void AwaitQuiet();
 
   mutable Mutex mu_;
   CondVar changed_;
   std::map<std::string, ForwardHandler*> handlers_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, int> serving_ ABSL_GUARDED_BY(mu_);
-  Calls calls_ ABSL_GUARDED_BY(mu_);
-  std::vector<std::pair<std::shared_ptr<Call>, ForwardReply>> held_
-      ABSL_GUARDED_BY(mu_);
+  std::list<Shared> connections_ ABSL_GUARDED_BY(mu_);
+  int messages_ ABSL_GUARDED_BY(mu_) = 0;
+  std::vector<std::pair<Shared, ForwardAnswer>> held_ ABSL_GUARDED_BY(mu_);
   std::vector<ForwardRequest> requests_ ABSL_GUARDED_BY(mu_);
   int lose_answers_ ABSL_GUARDED_BY(mu_) = 0;
   int lose_requests_ ABSL_GUARDED_BY(mu_) = 0;

@@ -31,6 +31,12 @@ ForwardReply UnknownAt(uint64_t index) {
           .status = absl::DeadlineExceededError("d"),
           .receipt = {1, index}};
 }
+ForwardReply UncommittedAt(uint64_t index, bool changed = true) {
+  return {.kind = Kind::kUncommitted,
+          .receipt = {1, index, Ack::kQuorum},
+          .record = index,
+          .changed = changed};
+}
 ForwardReply Refused(absl::Status status, Kind kind = Kind::kRefused) {
   return {.kind = kind, .status = std::move(status)};
 }
@@ -50,36 +56,54 @@ class ForwardCoreTest : public ::testing::Test {
   uint64_t Begin(bool wait_if_full = true, size_t bytes = 100) {
     const auto number = core_.Begin(now_ + kTimeout, wait_if_full, bytes, now_);
     EXPECT_TRUE(number.ok()) << number.status();
+    core_.Flush(now_);
     return number.value_or(0);
   }
   uint64_t BeginPop() {
-    return core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
+    const uint64_t pop =
+        core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
+    core_.Flush(now_);
+    return pop;
   }
 
+  struct Sent : ForwardCore::Copy {
+    uint64_t batch = 0;
+    ForwardRoute route;
+    absl::Duration round_trip;
+  };
   // The requests that the core wants to send.
-  std::vector<ForwardCore::Send> Sends() {
-    std::vector<ForwardCore::Send> sends;
+  std::vector<Sent> Sends() {
+    core_.Flush(now_);
+    std::vector<Sent> sends;
     for (ForwardCore::Action& action : core_.TakeActions()) {
       if (auto* send = std::get_if<ForwardCore::Send>(&action)) {
-        sends.push_back(*send);
+        repeats_ += send->repeat;
+        for (const ForwardCore::Copy& copy : send->copies)
+          sends.push_back({copy, send->batch, send->route, send->round_trip});
       } else if (auto* finish = std::get_if<ForwardCore::Finish>(&action)) {
         EXPECT_FALSE(ended_) << "answered twice";
         ended_ = std::move(finish->result);
       } else if (auto* wait = std::get_if<ForwardCore::CatchUp>(&action)) {
         catch_up_ = *wait;
+      } else if (auto* commit =
+                     std::get_if<ForwardCore::AwaitCommit>(&action)) {
+        commit_ = *commit;
       }
     }
     return sends;
   }
-  ForwardCore::Send TheSend() {
+  Sent TheSend() {
     const auto sends = Sends();
     EXPECT_EQ(sends.size(), 1u);
-    return sends.empty() ? ForwardCore::Send{} : sends[0];
+    return sends.empty() ? Sent{} : sends[0];
   }
-  void Answer(const ForwardCore::Send& send,
-              absl::StatusOr<ForwardReply> answer) {
-    core_.OnAnswer(send.write, send.copy, std::move(answer), now_);
+  void Answer(const Sent& send, absl::StatusOr<ForwardReply> reply) {
+    if (!reply.ok()) return core_.OnBroken(send.batch, reply.status(), now_);
+    reply->call = send.call;
+    core_.OnAnswer({send.batch, {*std::move(reply)}}, now_);
   }
+  // The master has the batch, and its writes wait.
+  void Receive(const Sent& send) { core_.OnAnswer({send.batch}, now_); }
   // Advances the clock to the next retry or deadline.
   void Wait() {
     now_ = core_.next_time();
@@ -96,6 +120,8 @@ class ForwardCoreTest : public ::testing::Test {
   ForwardCore core_{options_, 1};
   std::optional<absl::StatusOr<ForwardReply>> ended_;
   std::optional<ForwardCore::CatchUp> catch_up_;
+  std::optional<ForwardCore::AwaitCommit> commit_;
+  int repeats_ = 0;
 };
 
 TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
@@ -103,7 +129,7 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
   for (auto sends = Sends(); !ended_; sends = Sends()) {
     for (const auto& send : sends) {
       EXPECT_FALSE(send.in_doubt);
-      Answer(send, NotSentError("refused"));
+      Answer(send, NotSentError({}, "refused"));
     }
     Wait();
   }
@@ -114,7 +140,7 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
 }
 
 TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
-  core_.Cancel(BeginPop(), now_);
+  core_.Cancel(BeginPop());
   Answer(TheSend(), Refused({}, Kind::kNotMaster));
   EXPECT_EQ(Ended(), absl::CancelledError(
                          "the write was cancelled; nothing was applied"));
@@ -122,7 +148,7 @@ TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
 
 TEST_F(ForwardCoreTest,
        ACancelledPopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
-  core_.Cancel(BeginPop(), now_);
+  core_.Cancel(BeginPop());
   Answer(TheSend(), UnknownAt(0));
   Wait();
   EXPECT_TRUE(TheSend().in_doubt);
@@ -131,7 +157,7 @@ TEST_F(ForwardCoreTest,
 
 TEST_F(ForwardCoreTest, APopInDoubtOutlastsCancelButNotItsDeadline) {
   const MonoTime deadline = now_ + kTimeout;
-  core_.Cancel(BeginPop(), now_);
+  core_.Cancel(BeginPop());
   for (Sends(); !ended_; Sends()) Wait();
   EXPECT_EQ(now_, deadline);
   EXPECT_TRUE(absl::IsDeadlineExceeded(Ended()));
@@ -144,7 +170,8 @@ TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   reply.popped = true;
   Answer(TheSend(), reply);
   core_.OnRoute(kB, now_);
-  core_.Cancel(pop, now_);
+  core_.Flush(now_);
+  core_.Cancel(pop);
   reply.outcome = "another";
   Answer(TheSend(), reply);
   ASSERT_EQ(Ended(), absl::OkStatus());
@@ -153,7 +180,7 @@ TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
 
 TEST_F(ForwardCoreTest, OfAWriteInDoubtNoErrorSaysThatNothingWasApplied) {
   const absl::StatusOr<ForwardReply> answers[] = {
-      NotSentError("refused"), Refused({}, Kind::kNotMaster),
+      NotSentError({}, "refused"), Refused({}, Kind::kNotMaster),
       Refused(absl::UnavailableError("too few; nothing was applied")),
       Refused(absl::UnavailableError("nothing was applied, because"),
               Kind::kUnknown)};
@@ -242,17 +269,123 @@ TEST_F(ForwardCoreTest, ALostWriteIsNotOvertaken) {
   EXPECT_FALSE(sends[1].in_doubt);
 }
 
-TEST_F(ForwardCoreTest, WhatWasToBeSentBehindALostWriteIsHeldUp) {
+TEST_F(ForwardCoreTest, WritesGatherUntilTheMasterHasAnsweredTheLastBatch) {
+  options_.slots = 4;
+  Restart(kA);
   Begin();
+  const auto lone = TheSend();
+  const uint64_t second = Begin();
   Begin();
-  const auto sends = Sends();
-  ASSERT_EQ(sends.size(), 2u);
-  EXPECT_FALSE(core_.IsHeldUp(sends[1].write));
-  Answer(sends[0], kBroken);
-  EXPECT_TRUE(core_.IsHeldUp(sends[1].write));
-  EXPECT_FALSE(core_.IsHeldUp(sends[0].write));
-  Wait();
-  EXPECT_FALSE(core_.IsHeldUp(sends[1].write));
+  EXPECT_TRUE(Sends().empty());
+  Receive(lone);
+  const auto batch = Sends();
+  ASSERT_EQ(batch.size(), 2u);
+  EXPECT_EQ(batch[0].write, second);
+  EXPECT_EQ(batch[0].batch, batch[1].batch);
+}
+
+TEST_F(ForwardCoreTest, ASenderThatMostlyWaitsTellsItsRoundTrip) {
+  for (const int pause_ms : {2, 4}) {
+    Restart(kA);
+    Begin();
+    const auto first = TheSend();
+    EXPECT_EQ(first.round_trip, absl::ZeroDuration());
+    now_ = now_ + absl::Milliseconds(3);
+    Receive(first);
+    now_ = now_ + absl::Milliseconds(pause_ms);
+    Begin();
+    EXPECT_EQ(TheSend().round_trip, absl::Milliseconds(pause_ms < 3 ? 3 : 0));
+  }
+}
+
+TEST_F(ForwardCoreTest, ALargeWriteIsAloneInItsBatch) {
+  options_ = {.batch_bytes_max = 250};
+  Restart(std::nullopt);
+  for (const size_t bytes : {100u, 100u, 100u, 300u, 1u}) Begin(true, bytes);
+  core_.OnRoute(kA, now_);
+  for (const size_t writes : {2u, 1u, 1u, 1u}) {
+    const auto batch = Sends();
+    ASSERT_EQ(batch.size(), writes);
+    Receive(batch[0]);
+  }
+}
+
+TEST_F(ForwardCoreTest, WhatGathersForAFrozenMasterIsNeverSentAndNotInDoubt) {
+  ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
+  TheSend();
+  Begin();
+  while (!ended_) {
+    Wait();
+    EXPECT_TRUE(Sends().empty());
+  }
+  EXPECT_TRUE(absl::IsUnavailable(Ended())) << Ended();
+  EXPECT_EQ(repeats_, 1);
+}
+
+TEST_F(ForwardCoreTest,
+       ABrokenConnectionLosesEarlierBatchesTooButOneNotSentDoesNot) {
+  for (const bool sent : {true, false}) {
+    Restart(kA);
+    Begin();
+    Receive(TheSend());
+    Begin();
+    Answer(TheSend(), sent ? kBroken : NotSentError({}, "refused"));
+    now_ = now_ + options_.retry_min;
+    core_.OnTime(now_);
+    const auto again = Sends();
+    ASSERT_EQ(again.size(), sent ? 2u : 1u);
+    EXPECT_EQ(again.back().in_doubt, sent);
+  }
+}
+
+TEST_F(ForwardCoreTest, AnUncommittedWriteIsDoneWhenThisNodeSeesTheCommit) {
+  Begin();
+  const auto send = TheSend();
+  Answer(send, UncommittedAt(7));
+  Sends();
+  ASSERT_TRUE(commit_ && !catch_up_ && !ended_);
+  EXPECT_EQ(commit_->epoch, kA.epoch);
+  EXPECT_EQ(commit_->index, 7u);
+  core_.OnCommitted(commit_->call, true, now_);
+  core_.OnCaughtUp(send.write);
+  ASSERT_EQ(Ended(), absl::OkStatus());
+  EXPECT_EQ((*ended_)->receipt.reached, Ack::kQuorum);
+}
+
+TEST_F(ForwardCoreTest, IfThisNodeCannotSeeTheCommitTheMasterIsAskedAgain) {
+  for (const bool another_master : {false, true}) {
+    Restart(kA);
+    Begin();
+    Answer(TheSend(), UncommittedAt(7));
+    Sends();
+    if (another_master) core_.OnRoute(kB, now_);
+    core_.OnCommitted(commit_->call, another_master, now_);
+    if (!another_master) Wait();
+    EXPECT_TRUE(TheSend().in_doubt);
+    EXPECT_FALSE(catch_up_ || ended_);
+  }
+}
+
+TEST_F(ForwardCoreTest, AnUncommittedWriteHasAnUnknownOutcomeAtItsDeadline) {
+  for (const bool changed : {true, false}) {
+    Restart(kA);
+    Begin();
+    Answer(TheSend(), UncommittedAt(7, changed));
+    Wait();
+    const absl::Status ended = Ended();
+    EXPECT_TRUE(absl::IsDeadlineExceeded(ended)) << ended;
+    EXPECT_EQ(ReceiptOf(ended).has_value(), changed);
+    EXPECT_EQ(ReceiptOf(ended).value_or(Receipt{}).reached, Ack::kMemory);
+  }
+}
+
+TEST_F(ForwardCoreTest, AnUncommittedPopDeliversItsElementWhenItIsCancelled) {
+  core_.Cancel(BeginPop());
+  ForwardReply reply = UncommittedAt(7);
+  reply.popped = true;
+  Answer(TheSend(), reply);
+  ASSERT_EQ(Ended(), absl::OkStatus());
+  EXPECT_EQ((*ended_)->receipt.reached, Ack::kMemory);
 }
 
 TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
@@ -266,7 +399,7 @@ TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
     const uint64_t later = Begin();
     EXPECT_TRUE(Sends().empty());
     if (cancelled) {
-      core_.Cancel(lost.write, now_);
+      core_.Cancel(lost.write);
     } else {
       Wait();
       EXPECT_EQ(now_, soon);
@@ -375,7 +508,9 @@ TEST_F(ForwardCoreTest,
   Begin();
   Answer(TheSend(), UnknownAt(8));
   Wait();
-  EXPECT_TRUE(TheSend().in_doubt);
+  const auto again = TheSend();
+  EXPECT_TRUE(again.in_doubt);
+  Receive(again);
   Wait();
   const absl::Status ended = Ended();
   EXPECT_TRUE(absl::IsDeadlineExceeded(ended)) << ended;
@@ -389,7 +524,7 @@ TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
   Begin();
   Answer(TheSend(), UnknownAt(8));
   core_.OnRoute(kB, now_);
-  TheSend();
+  Receive(TheSend());
   Wait();
   const absl::Status ended = Ended();
   EXPECT_TRUE(absl::IsDeadlineExceeded(ended)) << ended;
@@ -407,7 +542,9 @@ TEST_F(ForwardCoreTest, TheNextWriteOfASlotHasTheNextSequence) {
 }
 
 TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
+  Restart(std::nullopt);
   for (int i = 0; i < 4; ++i) Begin();
+  core_.OnRoute(kA, now_);
   const auto sends = Sends();
   ASSERT_EQ(sends.size(), 2u);
   EXPECT_EQ(core_.counters().waiting, 2u);
@@ -450,12 +587,12 @@ TEST_F(ForwardCoreTest, NorIsAnotherMasterAskedThen) {
 TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
   Restart(std::nullopt);
   const uint64_t waits = Begin();
-  core_.Cancel(waits, now_);
+  core_.Cancel(waits);
   EXPECT_EQ(Ended().message(), "the write was cancelled; nothing was applied");
   ended_.reset();
   core_.OnRoute(kA, now_);
   const uint64_t sent = Begin();
-  core_.Cancel(sent, now_);
+  core_.Cancel(sent);
   EXPECT_TRUE(absl::IsCancelled(Ended()));
   EXPECT_TRUE(absl::StrContains(Ended().message(), "unknown"));
 }
@@ -463,7 +600,7 @@ TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
 TEST_F(ForwardCoreTest, AnAnsweredWriteEndsWithItsResultEvenIfItIsCancelled) {
   const uint64_t answered = Begin();
   Answer(TheSend(), DoneAt(7));
-  core_.Cancel(answered, now_);
+  core_.Cancel(answered);
   EXPECT_TRUE(Ended().ok()) << Ended();
   EXPECT_EQ((*ended_)->receipt.index, 7u);
 }

@@ -70,12 +70,8 @@ class Forwarding : public ::testing::Test {
                     .Then(increment_.done())
                     .accepted());
   }
-  // Hands a request to node `i`, past the network.
   ForwardReply Serve(size_t i, const ForwardRequest& request) {
-    std::promise<ForwardReply> reply;
-    nodes_[i]->server().Serve(request,
-                              [&](ForwardReply r) { reply.set_value(r); });
-    return reply.get_future().get();
+    return nodes_[i]->Serve(request);
   }
 
   std::string On(size_t i, const std::string& key) {
@@ -406,21 +402,17 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
   constexpr int kCopies = 4;
   for (uint64_t i = 1; i <= kWrites; ++i) {
     const ForwardRequest request = AnIncrement(i, /*in_doubt=*/true);
-    std::atomic<int> answers{0};
     std::atomic<int> wrong{0};
     std::vector<std::thread> copies;
     for (int c = 0; c < kCopies; ++c) {
       copies.emplace_back([&] {
-        nodes_[0]->server().Serve(request, [&](const ForwardReply& reply) {
-          const auto result =
-              internal::TupleReader(reply.outcome).Read<OperationResult>();
-          wrong += result.integer != static_cast<int64_t>(i);
-          ++answers;
-        });
+        const ForwardReply reply = Serve(0, request);
+        const auto result =
+            internal::TupleReader(reply.outcome).Read<OperationResult>();
+        wrong += result.integer != static_cast<int64_t>(i);
       });
     }
     for (std::thread& copy : copies) copy.join();
-    ASSERT_TRUE(group_.Eventually([&] { return answers == kCopies; }));
     EXPECT_EQ(wrong, 0) << "all get the same answer";
   }
   EXPECT_EQ(On(0, "n"), absl::StrCat(kWrites));

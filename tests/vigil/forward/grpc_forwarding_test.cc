@@ -6,12 +6,14 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <chrono>
-#include <future>
+#include <deque>
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "engine/concurrency/clock.h"
+#include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
@@ -22,129 +24,86 @@
 namespace vigil {
 namespace {
 
-// A master that answers no request before the third.
-class SlowMaster final : public ForwardHandler {
- public:
-  void Serve(const ForwardRequest&, Answer answer) override {
-    const int number = ++received_;
-    if (number == 2) two_came_.set_value();
-    if (number > 2) answer({.kind = ForwardReply::Kind::kDone});
-  }
-
-  std::promise<void> two_came_;
-
- private:
-  std::atomic<int> received_{0};
-};
-
-// Sends the request as soon as there is a connection.
-void CallWhenConnected(ForwardTransport& transport, const std::string& address,
-                       const ForwardRequest& request,
-                       const ForwardTransport::Answered& answered) {
-  const auto sent = std::make_shared<std::atomic<bool>>(false);
-  while (!sent->exchange(true)) {
-    transport.Call(address, request, [sent, answered](const auto& answer) {
-      if (!IsNotSent(answer.status())) return answered(answer);
-      *sent = false;
-    });
-  }
-}
-
-// Otherwise a new write could overtake those that were lost.
-TEST(GrpcForwarding, ABrokenStreamIsReplacedWhenAllItsRequestsHaveTheirErrors) {
-  const TempDir folder;
-  const std::string address = "unix:" + folder.path() + "/a";
-  const SystemClock clock;
-  const replication::Credentials credentials;
-  SlowMaster master;
-  const auto authenticator =
-      replication::MakeAuthenticator(credentials, address, clock, {});
-  const auto service = MakeForwardService(master, *authenticator);
-  replication::GrpcLoop loop;
-  loop.builder().AddListeningPort(
-      address, replication::MakeServerCredentials(credentials));
-  ASSERT_TRUE(loop.StartServer({service.get()}));
-
-  const ForwardRequest request{
+ForwardRequest ASet(uint64_t call, size_t bytes = 1) {
+  const std::string value(bytes, 'v');
+  return {
+      .call = call,
       .sequence = 1,
       .command = CopyCommand(
-          internal::DeleteRequest("k", {.ack = Ack::kMemory}).command())};
-  std::atomic<bool> second_answered{false};
-  std::promise<bool> third_answered_in_order;
-  std::promise<absl::Status> third;
-  const auto transport =
-      MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20);
-  CallWhenConnected(*transport, address, request, [&](const auto&) {
-    transport->Call(address, request, [&](const auto& answer) {
-      third_answered_in_order.set_value(second_answered);
-      third.set_value(answer.status());
-    });
-  });
-  transport->Call(address, request,
-                  [&](const auto&) { second_answered = true; });
-  master.two_came_.get_future().wait();
-  transport->KeepOnly("another address");  // closes the stream
-  EXPECT_TRUE(third_answered_in_order.get_future().get());
-  EXPECT_TRUE(absl::IsUnavailable(third.get_future().get()));
-  transport->Close();
+          internal::SetRequest("k", value, {.ack = Ack::kMemory}).command())};
 }
 
-// The system accepts the connection, and nobody reads. If the request waited, its
-// sender could not tell at the deadline that nothing was applied.
-TEST(GrpcForwarding, ARequestDoesNotWaitForAConnection) {
-  const TempDir folder;
-  const std::string address = "unix:" + folder.path() + "/a";
-  const auto master = *replication::ListeningSockets::Open(address);
-  const replication::Credentials credentials;
-  replication::GrpcLoop loop;
-  absl::Status answer;
-  MakeGrpcForwardTransport(loop, credentials, 1 << 20, 1 << 20)
-      ->Call(
-          address,
-          {.command = CopyCommand(
-               internal::DeleteRequest("k", {.ack = Ack::kMemory}).command())},
-          [&](const auto& reply) { answer = reply.status(); });
-  EXPECT_TRUE(IsNotSent(answer)) << answer;
-}
+// Keeps the replies and the errors that a transport reports.
+class Sender final : public ForwardTransport::Listener {
+ public:
+  void OnAnswer(ForwardAnswer answer) override {
+    for (ForwardReply& reply : answer.replies) Put(std::move(reply));
+  }
+  void OnBroken(uint64_t, const absl::Status& why) override {
+    if (IsNotSent(why)) {
+      not_sent = true;
+      return;
+    }
+    if (on_broken) on_broken();
+    Put(why);
+  }
+  absl::StatusOr<ForwardReply> Next() {
+    MutexLock lock(mu_);
+    while (heard_.empty()) changed_.Wait(mu_);
+    absl::StatusOr<ForwardReply> next = std::move(heard_.front());
+    heard_.pop_front();
+    return next;
+  }
 
-TEST(GrpcForwarding, AClientOfVersion02IsToldWhyItIsRefused) {
-  v1::ForwardRequest sent;
-  ToProto(ForwardRequest{.sequence = 1, .command = CopyCommand({})}, &sent);
-  sent.clear_protocol();
-  EXPECT_THAT(FromProto(std::move(sent)).status().ToString(),
-              testing::HasSubstr("protocol 4 does not work with"));
-}
+  std::atomic<bool> not_sent{false};
+  std::function<void()> on_broken;
 
-// A master that is connected, and answers nothing.
-class FrozenMaster : public testing::Test, private ForwardHandler {
+ private:
+  void Put(absl::StatusOr<ForwardReply> heard) {
+    MutexLock lock(mu_);
+    heard_.push_back(std::move(heard));
+    changed_.NotifyAll();
+  }
+
+  Mutex mu_;
+  CondVar changed_;
+  std::deque<absl::StatusOr<ForwardReply>> heard_ ABSL_GUARDED_BY(mu_);
+};
+
+// The master does every write. Its outcome is the number of writes in its batch.
+class GrpcForwarding : public testing::Test, private ForwardHandler {
  protected:
-  FrozenMaster() {
+  static constexpr size_t kCommandBytesMax = 3 << 20;
+
+  GrpcForwarding() {
     loop_.builder().AddListeningPort(
         address_, replication::MakeServerCredentials(credentials_));
     EXPECT_TRUE(loop_.StartServer({service_.get()}));
   }
-  void Serve(const ForwardRequest&, Answer) override {}
-
-  // The answer to the first of so many requests.
-  absl::Status FirstOf(size_t requests, const std::string& value) {
-    const ForwardRequest request{
-        .sequence = 1,
-        .command = CopyCommand(
-            internal::SetRequest("k", value, {.ack = Ack::kMemory}).command())};
-    std::promise<absl::Status> first;
-    const auto transport =
-        MakeGrpcForwardTransport(loop_, credentials_, 1 << 20, 1 << 20);
-    CallWhenConnected(*transport, address_, request, [&](const auto& answer) {
-      first.set_value(answer.status());
-    });
-    for (size_t i = 1; i < requests; ++i)
-      transport->Call(address_, request, [](const auto&) {});
-    auto answer = first.get_future();
-    if (answer.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
-      return absl::DeadlineExceededError("the requests pile up");
-    return answer.get();
+  void Serve(const ForwardBatch& batch, Respond respond) override {
+    ForwardAnswer answer{.batch = batch.number};
+    for (const ForwardRequest& request : batch.requests) {
+      answer.replies.push_back(
+          {.call = request.call,
+           .kind = ForwardReply::Kind::kDone,
+           .outcome =
+               std::to_string(batch.requests.size()).append(padding_, ' ')});
+    }
+    respond(std::move(answer));
   }
 
+  // As soon as there is a connection.
+  void Send(const ForwardBatch& batch) {
+    do {
+      transport_->Send(address_, batch, sender_);
+    } while (sender_.not_sent.exchange(false));
+  }
+  void Connect() {
+    Send({1, {ASet(1)}});
+    ASSERT_EQ(sender_.Next()->call, 1u);
+  }
+
+  std::atomic<size_t> padding_{0};  // of each outcome
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/a";
   const SystemClock clock_{};
@@ -152,18 +111,97 @@ class FrozenMaster : public testing::Test, private ForwardHandler {
   const std::unique_ptr<replication::Authenticator> authenticator_ =
       replication::MakeAuthenticator(credentials_, address_, clock_, {});
   const std::unique_ptr<replication::GrpcService> service_ =
-      MakeForwardService(*this, *authenticator_);
+      MakeForwardService(*this, *authenticator_, kCommandBytesMax);
   replication::GrpcLoop loop_;
+  Sender sender_;
+  const std::unique_ptr<ForwardTransport> transport_ =
+      MakeGrpcForwardTransport(loop_, credentials_, 2 << 20);
 };
 
-TEST_F(FrozenMaster, IsGivenUpWhenTooManyRequestsWait) {
-  EXPECT_EQ(FirstOf(20 * kSessionSlots, "v").code(),
-            absl::StatusCode::kUnavailable);
+// A master of version 0.3 would read only the first write of a message.
+TEST_F(GrpcForwarding,
+       WritesShareAMessageOnceTheMasterHasShownThatItTakesBatches) {
+  Send({1, {ASet(1), ASet(2)}});
+  EXPECT_EQ(sender_.Next()->outcome, "1");
+  EXPECT_EQ(sender_.Next()->outcome, "1");
+  Send({2, {ASet(3), ASet(4)}});
+  EXPECT_EQ(sender_.Next()->outcome, "2");
+  EXPECT_EQ(sender_.Next()->call, 4u);
 }
 
-TEST_F(FrozenMaster, IsGivenUpWhenTooManyBytesWait) {
-  EXPECT_EQ(FirstOf(24, std::string(64 << 10, 'v')).code(),
-            absl::StatusCode::kUnavailable);
+// It numbers no batch.
+TEST_F(GrpcForwarding, ASenderOfVersion03GetsAReplyForEachWrite) {
+  Send({0, {ASet(1)}});
+  EXPECT_EQ(sender_.Next()->call, 1u);
+  Send({0, {ASet(2), ASet(3)}});
+  EXPECT_EQ(sender_.Next()->outcome, "1")
+      << "no reply has had the form of a batch";
+}
+
+TEST_F(GrpcForwarding, ABadWriteIsRefusedAndHarmsNoOtherOfItsBatch) {
+  Connect();
+  ForwardRequest bad = ASet(3);
+  bad.slot = kSessionSlots;
+  Send({2, {ASet(2), bad, ASet(4)}});
+  const auto refused = sender_.Next();
+  EXPECT_EQ(refused->call, 3u);
+  EXPECT_TRUE(absl::IsInvalidArgument(refused->status));
+  EXPECT_EQ(sender_.Next()->call, 2u);
+  EXPECT_EQ(sender_.Next()->call, 4u);
+}
+
+TEST_F(GrpcForwarding, AWriteAboveTheMastersLimitIsRefusedAndTheStreamGoesOn) {
+  Connect();
+  Send({2, {ASet(2, 2 * kCommandBytesMax)}});
+  EXPECT_EQ(ReasonOf(sender_.Next()->status), Reason::kTooLarge);
+  Send({3, {ASet(3, kCommandBytesMax - 100)}});
+  EXPECT_EQ(sender_.Next()->kind, ForwardReply::Kind::kDone);
+}
+
+TEST_F(GrpcForwarding, ABatchOfMoreWritesThanSlotsEndsTheStream) {
+  Connect();
+  Send({2, std::vector(kSessionSlots, ASet(2))});
+  for (uint32_t i = 0; i < kSessionSlots; ++i) ASSERT_TRUE(sender_.Next().ok());
+  Send({3, std::vector(kSessionSlots + 1, ASet(3))});
+  EXPECT_TRUE(absl::IsUnavailable(sender_.Next().status()));
+}
+
+TEST_F(GrpcForwarding, OutcomesThatAreTooLargeTogetherStillArrive) {
+  Connect();
+  padding_ = 1 << 20;
+  Send({2, {ASet(2), ASet(3), ASet(4)}});
+  for (uint64_t call = 2; call <= 4; ++call)
+    EXPECT_EQ(sender_.Next().value().call, call);
+}
+
+// Otherwise a new write could overtake those that were lost.
+TEST_F(GrpcForwarding, ABrokenStreamTakesNothingUntilItsSenderKnows) {
+  sender_.on_broken = [&] {
+    transport_->Send(address_, {2, {ASet(2)}}, sender_);
+  };
+  Connect();
+  transport_->KeepOnly("another address");  // closes the stream
+  EXPECT_TRUE(absl::IsUnavailable(sender_.Next().status()));
+  EXPECT_TRUE(sender_.not_sent);
+}
+
+// The system accepts the connection, and nobody reads. If the batch waited, its
+// sender could not tell at the deadline that nothing was applied.
+TEST_F(GrpcForwarding, ABatchDoesNotWaitForAConnection) {
+  const std::string silent = address_ + "2";
+  const auto master = *replication::ListeningSockets::Open(silent);
+  for (uint64_t batch = 1; batch <= 2; ++batch) {
+    transport_->Send(silent, {batch, {ASet(batch)}}, sender_);
+    EXPECT_TRUE(sender_.not_sent.exchange(false));
+  }
+}
+
+TEST_F(GrpcForwarding, AClientOfVersion02IsToldWhyItIsRefused) {
+  v1::ForwardRequest sent;
+  ToProto(ASet(1), &sent);
+  sent.clear_protocol();
+  EXPECT_THAT(FromProto(std::move(sent)).status().ToString(),
+              testing::HasSubstr("protocol 4 does not work with"));
 }
 
 }  // namespace

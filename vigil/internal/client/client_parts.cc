@@ -37,7 +37,9 @@ ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
           .command_bytes_max = CommandBytesMax({}),
-          .core = {.bytes_max = kWritesBytesMax}};
+          // No answer comes with a log.
+          .core = {.bytes_max = kWritesBytesMax,
+                   .repeat_after = absl::InfiniteDuration()}};
 }
 
 }  // namespace
@@ -53,9 +55,8 @@ ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
   return {grpc,
           admin::MakeGrpcAdminTransport(grpc->server.loop(), grpc->credentials,
                                         bytes_max),
-          MakeGrpcForwardTransport(
-              grpc->server.loop(), grpc->credentials, bytes_max,
-              /*unanswered_bytes_max=*/2 * kWritesBytesMax)};
+          MakeGrpcForwardTransport(grpc->server.loop(), grpc->credentials,
+                                   bytes_max)};
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
@@ -63,11 +64,7 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
       network_(std::move(network)),
       forwarder_(std::make_shared<Forwarder>(
           MakeForwarderOptions(), *network_.to_master,
-          static_cast<ForwardHandler&>(*this),
-          // There is no log here that would have to get the write.
-          [](const Receipt&, bool, MonoTime,
-             const std::function<void()>& then) { then(); },
-          clock_)),
+          /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
       callbacks_(options),
       poller_(options, *network_.to_nodes, callbacks_,
               [this](std::optional<ForwardRoute> route) {

@@ -34,10 +34,10 @@ namespace vigil {
 
 ClientNetwork MakeGrpcClientNetwork(replication::Security security);
 
-class ClientParts final : private ForwardHandler {
+class ClientParts {
  public:
   ClientParts(const ClientOptions& options, ClientNetwork network);
-  ~ClientParts() override;
+  ~ClientParts();
 
   // Cancels all calls, and ends all use of gRPC. The parts may still be called.
   // Idempotent.
@@ -64,8 +64,6 @@ class ClientParts final : private ForwardHandler {
   ClientCallbacks& callbacks() { return callbacks_; }
 
  private:
-  // A client never becomes master, so the forwarder never calls this.
-  void Serve(const ForwardRequest&, Answer answer) override { answer({}); }
   absl::StatusOr<Outcome> Write(const Command& command);
   admin::RpcResult CallOnce(const CallTarget& target,
                             const std::string& address,

@@ -14,6 +14,22 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
+// A call is the number of its write, and in these low bits that of the copy.
+constexpr int kCopyBits = 16;
+constexpr uint64_t kCopyMask = (uint64_t{1} << kCopyBits) - 1;
+
+uint64_t WriteOfCall(uint64_t call) { return call >> kCopyBits; }
+
+// What a kUncommitted says until its record is committed.
+ForwardReply AsUnknown(ForwardReply reply) {
+  reply.kind = Kind::kUnknown;
+  reply.status =
+      absl::DeadlineExceededError("the quorum did not acknowledge in time");
+  reply.receipt.reached = Ack::kMemory;
+  if (!reply.changed) reply.receipt = {};
+  return reply;
+}
+
 // Whether the next try may succeed.
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
@@ -61,7 +77,7 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
   bytes_ += bytes;
   SetDeadline(number, write, deadline);
   waiting_.insert(number);
-  Pump(now);
+  TakeSlots(now);
   return number;
 }
 
@@ -78,8 +94,9 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
   // Until there is a new master, the old one may still answer.
   if (!route_) return;
   actions_.push_back(KeepOnly{route_->address});
+  in_flight_.reset();
   for (auto& [number, write] : writes_) {
-    if (write.state == State::kUnderWay) {
+    if (write.state == State::kUnderWay || write.state == State::kCommitting) {
       write.in_doubt = true;
       write.state = State::kIdle;
       idle_.insert(number);
@@ -93,38 +110,84 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
       write.decided = false;
     }
   }
-  Pump(now);
 }
 
-void ForwardCore::OnAnswer(uint64_t number, uint64_t copy,
-                           absl::StatusOr<ForwardReply> answer, MonoTime now) {
-  const auto it = writes_.find(number);
-  if (it == writes_.end()) return;
-  Write& write = it->second;
-  if (write.state != State::kUnderWay || write.copy != copy) return;
-  TakeAnswer(number, write, std::move(answer), now);
-  Pump(now);
+ForwardCore::Write* ForwardCore::Find(uint64_t call, State state) {
+  const auto it = writes_.find(WriteOfCall(call));
+  if (it == writes_.end()) return nullptr;
+  return it->second.call == call && it->second.state == state ? &it->second
+                                                              : nullptr;
 }
 
-void ForwardCore::TakeAnswer(uint64_t number, Write& write,
-                             absl::StatusOr<ForwardReply> answer,
-                             MonoTime now) {
-  if (!answer.ok()) {
-    write.lost = true;
-    write.not_sent = IsNotSent(answer.status());
-    if (write.not_sent) {
-      write.last = absl::UnavailableError(
-          absl::StrCat("the master could not be reached in time (",
-                       answer.status().message(), "); nothing was applied"));
-    } else {
-      write.in_doubt = true;
-      write.last = std::move(answer).status();
-    }
-    return Retry(number, write, now);
+void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
+  if (in_flight_ && in_flight_->batch == answer.batch) {
+    answered_at_ = now;
+    round_trip_ = now - in_flight_->sent_at;
+    in_flight_.reset();
   }
-  ForwardReply& reply = *answer;
+  for (ForwardReply& reply : answer.replies) {
+    const uint64_t call = reply.call;
+    if (Write* const write = Find(call, State::kUnderWay))
+      TakeReply(WriteOfCall(call), *write, std::move(reply), now);
+  }
+}
+
+void ForwardCore::OnBroken(uint64_t batch, const absl::Status& why,
+                           MonoTime now) {
+  const uint64_t first = IsNotSent(why) ? batch : 0;
+  if (in_flight_ && in_flight_->batch <= batch) in_flight_.reset();
+  for (auto next = writes_.begin(); next != writes_.end();) {
+    auto& [number, write] = *next++;
+    if (write.state == State::kUnderWay && write.batch >= first &&
+        write.batch <= batch)
+      Lose(number, write, why, now);
+  }
+}
+
+void ForwardCore::OnCommitted(uint64_t call, bool committed, MonoTime now) {
+  Write* const write = Find(call, State::kCommitting);
+  if (write == nullptr) return;
+  if (committed) {
+    write->popped.reset();
+    write->done->kind = Kind::kDone;
+    Done(WriteOfCall(call), *write, *std::exchange(write->done, {}), now);
+  } else {
+    Retry(WriteOfCall(call), *write,
+          now);  // the master then waits for the quorum
+  }
+}
+
+void ForwardCore::Lose(uint64_t number, Write& write, const absl::Status& why,
+                       MonoTime now) {
+  write.lost = true;
+  write.not_sent = IsNotSent(why);
+  if (write.not_sent) {
+    write.last = absl::UnavailableError(
+        absl::StrCat("the master could not be reached in time (", why.message(),
+                     "); nothing was applied"));
+  } else {
+    write.in_doubt = true;
+    write.last = why;
+  }
+  Retry(number, write, now);
+}
+
+void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
+  // A first copy that found nothing may have left no record: the next can still pop.
+  write.decided = write.in_doubt || reply.popped;
+  write.in_doubt = true;
+  write.receipt.reset();
+  // Index 0: the write changed nothing.
+  if (reply.receipt.index != 0) write.receipt = reply.receipt;
+  write.last = std::move(reply.status);
+  if (reply.popped) write.popped = std::move(reply);
+}
+
+void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
+                            MonoTime now) {
   if (reply.duplicate) ++counters_.recognised;
-  if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown) {
+  if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
+      reply.kind == Kind::kUncommitted) {
     write.popped.reset();
     write.large_entry |=
         reply.popped && reply.outcome.size() > kOutcomeBytesMax;
@@ -132,15 +195,16 @@ void ForwardCore::TakeAnswer(uint64_t number, Write& write,
   switch (reply.kind) {
     case Kind::kDone:
       return Done(number, write, std::move(reply), now);
+    case Kind::kUncommitted:
+      TakeUnknown(write, AsUnknown(reply));
+      write.state = State::kCommitting;
+      actions_.push_back(
+          AwaitCommit{write.call, write.epoch, reply.record, write.deadline});
+      write.done = std::move(reply);
+      if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
+      return;
     case Kind::kUnknown:
-      // A first copy that found nothing may have left no record: the next can still pop.
-      write.decided = write.in_doubt || reply.popped;
-      write.in_doubt = true;
-      write.receipt.reset();
-      // Index 0: the write changed nothing.
-      if (reply.receipt.index != 0) write.receipt = reply.receipt;
-      write.last = std::move(reply.status);
-      if (reply.popped) write.popped = std::move(reply);
+      TakeUnknown(write, std::move(reply));
       return Retry(number, write, now);
     case Kind::kNotMaster:
       write.last = absl::UnavailableError(
@@ -177,17 +241,20 @@ void ForwardCore::OnTime(MonoTime now) {
       EndInTime(number, write);
     }
   }
-  Pump(now);
+  if (route_ && in_flight_ && in_flight_->repeat_at <= now) {
+    in_flight_->repeat_at = MonoTime::InfiniteFuture();
+    actions_.push_back(
+        Send{.batch = in_flight_->batch, .route = *route_, .repeat = true});
+  }
 }
 
-void ForwardCore::Cancel(uint64_t number, MonoTime now) {
+void ForwardCore::Cancel(uint64_t number) {
   const auto it = writes_.find(number);
   if (it == writes_.end()) return;
   Write& write = it->second;
   write.cancelled = true;
   if (write.lacks_popped()) return;
   EndCancelled(number, write);
-  Pump(now);
 }
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
@@ -208,12 +275,6 @@ void ForwardCore::CancelAll() {
     EndCancelled(writes_.begin()->first, writes_.begin()->second);
 }
 
-bool ForwardCore::IsHeldUp(uint64_t number) const {
-  return std::any_of(
-      idle_.begin(), idle_.lower_bound(number),
-      [this](uint64_t earlier) { return writes_.at(earlier).lost; });
-}
-
 std::vector<ForwardCore::Action> ForwardCore::TakeActions() {
   return std::exchange(actions_, {});
 }
@@ -222,10 +283,11 @@ MonoTime ForwardCore::next_time() const {
   MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture()
                                      : deadlines_.begin()->first;
   if (!route_) return next;
+  if (in_flight_) return std::min(next, in_flight_->repeat_at);
   for (const uint64_t number : idle_) {
     const Write& write = writes_.at(number);
     next = std::min(next, write.retry_at);
-    if (write.lost) break;  // Pump() goes no further
+    if (write.lost) break;  // Flush() goes no further
   }
   return next;
 }
@@ -233,7 +295,8 @@ MonoTime ForwardCore::next_time() const {
 ForwardingStatus ForwardCore::counters() const {
   ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
-    counters.under_way += write.state == State::kUnderWay;
+    counters.under_way +=
+        write.state == State::kUnderWay || write.state == State::kCommitting;
     counters.waiting +=
         write.state == State::kWaiting || write.state == State::kIdle;
   }
@@ -243,26 +306,37 @@ ForwardingStatus ForwardCore::counters() const {
 // Gives free slots to waiting writes, and sends the writes whose time has come.
 // A lost write holds up the later ones: if they overtook it, an older value
 // could replace a newer one.
-void ForwardCore::Pump(MonoTime now) {
+void ForwardCore::Flush(MonoTime now) {
   TakeSlots(now);
-  if (!route_) return;
+  if (!route_ || in_flight_) return;
+  std::vector<Copy> copies;
+  size_t bytes = 0;
   for (auto it = idle_.begin(); it != idle_.end();) {
     const uint64_t number = *it;
     Write& write = writes_.at(number);
     if (write.retry_at > now) {
-      if (write.lost) return;
+      if (write.lost) break;
       ++it;
-      continue;
-    }
-    it = idle_.erase(it);
-    if (IsTooLate(write, now)) {
+    } else if (IsTooLate(write, now)) {
       EndInTime(number, write);
       TakeSlots(now);
       it = idle_.upper_bound(number);  // those that got its slot come next
     } else {
-      SendCopy(number, write, now);
+      bytes += write.bytes;
+      if (bytes > options_.batch_bytes_max && !copies.empty()) break;
+      it = idle_.erase(it);
+      copies.push_back(MakeCopy(number, write, now));
     }
   }
+  if (copies.empty()) return;
+  in_flight_ = InFlight{++batches_, now, now + options_.repeat_after};
+  const bool busy =
+      now - answered_at_ < round_trip_;  // it mostly waits for the master
+  actions_.push_back(
+      Send{.batch = batches_,
+           .route = *route_,
+           .copies = std::move(copies),
+           .round_trip = busy ? round_trip_ : absl::ZeroDuration()});
 }
 
 void ForwardCore::TakeSlots(MonoTime now) {
@@ -286,22 +360,24 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
   return write.first_sent && now - *write.first_sent > kRetryFor;
 }
 
-void ForwardCore::SendCopy(uint64_t number, Write& write, MonoTime now) {
+// For the next batch.
+ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
+                                        MonoTime now) {
   // The copy that was not sent has been counted in its place.
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
   write.state = State::kUnderWay;
   write.lost = false;
-  ++write.copy;
-  const absl::Duration left = write.caller_deadline - now;
-  actions_.push_back(Send{.write = number,
-                          .copy = write.copy,
-                          .slot = write.slot,
-                          .sequence = write.sequence,
-                          .in_doubt = write.in_doubt,
-                          .route = *route_,
-                          .time_left = ForTheMaster(left)});
+  write.call = number << kCopyBits | ((write.call + 1) & kCopyMask);
+  write.batch = batches_ + 1;
+  write.epoch = route_->epoch;
+  return {.write = number,
+          .call = write.call,
+          .slot = write.slot,
+          .sequence = write.sequence,
+          .in_doubt = write.in_doubt,
+          .time_left = ForTheMaster(write.caller_deadline - now)};
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {

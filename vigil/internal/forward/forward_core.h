@@ -5,12 +5,16 @@
 //              │          ┌───────────────────────────────── waiting (bounded)
 //              ▼          ▼ a slot is free
 //          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
-//          │   │  a master is known                  │ not master, no answer: in doubt,
-//          │   ▼                                     │ back-pressure, Ack not reached
-//          │ under way ─────────────── answer ───────┤
-//          │   │                                     └─ done ─▶ this node has it ─▶ Finish
-//          │   └─ another master: in doubt, idle at once
+//          │   │  a master is known, and has         │ not master, no reply: in doubt,
+//          │   ▼  answered the last batch            │ back-pressure, Ack not reached
+//          │ under way ──────────────── reply ───────┼─ uncommitted ─▶ committing ─┐
+//          │   │                                     └─ done ◀─────────────────────┘
+//          │   └─ another master: in doubt, idle at once  └─▶ this node has it ─▶ Finish
 //          └──── the deadline ─▶ Finish: nothing was applied, or: the outcome is unknown
+//
+// One batch is in flight at a time. So a lone write is sent at once, and writes that begin
+// meanwhile share the next message. The master answers each batch at once, so a write that waits
+// for its Ack holds up no other.
 //
 // A write is *in doubt* when a copy of it was sent and the answer is missing:
 // that copy may have been applied. So the refusal of another copy no longer
@@ -35,6 +39,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -70,18 +75,49 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // How long a caller waits, after the answer, until this node has the write.
   absl::Duration catch_up_max = absl::Seconds(1);
+  // A larger write is sent alone. Every port takes messages of twice this size.
+  size_t batch_bytes_max = 512 << 10;
+  // An answer that goes with the log is lost if that stream ends, and late if this node is slow
+  // to apply. So after this time the master is asked to repeat it.
+  absl::Duration repeat_after = absl::Milliseconds(100);
 };
 
 class ForwardCore {
  public:
-  struct Send {
+  struct Copy {
     uint64_t write = 0;
-    uint64_t copy = 0;  // to be passed to OnAnswer()
+    uint64_t call = 0;
     uint32_t slot = 0;
     uint64_t sequence = 0;
     bool in_doubt = false;
-    ForwardRoute route;
     absl::Duration time_left;
+
+    ForwardRequest Request(const SessionId& session, const ForwardRoute& route,
+                           std::shared_ptr<const Command> command) const {
+      return {call,
+              session,
+              slot,
+              sequence,
+              route.epoch,
+              in_doubt,
+              std::move(command),
+              time_left};
+    }
+  };
+  struct Send {
+    uint64_t batch = 0;
+    ForwardRoute route;
+    std::vector<Copy> copies = {};
+    bool repeat = false;  // these two as in ForwardBatch
+    absl::Duration round_trip = {};
+  };
+  // Call OnCommitted() when this node knows that `index` is committed in `epoch`, or cannot
+  // learn it.
+  struct AwaitCommit {
+    uint64_t call = 0;
+    Epoch epoch;
+    uint64_t index = 0;
+    MonoTime deadline;
   };
   // Call OnCaughtUp() when this node's log has the record, or never will.
   struct CatchUp {
@@ -100,7 +136,7 @@ class ForwardCore {
   struct KeepOnly {
     std::string address;
   };
-  using Action = std::variant<Send, CatchUp, Finish, KeepOnly>;
+  using Action = std::variant<Send, AwaitCommit, CatchUp, Finish, KeepOnly>;
 
   ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
 
@@ -112,21 +148,23 @@ class ForwardCore {
   // Gives `slot` to the next write that begins. False: a write has it already.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
-  void OnAnswer(uint64_t write, uint64_t copy,
-                absl::StatusOr<ForwardReply> answer, MonoTime now);
+  // As in ForwardTransport::Listener.
+  void OnAnswer(ForwardAnswer answer, MonoTime now);
+  void OnBroken(uint64_t batch, const absl::Status& why, MonoTime now);
+  void OnCommitted(uint64_t call, bool committed, MonoTime now);
   void OnCaughtUp(uint64_t write);
   void OnTime(MonoTime now);
-  void Cancel(uint64_t write, MonoTime now);
+  void Cancel(uint64_t write);
   void CancelAll();
 
-  // Whether an earlier write was lost after the core had decided to send this
-  // one. Then do not carry out its Send, but answer it with an error.
-  bool IsHeldUp(uint64_t write) const;
+  // Makes the next batch, if one is due. Call it when all earlier actions are carried out: the
+  // callers whom they wake may be back in time for it.
+  void Flush(MonoTime now);
 
   // The actions that the calls since the last TakeActions() have caused. Carry
   // them out in this order.
   std::vector<Action> TakeActions();
-  // When to call OnTime() next.
+  // When to call OnTime() and Flush() next.
   MonoTime next_time() const;
   ForwardingStatus counters() const;
   // Of the writes that have begun and not yet ended.
@@ -134,7 +172,13 @@ class ForwardCore {
   bool empty() const { return writes_.empty(); }
 
  private:
-  enum class State { kWaiting, kIdle, kUnderWay, kCatchingUp };
+  enum class State { kWaiting, kIdle, kUnderWay, kCommitting, kCatchingUp };
+  // The batch that the master has not answered.
+  struct InFlight {
+    uint64_t batch = 0;
+    MonoTime sent_at;
+    MonoTime repeat_at;  // the infinite future once that was asked for
+  };
   struct Write {
     State state = State::kWaiting;
     MonoTime deadline;  // of the present state
@@ -149,13 +193,15 @@ class ForwardCore {
     bool holds_slot = false;
     uint32_t slot = 0;
     uint64_t sequence = 0;
-    uint64_t copy = 0;
+    uint64_t call = 0;   // of the last copy
+    uint64_t batch = 0;  // likewise
+    Epoch epoch;         // likewise
     std::optional<MonoTime> first_sent;
     MonoTime retry_at;
     int tries = 0;
     absl::Status last;  // why it is not done yet
     std::optional<Receipt> receipt;
-    std::optional<ForwardReply> done;
+    std::optional<ForwardReply> done;  // while committing or catching up
     bool pops = false;
     bool cancelled = false;
     bool decided = false;  // the present master has answered kUnknown
@@ -166,16 +212,21 @@ class ForwardCore {
       return in_doubt || state == State::kUnderWay;
     }
     bool lacks_popped() const {
-      return pops && may_be_applied() && !decided && !done;
+      return pops && may_be_applied() && !decided &&
+             state != State::kCatchingUp;
     }
   };
 
-  void TakeAnswer(uint64_t number, Write& write,
-                  absl::StatusOr<ForwardReply> answer, MonoTime now);
-  void Pump(MonoTime now);
+  // Null unless `call` is the last copy of a write that is in this state.
+  Write* Find(uint64_t call, State state);
+  void TakeReply(uint64_t number, Write& write, ForwardReply reply,
+                 MonoTime now);
+  void TakeUnknown(Write& write, ForwardReply reply);
+  void Lose(uint64_t number, Write& write, const absl::Status& why,
+            MonoTime now);
   void TakeSlots(MonoTime now);
   static bool IsTooLate(const Write& write, MonoTime now);
-  void SendCopy(uint64_t number, Write& write, MonoTime now);
+  Copy MakeCopy(uint64_t number, Write& write, MonoTime now);
   void Retry(uint64_t number, Write& write, MonoTime now);
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
@@ -196,6 +247,10 @@ class ForwardCore {
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
+  uint64_t batches_ = 0;
+  std::optional<InFlight> in_flight_;
+  MonoTime answered_at_;  // these two of the last batch that was answered
+  absl::Duration round_trip_;
   std::vector<Action> actions_;
   ForwardingStatus counters_;
 };

@@ -4,26 +4,67 @@
 #include <optional>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
+#include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
+namespace {
+
+// Each start of a replica leaves an answer behind. This is several times the largest group.
+constexpr size_t kAttachedMax = 128;
+
+}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
                              Writer& writer, const Clock& clock, size_t permits)
-    : replicator_(replicator),
+    : engine_(engine),
+      replicator_(replicator),
       writer_(writer),
       clock_(clock),
       acks_([&writer] { return writer.progress(); }, engine.durable(),
-            /*executor=*/nullptr, clock, permits, "vigil-served") {}
+            /*executor=*/nullptr, clock, permits) {
+  acks_.AlsoRun([this] {
+    const MonoTime next = ReleaseHeldReplies();
+    SendLateReplies();
+    return next;
+  });
+}
 
-void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
+void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
+  if (batch.repeat) return respond(Repeat(batch));
+  Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
+                .answer = {.batch = batch.number}};
+  // With bounds on what is not replicated, the sender's next write needs the commit to be known here.
+  const bool sender_commits =
+      batch.completes_quorum && !writer_.admission().has_bounds();
+  {
+    const absl::Cleanup answered = [&] {
+      MutexLock lock(mu_);
+      unanswered_.erase(&served);
+    };
+    for (const ForwardRequest& request : batch.requests)
+      ServeOne(request, sender_commits, served);
+    // If it fails, the sender is not told that this node holds the records.
+    if (served.needs_disk) engine_.Persist().IgnoreError();
+  }
+  if (!AnswerWithLog(batch, served))
+    (*served.respond)(std::move(served.answer));
+  if (served.waits_for_quorum) replicator_.AskQuorum();
+  if (served.waits) SendLateReplies();  // after Stop() nobody else would
+}
+
+void ForwardServer::ServeOne(const ForwardRequest& request,
+                             bool completes_quorum, Served& served) {
   ++received_;
   if (absl::Status permit = acks_.AcquirePermit(); !permit.ok()) {
     const bool stopped = absl::IsCancelled(permit);
-    return answer({.kind = stopped ? ForwardReply::Kind::kNotMaster
-                                   : ForwardReply::Kind::kBackPressure,
-                   .status = std::move(permit)});
+    return AddReply({.call = request.call,
+                     .kind = stopped ? ForwardReply::Kind::kNotMaster
+                                     : ForwardReply::Kind::kBackPressure,
+                     .status = std::move(permit)},
+                    request.time_left, served);
   }
   ForwardedAttempt attempt;
   std::optional<Written> written =
@@ -32,18 +73,111 @@ void ForwardServer::Serve(const ForwardRequest& request, Answer answer) {
         return sessions_.Register(request.session, request.slot, clock_.Mono());
       });
   if (attempt.reply.duplicate) ++duplicates_;
-  if (!written)
-    return acks_.AnswerWith(std::move(answer), std::move(attempt.reply));
-  replicator_.ReplicateNow();  // the sender waits until its node has the write
-  if (attempt.reply.popped && !attempt.reply.duplicate)
-    written->deadline =
-        clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
-  acks_.Await(written->ack, written->deadline.at(),
-              [attempt = std::move(attempt), answer = std::move(answer)](
-                  const absl::StatusOr<Receipt>& receipt) mutable {
-                attempt.Complete(receipt);
-                answer(std::move(attempt.reply));
-              });
+  served.needs_log |= written.has_value();
+  if (written && written->ack.reached()) {
+    attempt.Complete(AnswerOf(written->ack));
+  } else if (written && completes_quorum &&
+             attempt.LeaveAckToSender(request, written->ack)) {
+    served.needs_disk = true;
+  } else if (written) {
+    if (attempt.reply.popped && !attempt.reply.duplicate)
+      written->deadline =
+          clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
+    return Await(std::move(attempt), *written, served);
+  }
+  AddReply(std::move(attempt.reply), request.time_left, served);
+  acks_.Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
+}
+
+void ForwardServer::Await(ForwardedAttempt attempt, const Written& written,
+                          Served& served) {
+  served.waits = true;
+  served.waits_for_quorum |= written.ack.to_group == Ack::kQuorum;
+  auto reached = [this, attempt = std::move(attempt), respond = served.respond](
+                     const absl::StatusOr<Receipt>& receipt) mutable {
+    attempt.Complete(receipt);
+    MutexLock lock(mu_);
+    late_[std::move(respond)].replies.push_back(std::move(attempt.reply));
+  };
+  acks_.Await(written.ack, written.deadline.at(), std::move(reached),
+              AckDelivery::kInline);
+}
+
+void ForwardServer::AddReply(ForwardReply reply, absl::Duration time_left,
+                             Served& served) {
+  const MonoTime due = clock_.Mono() + std::min(time_left / 2, kReplyHeldMax);
+  {
+    MutexLock lock(mu_);
+    served.answer.replies.push_back(std::move(reply));
+    MonoTime& own = unanswered_.try_emplace(&served, due).first->second;
+    own = std::min(own, due);
+    if (due >= release_at_) return;
+    release_at_ = due;
+  }
+  acks_.Wake();
+}
+
+// Returns when it must be called again.
+MonoTime ForwardServer::ReleaseHeldReplies() {
+  const MonoTime now = clock_.Mono();
+  MutexLock lock(mu_);
+  if (now < release_at_) return release_at_;
+  release_at_ = MonoTime::InfiniteFuture();
+  for (auto& [served, due] : unanswered_) {
+    if (due > now) {
+      release_at_ = std::min(release_at_, due);
+      continue;
+    }
+    due = MonoTime::InfiniteFuture();
+    for (ForwardReply& reply : std::exchange(served->answer.replies, {}))
+      late_[served->respond].replies.push_back(std::move(reply));
+  }
+  return release_at_;
+}
+
+bool ForwardServer::AnswerWithLog(const ForwardBatch& batch, Served& served) {
+  // A replica of version 0.3 waits for the records, too, but does not say who it is.
+  if (served.needs_log && batch.number == 0) replicator_.ReplicateNow();
+  if (!served.needs_log || batch.replica == 0) return false;
+  const bool acknowledge = served.waits || writer_.admission().has_bounds();
+  if (!replicator_.SendLogTo(
+          batch.replica,
+          EncodeAttachment(batch.requests.front().session, served.answer),
+          acknowledge, batch.round_trip))
+    return false;
+  MutexLock lock(mu_);
+  attached_[batch.replica] = {clock_.Mono(), std::move(served.answer)};
+  if (attached_.size() > kAttachedMax)
+    attached_.erase(std::ranges::min_element(
+        attached_, {}, [](const auto& each) { return each.second.first; }));
+  return true;
+}
+
+ForwardAnswer ForwardServer::Repeat(const ForwardBatch& batch) {
+  MutexLock lock(mu_);
+  const auto it = attached_.find(batch.replica);
+  if (it != attached_.end() && it->second.second.batch == batch.number)
+    return it->second.second;
+  return {.batch = batch.number};
+}
+
+void ForwardServer::Moved() {
+  acks_.Moved();
+  SendLateReplies();
+}
+
+void ForwardServer::Stop() {
+  acks_.Stop();
+  SendLateReplies();
+}
+
+void ForwardServer::SendLateReplies() {
+  std::map<SharedRespond, ForwardAnswer> late;
+  {
+    MutexLock lock(mu_);
+    late.swap(late_);
+  }
+  for (auto& [respond, answer] : late) (*respond)(std::move(answer));
 }
 
 }  // namespace vigil

@@ -1,10 +1,15 @@
 // ForwardServer: serves forwarded writes on the master. It is the shell of
 // ForwardedAttempt, which applies each of them once, however many copies arrive.
 //
-//   Serve ─▶ ForwardedAttempt ─▶ AckWaiter ─▶ answer
+//   Serve ─▶ ForwardedAttempt, for each write ─┬─▶ one answer ─▶ with the log; else `respond`
+//                                              └─▶ AckWaiter ─▶ later answers ─▶ `respond`
 //
-// Thread-safety: thread-safe. Serve() does not wait for the disk or for other
-// members.
+// The thread that brings a batch sends its answer, and the one that brings an acknowledgement
+// sends the replies that it completes. The waiter's thread only keeps time, and waits for syncs.
+// If a batch is held up, by a procedure, a locked key or the disk, it sends the replies that are ready.
+//
+// Thread-safety: thread-safe. Serve() does not wait for other members. If the sender completes
+// the quorum, it hands the log to the operating system.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
@@ -12,6 +17,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
 
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
@@ -34,12 +42,12 @@ class ForwardServer final : public ForwardHandler {
 
   ~ForwardServer() override { Stop(); }
 
-  void Serve(const ForwardRequest& request, Answer answer) override;
+  void Serve(const ForwardBatch& batch, Respond respond) override;
 
   // As AckWaiter::Moved.
-  void Moved() { acks_.Moved(); }
+  void Moved();
   // Answers the writes that wait, and serves no more. Idempotent.
-  void Stop() { acks_.Stop(); }
+  void Stop();
 
   // Only those of a master.
   ForwardingStatus counters() const {
@@ -51,14 +59,47 @@ class ForwardServer final : public ForwardHandler {
   // at the deadline could come too late, and the element would be lost.
   static constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
 
+  // How long a reply waits for the rest of its batch.
+  static constexpr absl::Duration kReplyHeldMax = absl::Milliseconds(100);
+
+  using SharedRespond = std::shared_ptr<const Respond>;
+  // What the writes of a batch have come to.
+  struct Served {
+    SharedRespond respond;
+    ForwardAnswer answer;     // under mu_ while it is in unanswered_
+    bool needs_log = false;   // the sender waits until its node has a record
+    bool needs_disk = false;  // and until this node holds it
+    bool waits = false;       // a reply waits for its Ack
+    bool waits_for_quorum = false;
+  };
+
+  void ServeOne(const ForwardRequest& request, bool completes_quorum,
+                Served& served);
+  void Await(ForwardedAttempt attempt, const Written& written, Served& served);
+  void AddReply(ForwardReply reply, absl::Duration time_left, Served& served);
+  MonoTime ReleaseHeldReplies();
+  bool AnswerWithLog(const ForwardBatch& batch, Served& served);
+  ForwardAnswer Repeat(const ForwardBatch& batch);
+  void SendLateReplies();
+
+  engine::Engine& engine_;
   replication::Replicator& replicator_;
   Writer& writer_;
   const Clock& clock_;
-  AckWaiter acks_;
   std::atomic<uint64_t> received_{0};
   std::atomic<uint64_t> duplicates_{0};
   Mutex mu_;
   SessionTable sessions_ ABSL_GUARDED_BY(mu_);
+  // By replica, the last answer that went with the log.
+  std::map<uint64_t, std::pair<MonoTime, ForwardAnswer>> attached_
+      ABSL_GUARDED_BY(mu_);
+  // The batches that have replies and are still being served, with the time to release these.
+  std::map<Served*, MonoTime> unanswered_ ABSL_GUARDED_BY(mu_);
+  // It stays when its batch is answered, so that most batches need not wake the thread.
+  MonoTime release_at_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
+  // By batch, the replies that have reached their Ack and are not sent yet.
+  std::map<SharedRespond, ForwardAnswer> late_ ABSL_GUARDED_BY(mu_);
+  AckWaiter acks_;  // last: it uses the rest
 };
 
 }  // namespace vigil

@@ -1,5 +1,8 @@
-// The messages between a node and its master about a forwarded write. Plain
-// values.
+// The messages between a node and its master about forwarded writes. Plain values.
+//
+//   sender ── ForwardBatch 7: a, b, c ──────────────────────▶ master
+//          ◀─ ForwardAnswer 7: the replies to a and c ─────── at once; with the log, if it can
+//          ◀─ ForwardAnswer: the reply to b ───────────────── when b has reached its Ack
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_TRANSPORT_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_TRANSPORT_H_
 
@@ -7,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -18,6 +22,7 @@
 namespace vigil {
 
 struct ForwardRequest {
+  uint64_t call = 0;  // of this copy, for its reply; never 0
   SessionId session;
   uint32_t slot = 0;
   uint64_t sequence = 0;
@@ -33,6 +38,19 @@ struct ForwardRequest {
   absl::Duration time_left;
 };
 
+struct ForwardBatch {
+  uint64_t number = 0;  // rises
+  std::vector<ForwardRequest> requests = {};
+  // Replicator::nonce() of the sender, whose stream may then carry the answer. 0: a client.
+  uint64_t replica = 0;
+  // As in FollowedLog. Then a quorum write may get kUncommitted.
+  bool completes_quorum = false;
+  // No requests. If the answer to the batch of this number went with the log, send it again.
+  bool repeat = false;
+  // If the sender is busy, how long its last batch took: so soon the next may come. Else zero.
+  absl::Duration round_trip = {};
+};
+
 struct ForwardReply {
   enum class Kind : uint8_t {
     kDone = 1,          // decided for good, with `status`; the Ack is reached
@@ -40,19 +58,33 @@ struct ForwardReply {
     kNotMaster = 3,     // not the master of that epoch; nothing was done
     kRefused = 4,       // this copy did nothing, because of `status`
     kBackPressure = 5,  // likewise, but only for the moment; try again
+    kUncommitted =
+        6,  // kDone, once `record` is committed in the request's epoch
   };
+  uint64_t call = 0;
   Kind kind = Kind::kNotMaster;
   bool duplicate = false;  // decided before, by an earlier copy
-  absl::Status status;     // OK only for kDone
+  absl::Status status;     // OK only for kDone and kUncommitted
   Receipt receipt;         // of kDone and kUnknown; {}: nothing was applied
   std::string outcome;     // of kDone, if OK, and of kUnknown: Outcome::tuple
   bool popped = false;     // as in that outcome
+  // Of kUncommitted: the index that has the decision, and whether it changed any data.
+  uint64_t record = 0;
+  bool changed = false;
 };
 
-// The error of a request that has not left this node, for lack of a connection.
-// After any other error the request may have arrived.
-inline absl::Status NotSentError(const std::string& why) {
-  return absl::FailedPreconditionError(why);
+struct ForwardAnswer {
+  uint64_t batch =
+      0;  // the master has begun all its writes; 0: these replies have waited
+  std::vector<ForwardReply> replies = {};
+};
+
+// The error of a batch that has not left this node, for lack of a connection.
+// After any other error the batch may have arrived. That holds for a repeat, too.
+inline absl::Status NotSentError(const ForwardBatch& batch,
+                                 const std::string& why) {
+  return batch.repeat ? absl::UnavailableError(why)
+                      : absl::FailedPreconditionError(why);
 }
 inline bool IsNotSent(const absl::Status& status) {
   return absl::IsFailedPrecondition(status);
@@ -61,22 +93,27 @@ inline bool IsNotSent(const absl::Status& status) {
 // ForwardTransport: the interface through which a node sends writes to its
 // master. ForwardHandler: the master's side of it.
 //
-// Thread-safe. Lifetime: what `answered` uses must live until Close() has
-// returned.
+// Thread-safe. Lifetime: a listener must live until Close() has returned.
 class ForwardTransport {
  public:
-  using Answered = std::function<void(absl::StatusOr<ForwardReply>)>;
+  // Called on any thread, under no lock, perhaps before Send() returns.
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    virtual void OnAnswer(ForwardAnswer answer) = 0;
+    // No further reply comes for this batch, or for an earlier one. A NotSentError() is about
+    // this batch alone.
+    virtual void OnBroken(uint64_t batch, const absl::Status& why) = 0;
+  };
   virtual ~ForwardTransport() = default;
 
-  // Does not block. Requests to one address arrive in the order of the calls
-  // while the connection lives. When it breaks, the requests without an answer
-  // get an error, in their order, whether they were applied or not. There is no
-  // new connection to that address before they all have it. `answered` is
-  // called exactly once, on any thread, under no lock, perhaps before this
-  // returns. A request does not wait for a connection to be made: it gets a
+  // Does not block. Batches to one address arrive in order while the connection
+  // lives. There is no new connection to that address before the listener has learnt that the
+  // old one is broken. A batch does not wait for a connection to be made: it gets a
   // NotSentError(), so that its sender always knows whether it may arrive.
-  virtual void Call(const std::string& address, const ForwardRequest& request,
-                    Answered answered) = 0;
+  // REQUIRES: one call at a time, always with the same listener.
+  virtual void Send(const std::string& address, const ForwardBatch& batch,
+                    Listener& listener) = 0;
   // Closes the connections to all other addresses.
   virtual void KeepOnly(const std::string& address) = 0;
   // Closes all connections. No callback runs after it has returned. Idempotent.
@@ -85,11 +122,11 @@ class ForwardTransport {
 
 class ForwardHandler {
  public:
-  using Answer = std::function<void(ForwardReply)>;
+  // Does not block or call back in.
+  using Respond = std::function<void(ForwardAnswer)>;
   virtual ~ForwardHandler() = default;
-  // Does not block. Calls `answer` exactly once, on any thread; `answer` does
-  // not block, either.
-  virtual void Serve(const ForwardRequest& request, Answer answer) = 0;
+  // Waits for no other node. Calls `respond` on any thread, as often as it has something to say.
+  virtual void Serve(const ForwardBatch& batch, Respond respond) = 0;
 };
 
 }  // namespace vigil

@@ -28,6 +28,7 @@ Kind KindOf(const absl::Status& refused) {
 std::optional<Written> ForwardedAttempt::Apply(
     const ForwardRequest& request, Writer& writer, WallTime now,
     absl::FunctionRef<bool()> register_session) {
+  reply.call = request.call;
   // Read before the epoch, so that it is never the gate of a later epoch.
   const uint64_t gate = writer.gate();
   if (!request.epoch || writer.master_epoch() != request.epoch)
@@ -74,8 +75,8 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(
   Outcome outcome;
   engine::DedupEntry dedup;
   Prepare(request, outcome, now, dedup);
-  absl::StatusOr<Written> written =
-      writer.Apply(command, {.dedup = &dedup, .gate = gate}, outcome);
+  absl::StatusOr<Written> written = writer.Apply(
+      command, {.dedup = &dedup, .gate = gate, .defer_send = true}, outcome);
   if (written.ok()) return *std::move(written);
   if (!found_ && dedup.index == 0) return Refuse(written.status());
   // A record has the decision. Even an error waits for the Ack of that record, because a
@@ -197,6 +198,20 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
   reply.kind = KindOf(why);
   reply.status = std::move(why);
   return std::nullopt;
+}
+
+// A copy in doubt may be sent because its sender could not see the Ack. A Wait may be for a
+// record that does not exist.
+bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
+                                        const PendingAck& ack) {
+  if (ack.to_disk || ack.to_group != Ack::kQuorum || !ack.verdict.ok() ||
+      request.in_doubt || request.command->kind == Command::Kind::kWait)
+    return false;
+  Complete(Receipt(ack.receipt.epoch, ack.receipt.index, Ack::kQuorum));
+  reply.kind = Kind::kUncommitted;
+  reply.record = ack.receipt.index;
+  reply.changed = ack.applied;
+  return true;
 }
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {

@@ -34,13 +34,17 @@ namespace vigil {
 class ForwardedAttempt {
  public:
   // Returns the write whose Ack the reply must wait for; nullopt: the reply is
-  // complete. `now`: the master's wall clock. `register_session` returns false
+  // complete. The caller asks for the quorum, once for a batch. `now`: the master's wall clock. `register_session` returns false
   // if there are too many sessions.
   std::optional<Written> Apply(const ForwardRequest& request, Writer& writer,
                                WallTime now,
                                absl::FunctionRef<bool()> register_session);
   // Completes the reply, when the wait for the Ack has ended like this.
   void Complete(const absl::StatusOr<Receipt>& receipt);
+
+  // Completes the reply without the wait, as kUncommitted, if a sender that completes the
+  // quorum can see the Ack itself. Returns whether it has.
+  bool LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack);
 
   ForwardReply reply;
 

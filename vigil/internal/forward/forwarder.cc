@@ -2,15 +2,18 @@
 
 #include <future>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
 namespace {
 
-// How many actions a caller carries out at most; they may be those of others.
-constexpr size_t kActionsMax = 64;
+// How many actions a caller carries out at most; they may be those of others. Enough for
+// the answer to a full batch.
+constexpr size_t kActionsMax = 4 * kSessionSlots;
 
 absl::StatusOr<Outcome> OutcomeOf(const Command& command,
                                   const absl::StatusOr<ForwardReply>& reply) {
@@ -28,12 +31,13 @@ absl::StatusOr<Outcome> OutcomeOf(const Command& command,
 }  // namespace
 
 Forwarder::Forwarder(const ForwarderOptions& options,
-                     ForwardTransport& transport, ForwardHandler& own_server,
-                     AwaitRecord await_record, const Clock& clock)
+                     ForwardTransport& transport,
+                     replication::Replicator* replica,
+                     ForwardHandler* own_server, const Clock& clock)
     : options_(options),
       transport_(transport),
+      replica_(replica),
       own_server_(own_server),
-      await_record_(std::move(await_record)),
       clock_(clock),
       core_(options.core, options.seed) {}
 
@@ -90,8 +94,23 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
 }
 
 void Forwarder::Cancel(uint64_t write) {
+  Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write); });
+}
+
+void Forwarder::OnAttachment(std::string_view attachment) {
+  if (auto answer = DecodeAttachment(options_.session, attachment))
+    OnAnswer(*std::move(answer));
+}
+
+void Forwarder::OnAnswer(ForwardAnswer answer) {
+  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    core_.OnAnswer(std::move(answer), now);
+  });
+}
+
+void Forwarder::OnBroken(uint64_t batch, const absl::Status& why) {
   Step([&](MonoTime now)
-           ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write, now); });
+           ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnBroken(batch, why, now); });
 }
 
 void Forwarder::Drain(MonoTime deadline) {
@@ -127,14 +146,22 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
     MutexLock lock(mu_);
     // Cancel() may be called when the node is gone, and with it the clock.
     change(stopped_ ? MonoTime{} : clock_.Mono());
-    for (ForwardCore::Action& each : core_.TakeActions())
-      actions_.push_back(std::move(each));
-    if (core_.next_time() < sleeps_until_) worker_.Wake();
-    if (carrying_out_ || actions_.empty()) return;
+    if (carrying_out_ || !TakeActions()) return;
     carrying_out_ = true;
     if (then == Then::kLeaveIt && !stopped_) return LeaveToThread();
   }
   CarryOut(kActionsMax);
+}
+
+bool Forwarder::TakeActions() {
+  std::vector<ForwardCore::Action> taken = core_.TakeActions();
+  if (taken.empty() && !stopped_) {
+    core_.Flush(clock_.Mono());
+    if (core_.next_time() < sleeps_until_) worker_.Wake();
+    taken = core_.TakeActions();
+  }
+  for (ForwardCore::Action& each : taken) actions_.push_back(std::move(each));
+  return !actions_.empty();
 }
 
 void Forwarder::LeaveToThread() {
@@ -152,7 +179,7 @@ void Forwarder::CarryOut(size_t actions_max) {
     std::optional<ForwardCore::Action> action;
     {
       MutexLock lock(mu_);
-      if (actions_.empty()) {
+      if (actions_.empty() && !TakeActions()) {
         carrying_out_ = false;
         if (stopped_) changed_.NotifyAll();
         return;
@@ -166,50 +193,74 @@ void Forwarder::CarryOut(size_t actions_max) {
 }
 
 void Forwarder::Execute(ForwardCore::Send& send) {
-  ForwardRequest request{.session = options_.session,
-                         .slot = send.slot,
-                         .sequence = send.sequence,
-                         .epoch = send.route.epoch,
-                         .in_doubt = send.in_doubt,
-                         .command = nullptr,
-                         .time_left = send.time_left};
-  const auto answered = [this, write = send.write, copy = send.copy](
-                            absl::StatusOr<ForwardReply> answer) {
-    Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      core_.OnAnswer(write, copy, std::move(answer), now);
-    });
-  };
-  bool held_up = false;
+  ForwardBatch batch{.number = send.batch,
+                     .repeat = send.repeat,
+                     .round_trip = send.round_trip};
+  batch.requests.reserve(send.copies.size());
   {
     MutexLock lock(mu_);
-    const auto it = pending_.find(send.write);
-    if (it == pending_.end()) return;  // the write has ended meanwhile
-    request.command = it->second.command;
-    held_up = core_.IsHeldUp(send.write);
+    // The Finish of a write comes after its Send.
+    for (const ForwardCore::Copy& copy : send.copies)
+      batch.requests.push_back(copy.Request(options_.session, send.route,
+                                            pending_.at(copy.write).command));
   }
-  if (held_up) {
-    answered(NotSentError("an earlier write has to be sent first"));
-  } else if (send.route.here) {
+  if (send.route.here) {
     // Not through the network: a node need not be able to reach its own address.
-    own_server_.Serve(request, answered);
-  } else {
-    transport_.Call(send.route.address, request, answered);
+    return own_server_->Serve(batch, [this](ForwardAnswer answer) {
+      Step(
+          [&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+            core_.OnAnswer(std::move(answer), now);
+          },
+          Then::kLeaveIt);
+    });
   }
+  if (replica_ != nullptr) {
+    batch.replica = replica_->nonce();
+    batch.completes_quorum = replica_->followed().completes_quorum;
+  }
+  transport_.Send(send.route.address, batch, *this);
+}
+
+void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
+  const auto then = [this, call = wait.call](bool committed) {
+    Step(
+        [&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+          core_.OnCommitted(call, committed, now);
+        },
+        Then::kLeaveIt);
+  };
+  if (replica_ == nullptr) return then(false);
+  if (replica_->followed().HasCommitted(wait.epoch, wait.index))
+    return then(true);
+  replica_->AskCommit(
+      wait.epoch, wait.index, wait.deadline,
+      [then](const replication::ReadAnswer& answer) {
+        then(answer.outcome == replication::ReadOutcome::kConfirmed);
+      });
 }
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
+  const Receipt& record = wait.receipt;
+  // The master's log ended with it during the call. That of a Wait may be of any age.
   bool recent = false;
   {
     MutexLock lock(mu_);
-    const auto it = pending_.find(wait.write);
-    recent = it != pending_.end() && wait.receipt.index != 0 &&
-             it->second.command->kind != Command::Kind::kWait;
+    recent = record.index != 0 &&
+             pending_.at(wait.write).command->kind != Command::Kind::kWait;
   }
-  await_record_(
-      wait.receipt, recent, wait.deadline, [this, write = wait.write] {
-        Step([&](MonoTime)
-                 ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
-             Then::kLeaveIt);
+  const auto then = [this, recent, write = wait.write](bool has_it) {
+    // Who has written here can read here, even before the disk has it all.
+    if (recent && has_it) replica_->NoteCaughtUp();
+    Step([&](MonoTime)
+             ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
+         Then::kLeaveIt);
+  };
+  if (replica_ == nullptr || record.index == 0) return then(false);
+  if (replica_->followed().Has(record.epoch, record.index)) return then(true);
+  replica_->AskRecord(
+      record.epoch, record.index, wait.deadline,
+      [then](const replication::ReadAnswer& answer) {
+        then(answer.outcome == replication::ReadOutcome::kConfirmed);
       });
 }
 

@@ -2,19 +2,20 @@
 // ForwardCore.
 //
 //         CommandExecutor ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
-//                                        ▲  │                               │
-//        roles, vigil-forward: the time ─┘  └─ this node's log has it ◀─────┘
-//                                                  └─▶ done
+//                                        ▲  ▲  │                            │
+//        roles, vigil-forward: the time ─┘  └──│── the answer, and the log ◀┘
+//                                              └─▶ done
 //
 // One thread at a time carries out the core's actions, in their order; so the
 // writes of one thread reach the master in the order of the calls. A thread
 // that finds nobody doing this does it itself, for a limited number of actions,
-// and leaves the rest to the forwarder's own thread. The replicator's thread
+// and leaves the rest to the forwarder's own thread. So the caller sends a lone write, and the thread
+// that brings the answer wakes the callers and sends the next batch. A thread that has the replicator's turn
 // never carries out any.
 //
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
 // Lifetime: the arguments of the constructor must outlive it. Before it is
-// destroyed, `transport` must be closed, and `own_server` and `await_record`
+// destroyed, `transport` must be closed, and `own_server` and `replica`
 // must have no callback left.
 // Invariant: each write that has begun is answered exactly once, by Stop() at
 // the latest.
@@ -25,9 +26,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <unordered_map>
 
 #include "absl/functional/any_invocable.h"
@@ -37,6 +38,7 @@
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/worker.h"
+#include "replication/replicator.h"
 #include "vigil/internal/forward/forward_core.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/steps.h"
@@ -54,20 +56,14 @@ struct ForwarderOptions {
   ForwardCoreOptions core;
 };
 
-class Forwarder final : public Cancellable {
+class Forwarder final : public Cancellable, private ForwardTransport::Listener {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
-  // Calls `then`, at most once, when this node's log has the record or never
-  // will, or at the deadline. `recent`: the master's log ended with that record
-  // during the call. That of a Wait may be of any age.
-  using AwaitRecord =
-      std::function<void(const Receipt&, bool recent, MonoTime deadline,
-                         std::function<void()> then)>;
 
-  // `own_server` takes the writes that wait when this node becomes master. It is
-  // not called before the first write, nor after Stop().
+  // `replica` and `own_server` are null for a client. `own_server` takes the writes that wait
+  // when this node becomes master. It is not called before the first write, nor after Stop().
   Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
-            ForwardHandler& own_server, AwaitRecord await_record,
+            replication::Replicator* replica, ForwardHandler* own_server,
             const Clock& clock);
   ~Forwarder() override { Stop(); }
 
@@ -79,6 +75,9 @@ class Forwarder final : public Cancellable {
   }
   // Only stores the route; the thread or the next write applies it.
   void SetRoute(std::optional<ForwardRoute> route);
+
+  // For Replicator's `on_attachment`.
+  void OnAttachment(std::string_view attachment);
 
   // Sends the command and waits for the result, no longer than its timeout.
   absl::StatusOr<Outcome> Await(const Command& command);
@@ -107,14 +106,21 @@ class Forwarder final : public Cancellable {
     Done done;
   };
 
+  // --- Listener
+  void OnAnswer(ForwardAnswer answer) override;
+  void OnBroken(uint64_t batch, const absl::Status& why) override;
+
   enum class Then { kCarryOut, kLeaveIt };
   void Step(absl::FunctionRef<void(MonoTime now)> change,
             Then then = Then::kCarryOut);
   // Carries out at most `actions_max` actions, and leaves the rest to the
   // thread.
   void CarryOut(size_t actions_max);
+  // Moves the core's actions here; if it has none, the next batch. Returns whether there are any.
+  bool TakeActions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Execute(ForwardCore::Send& send);
+  void Execute(ForwardCore::AwaitCommit& wait);
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
@@ -124,8 +130,8 @@ class Forwarder final : public Cancellable {
 
   const ForwarderOptions options_;
   ForwardTransport& transport_;
-  ForwardHandler& own_server_;
-  const AwaitRecord await_record_;
+  replication::Replicator* const replica_;
+  ForwardHandler* const own_server_;
   const Clock& clock_;
 
   mutable Mutex mu_;

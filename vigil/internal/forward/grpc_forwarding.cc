@@ -3,10 +3,12 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,20 +16,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/concurrency/mutex.h"
-#include "engine/record/record.h"
 #include "proto/forwarding.pb.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_client_stream.h"
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
 #include "replication/net/grpc_service.h"
+#include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/forward/wire.h"
 
 namespace vigil {
 namespace {
 
-using Answered = ForwardTransport::Answered;
+using Listener = ForwardTransport::Listener;
 using replication::Credentials;
 using replication::GrpcClientStream;
 using replication::GrpcConnection;
@@ -41,13 +44,15 @@ constexpr char kForwardPath[] = "/vigil.v1.Forwarding/Forward";
 // read from it.
 constexpr size_t kAnswersMax = 4 * kSessionSlots;
 
-// A write that has timed out frees its slot, but its request stays on the stream.
-// Those to a master that is frozen would pile up without end.
-constexpr size_t kUnansweredMax = 16 * kSessionSlots;
-
 // Every port takes messages of this size. Its limit is low, because gRPC holds a stranger's
 // message, too, before it can be refused.
 constexpr size_t kCommandPartBytes = 1 << 20;
+
+// A full batch of outcomes of this size is a message of 16 MiB.
+constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
+
+// How much may wait for a master of version 0.3 that does not read.
+constexpr size_t kBacklogBytesMax = 64 << 20;
 
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(
@@ -60,30 +65,31 @@ class ClientStream final
     : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
   // `failure`: why the previous stream to that address ended, if there was one.
-  ClientStream(GrpcLoop& loop, GrpcConnection connection, std::string failure)
-      : failure_(std::move(failure)),
+  ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener,
+               std::string failure)
+      : listener_(listener),
+        failure_(std::move(failure)),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
-  // Returns false if the stream has not begun, or has ended; nothing was sent
-  // then. On a broken stream the request gets its error after those that came
-  // before it.
-  bool Call(v1::ForwardRequest request, Answered& answered,
-            size_t unanswered_bytes_max) {
-    const size_t bytes = request.ByteSizeLong();
+  // Returns false if nothing was sent: the stream has not begun, is ending, or is not being read.
+  bool Send(const ForwardBatch& batch) {
+    const bool whole = takes_batches_;
+    // The answers to batches keep the queue short, but 0.3 sends none.
+    if (whole || stream_.writer().HasRoom()) backlog_bytes_ = 0;
+    if (!stream_.has_begun() || backlog_bytes_ > kBacklogBytesMax) return false;
     {
       MutexLock lock(mu_);
-      if (ended_ || !stream_.has_begun()) return false;
-      request.set_call(++calls_);
-      unanswered_.emplace(calls_, Unanswered{std::move(answered), bytes});
-      bytes_ += bytes;
-      largest_ = std::max(largest_, bytes);
-      PutInParts(std::move(request));
+      if (ending_) return false;
+      last_batch_ = std::max(last_batch_, batch.number);
     }
-    // Not left to OnEnd: gRPC ends no call while a write waits for room in the
-    // socket, which in a Unix socket may be for ever.
-    while (const Answered oldest = TakeSurplus(unanswered_bytes_max)) {
-      Close();
-      oldest(Broken("it does not answer"));
+    if (whole) {
+      Put(batch);
+    } else {
+      for (const ForwardRequest& request : batch.requests) {
+        backlog_bytes_ += BytesOf(*request.command);
+        Put({batch.number, {request}});
+      }
+      listener_.OnAnswer({.batch = batch.number});
     }
     return true;
   }
@@ -100,22 +106,19 @@ class ClientStream final
     return ended_;
   }
 
-  // Why Call() returns false.
+  // Why Send() returns false.
   std::string failure() const {
     MutexLock lock(mu_);
+    if (stream_.has_begun() && !ending_) return "it does not read";
     return failure_.empty() ? "the connection is being made" : failure_;
   }
 
  private:
-  struct Unanswered {
-    Answered answered;
-    size_t bytes;
-  };
-
-  // Under the lock, so that no other request comes between the parts.
-  void PutInParts(v1::ForwardRequest request)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    std::string_view rest = request.command();
+  // One thread at a time sends, so nothing comes between the parts.
+  void Put(const ForwardBatch& batch) {
+    v1::ForwardRequest out;
+    ToProto(batch, &out);
+    std::string_view rest = out.command();
     if (rest.size() > kCommandPartBytes) {
       for (; rest.size() > kCommandPartBytes;
            rest.remove_prefix(kCommandPartBytes)) {
@@ -124,72 +127,57 @@ class ClientStream final
         part.set_more(true);
         stream_.writer().Put(std::move(part));
       }
-      std::string(rest).swap(*request.mutable_command());
+      std::string(rest).swap(*out.mutable_command());
     }
-    stream_.writer().Put(std::move(request));
+    stream_.writer().Put(std::move(out));
+  }
+
+  std::optional<ForwardAnswer> Read(v1::ForwardReply in) {
+    if (!in.answer().empty()) {
+      takes_batches_ = true;
+      return DecodeAnswer(in.answer());
+    }
+    absl::StatusOr<ForwardReply> reply = FromProto(std::move(in));
+    if (!reply.ok()) return std::nullopt;
+    return ForwardAnswer{.replies = {*std::move(reply)}};
   }
 
   absl::Status OnMessage(v1::ForwardReply in) override {
-    const uint64_t call = in.call();
-    absl::StatusOr<ForwardReply> reply = FromProto(std::move(in));
-    Answered answered;
-    {
-      MutexLock lock(mu_);
-      answered = Take(call);
-    }
+    std::optional<ForwardAnswer> answer = Read(std::move(in));
+    if (!answer)
+      return absl::InvalidArgumentError("it sent something that is no answer");
     // Another node may have the master's former IP address.
-    const bool moved = reply.ok() &&
-                       reply->kind == ForwardReply::Kind::kNotMaster &&
-                       stream_.connection().IsOutdated();
-    if (answered) answered(std::move(reply));
+    const bool moved =
+        !answer->replies.empty() &&
+        answer->replies.front().kind == ForwardReply::Kind::kNotMaster &&
+        stream_.connection().IsOutdated();
+    listener_.OnAnswer(*std::move(answer));
     return moved ? absl::UnavailableError("it has another IP address now")
                  : absl::OkStatus();
   }
 
   void OnEnd(const absl::Status& why) override {
+    uint64_t last_batch = 0;
     {
       MutexLock lock(mu_);
+      ending_ = true;
       failure_ = std::string(why.message());
+      last_batch = last_batch_;
     }
-    const absl::Status broken = Broken(std::string(why.message()));
-    while (const Answered answered = NextUnanswered()) answered(broken);
-  }
-
-  // Empty: there is none, and the stream has ended.
-  Answered NextUnanswered() {
+    if (last_batch != 0)
+      listener_.OnBroken(last_batch, Broken(std::string(why.message())));
     MutexLock lock(mu_);
-    if (unanswered_.empty()) {
-      ended_ = true;
-      return nullptr;
-    }
-    return Take(unanswered_.begin()->first);
+    ended_ = true;
   }
 
-  // The oldest request, if there are too many.
-  Answered TakeSurplus(size_t bytes_max) {
-    MutexLock lock(mu_);
-    if (unanswered_.size() <= kUnansweredMax &&
-        bytes_ <= bytes_max + 2 * largest_)
-      return nullptr;
-    return Take(unanswered_.begin()->first);
-  }
-
-  // Empty: it has had its answer.
-  Answered Take(uint64_t call) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    auto request = unanswered_.extract(call);
-    if (request.empty()) return nullptr;
-    bytes_ -= request.mapped().bytes;
-    return std::move(request.mapped().answered);
-  }
-
+  Listener& listener_;
+  size_t backlog_bytes_ = 0;  // of Send(): since the queue was last short
+  std::atomic<bool> takes_batches_{
+      false};  // the master has sent a ForwardAnswer
   mutable Mutex mu_;
-  uint64_t calls_ ABSL_GUARDED_BY(mu_) = 0;
-  // In the order of the calls, in which they are answered when the stream
-  // breaks.
-  std::map<uint64_t, Unanswered> unanswered_ ABSL_GUARDED_BY(mu_);
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;    // of these
-  size_t largest_ ABSL_GUARDED_BY(mu_) = 0;  // of any request so far
-  bool ended_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // that was sent
+  bool ending_ ABSL_GUARDED_BY(mu_) = false;
+  bool ended_ ABSL_GUARDED_BY(mu_) = false;  // and the listener knows
   std::string failure_ ABSL_GUARDED_BY(mu_);
   // Last: its handler uses the rest.
   GrpcClientStream<v1::ForwardRequest, v1::ForwardReply> stream_;
@@ -198,26 +186,23 @@ class ClientStream final
 class GrpcForwardTransport final : public ForwardTransport {
  public:
   GrpcForwardTransport(GrpcLoop& loop, const Credentials& credentials,
-                       size_t message_bytes_max, size_t unanswered_bytes_max)
+                       size_t message_bytes_max)
       : loop_(loop),
         credentials_(credentials),
-        message_bytes_max_(message_bytes_max),
-        unanswered_bytes_max_(unanswered_bytes_max) {}
+        message_bytes_max_(message_bytes_max) {}
   ~GrpcForwardTransport() override { Close(); }
 
-  void Call(const std::string& address, const ForwardRequest& request,
-            Answered answered) override {
-    // Choose the stream before the request is copied, which may take long. If
-    // the stream breaks meanwhile, the request must not go to the next one: it
-    // would overtake what was lost.
-    const auto stream = StreamTo(address);
+  void Send(const std::string& address, const ForwardBatch& batch,
+            Listener& listener) override {
+    const auto [stream, is_new] = StreamTo(address, listener);
     if (stream == nullptr)
-      return answered(NotSentError("this node is closing"));
-    v1::ForwardRequest out;
-    ToProto(request, &out);
-    if (stream->Call(std::move(out), answered, unanswered_bytes_max_)) return;
+      return listener.OnBroken(batch.number,
+                               NotSentError(batch, "this node is closing"));
+    // A new stream gets nothing, however quickly it begins: the batch may have been made before
+    // the old one broke, and would overtake what was lost.
+    if (!is_new && stream->Send(batch)) return;
     stream->CloseIfOutdated();
-    answered(NotSentError(stream->failure()));
+    listener.OnBroken(batch.number, NotSentError(batch, stream->failure()));
   }
 
   void KeepOnly(const std::string& address) override {
@@ -235,29 +220,30 @@ class GrpcForwardTransport final : public ForwardTransport {
       streams.swap(streams_);
     }
     for (const auto& [to, stream] : streams) stream->Close();
-    // Not left to the destructors: a callback may hold its own stream, in Call().
+    // Not left to the destructors: a callback may hold its own stream, in Send().
     for (const auto& [to, stream] : streams) stream->AwaitEnd();
   }
 
  private:
-  std::shared_ptr<ClientStream> StreamTo(const std::string& address) {
+  // The stream, null after Close(); and whether this call has made it.
+  std::pair<std::shared_ptr<ClientStream>, bool> StreamTo(
+      const std::string& address, Listener& listener) {
     MutexLock lock(mu_);
-    if (closed_) return nullptr;
+    if (closed_) return {};
     std::shared_ptr<ClientStream>& stream = streams_[address];
-    if (stream == nullptr || stream->ended()) {
-      stream = std::make_shared<ClientStream>(
-          loop_,
-          GrpcConnection(loop_.resolver(), address, credentials_.now(),
-                         message_bytes_max_, {}),
-          stream == nullptr ? "" : stream->failure());
-    }
-    return stream;
+    if (stream != nullptr && !stream->ended()) return {stream, false};
+    stream = std::make_shared<ClientStream>(
+        loop_,
+        GrpcConnection(loop_.resolver(), address, credentials_.now(),
+                       message_bytes_max_, {}),
+        listener, stream == nullptr ? "" : stream->failure());
+    return {stream, true};
   }
 
   GrpcLoop& loop_;
   const Credentials& credentials_;
   const size_t message_bytes_max_;
-  const size_t unanswered_bytes_max_;
+
   Mutex mu_;
   std::map<std::string, std::shared_ptr<ClientStream>> streams_
       ABSL_GUARDED_BY(mu_);
@@ -270,10 +256,12 @@ class ServerStream final
     : public GrpcServerStream<v1::ForwardRequest, v1::ForwardReply> {
  public:
   ServerStream(const GrpcService::Method& method, ForwardHandler& handler,
-               replication::Authenticator& authenticator)
+               replication::Authenticator& authenticator,
+               size_t command_bytes_max)
       : GrpcServerStream(method, kAnswersMax),
         handler_(handler),
-        authenticator_(authenticator) {}
+        authenticator_(authenticator),
+        command_bytes_max_(command_bytes_max) {}
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
@@ -286,56 +274,95 @@ class ServerStream final
   }
 
   absl::Status OnMessage(v1::ForwardRequest in) override {
-    if (in.more() || !parts_.empty()) {
-      if (parts_.size() > engine::kRecordBytesMax)
-        return absl::InvalidArgumentError("a write that is too large");
-      if (denied_.ok()) parts_.append(in.command());
+    absl::Status refusal = denied_;
+    if (in.more() || part_bytes_ != 0) {
+      AddPart(in.command());
       if (in.more()) return absl::OkStatus();
+      // A command in parts is alone in its batch.
+      if (const size_t bytes = std::exchange(part_bytes_, 0);
+          bytes > command_bytes_max_) {
+        refusal.Update(engine::TooLargeError(absl::StrCat(
+            "the write has ", bytes,
+            " bytes; allowed by the master: ", command_bytes_max_)));
+      }
       in.set_command(std::exchange(parts_, {}));
     }
-    const uint64_t call = in.call();
-    const absl::StatusOr<ForwardRequest> request =
-        denied_.ok() ? FromProto(std::move(in)) : denied_;
-    if (request.ok()) {
-      handler_.Serve(
-          *request,
-          [self = std::static_pointer_cast<ServerStream>(shared_from_this()),
-           call](const ForwardReply& reply) { self->Answer(call, reply); });
-    } else {
-      Answer(call, {.kind = ForwardReply::Kind::kRefused,
-                    .status = request.status()});
-    }
+    auto received = BatchFromProto(std::move(in), refusal);
+    if (!received.ok()) return received.status();
+    auto& [batch, refused] = *received;
+    const bool as_one = batch.number != 0;
+    if (!refused.replies.empty()) Respond(as_one, std::move(refused));
+    handler_.Serve(
+        batch,
+        [self = std::static_pointer_cast<ServerStream>(shared_from_this()),
+         as_one](ForwardAnswer answer) {
+          self->Respond(as_one, std::move(answer));
+        });
     return absl::OkStatus();
   }
 
-  void Answer(uint64_t call, const ForwardReply& reply) {
-    v1::ForwardReply out;
-    ToProto(reply, &out);
-    out.set_call(call);
-    writer().Put(std::move(out));
+  void AddPart(const std::string& part) {
+    part_bytes_ += part.size();
+    if (denied_.ok() && part_bytes_ <= command_bytes_max_) {
+      parts_.append(part);
+    } else {
+      std::string().swap(parts_);
+    }
+  }
+
+  // Unless `as_one`, each reply gets a message, as a sender of version 0.3 expects.
+  void Respond(bool as_one, ForwardAnswer answer) {
+    if (as_one) return PutAnswer(std::move(answer));
+    for (const ForwardReply& reply : answer.replies) {
+      v1::ForwardReply out;
+      ToProto(reply, &out);
+      writer().Put(std::move(out));
+    }
+  }
+
+  // Large outcomes get messages of their own. Together they could be more than the sender takes.
+  void PutAnswer(ForwardAnswer answer) {
+    const auto put = [this](const ForwardAnswer& part) {
+      v1::ForwardReply out;
+      out.set_answer(EncodeAnswer(part));
+      writer().Put(std::move(out));
+    };
+    ForwardAnswer small{.batch = answer.batch};
+    for (ForwardReply& reply : answer.replies) {
+      const bool is_large = reply.outcome.size() > kSharedOutcomeBytesMax;
+      ForwardAnswer alone;
+      (is_large ? alone : small).replies.push_back(std::move(reply));
+      if (is_large) put(alone);
+    }
+    put(small);
   }
 
   ForwardHandler& handler_;
   replication::Authenticator& authenticator_;
-  std::string parts_;    // of a command, so far
-  absl::Status denied_;  // not OK: the peer is a read-only client
+  const size_t command_bytes_max_;
+  std::string parts_;      // of a command, so far; empty if it will be refused
+  size_t part_bytes_ = 0;  // that have come
+  absl::Status denied_;    // not OK: the peer is a read-only client
 };
 
 }  // namespace
 
 std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
-    GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
-    size_t unanswered_bytes_max) {
-  return std::make_unique<GrpcForwardTransport>(
-      loop, credentials, message_bytes_max, unanswered_bytes_max);
+    GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max) {
+  return std::make_unique<GrpcForwardTransport>(loop, credentials,
+                                                message_bytes_max);
 }
 
 std::unique_ptr<GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Authenticator& authenticator) {
+    ForwardHandler& handler, replication::Authenticator& authenticator,
+    size_t command_bytes_max) {
   auto service = std::make_unique<GrpcService>();
-  service->AddStream(kForwardPath, [&](const GrpcService::Method& method) {
-    std::make_shared<ServerStream>(method, handler, authenticator)->Await();
-  });
+  service->AddStream(kForwardPath,
+                     [&, command_bytes_max](const GrpcService::Method& method) {
+                       std::make_shared<ServerStream>(
+                           method, handler, authenticator, command_bytes_max)
+                           ->Await();
+                     });
   return service;
 }
 

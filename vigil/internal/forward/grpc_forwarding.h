@@ -19,18 +19,17 @@ class GrpcService;
 namespace vigil {
 
 // The node's end. `message_bytes_max` is the largest message that a peer may
-// send. A connection is given up when its requests without an answer have more
-// than `unanswered_bytes_max`, or are far more than a session has slots.
-// `loop` and `credentials` must outlive it; a connection keeps the credentials
+// send. `loop` and `credentials` must outlive it; a connection keeps the credentials
 // with which it was opened.
 std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
     replication::GrpcLoop& loop, const replication::Credentials& credentials,
-    size_t message_bytes_max, size_t unanswered_bytes_max);
+    size_t message_bytes_max);
 
-// The master's end. Both arguments must outlive it. `authenticator` decides who may use
-// it.
+// The master's end. `handler` and `authenticator` must outlive it. `authenticator` decides who may use
+// it. A command of more than `command_bytes_max` is refused, and is not kept in memory.
 std::unique_ptr<replication::GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Authenticator& authenticator);
+    ForwardHandler& handler, replication::Authenticator& authenticator,
+    size_t command_bytes_max);
 
 }  // namespace vigil
 

@@ -1,25 +1,20 @@
 #include "vigil/internal/forward/wire.h"
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/reason.h"
+#include "engine/base/tuple.h"
 #include "replication/protocol/version.h"
 #include "replication/rpc/wire.h"
+#include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
 namespace {
 
 absl::Status Foreign() {
   return absl::InvalidArgumentError("not a message about a forwarded write");
-}
-
-// Reads an enumeration whose values go from 0 to `last`.
-template <typename Enum>
-bool Read(uint32_t from, Enum last, Enum& to) {
-  to = static_cast<Enum>(from);
-  return from <= static_cast<uint32_t>(last);
 }
 
 // The ends of the range mean infinite.
@@ -29,25 +24,10 @@ absl::Duration FromNanoseconds(int64_t from) {
   return absl::Nanoseconds(from);
 }
 
-void ToProto(const Receipt& from, v1::Receipt* to) {
-  to->set_epoch(from.epoch);
-  to->set_index(from.index);
-  to->set_level(static_cast<uint32_t>(from.reached.level()));
-  to->set_replicas(from.reached.replicas());
-}
-
-bool FromProto(const v1::Receipt& from, Receipt& to) {
-  to.epoch = from.epoch();
-  to.index = from.index();
-  Ack::Level level = Ack::kMemory;
-  if (!Read(from.level(), Ack::kQuorumDurable, level)) return false;
-  to.reached = internal::AckOf(level, from.replicas());
-  return true;
-}
-
 }  // namespace
 
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
+  to->set_call(from.call);
   to->set_protocol(replication::OwnProtocol());
   to->set_session_high(from.session.high);
   to->set_session_low(from.session.low);
@@ -67,6 +47,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   if (!command || from.slot() >= kSessionSlots || from.sequence() == 0)
     return Foreign();
   ForwardRequest to;
+  to.call = from.call();
   to.session = {from.session_high(), from.session_low()};
   to.slot = from.slot();
   to.sequence = from.sequence();
@@ -77,34 +58,84 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   return to;
 }
 
+void ToProto(const ForwardBatch& from, v1::ForwardRequest* to) {
+  v1::ForwardRequest other;
+  for (const ForwardRequest& request : from.requests) {
+    const bool first = &request == from.requests.data();
+    ToProto(request, first ? to : &other);
+    if (!first)
+      internal::TupleWriter(*to->mutable_rest()).Add(other.SerializeAsString());
+  }
+  to->set_batch(from.number);
+  to->set_replica(from.replica);
+  to->set_completes_quorum(from.completes_quorum);
+  to->set_repeat(from.repeat);
+  to->set_round_trip(absl::ToInt64Nanoseconds(from.round_trip));
+}
+
+absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
+                                             const absl::Status& refusal) {
+  ReceivedBatch to{.batch = {.number = from.batch(),
+                             .replica = from.replica(),
+                             .completes_quorum = from.completes_quorum(),
+                             .repeat = from.repeat(),
+                             .round_trip = FromNanoseconds(from.round_trip())},
+                   .refused = {}};
+  const auto take = [&](v1::ForwardRequest& each) {
+    const uint64_t call = each.call();
+    if (call == 0) return;
+    absl::StatusOr<ForwardRequest> request =
+        refusal.ok() ? FromProto(std::move(each)) : refusal;
+    if (request.ok()) return to.batch.requests.push_back(*std::move(request));
+    to.refused.replies.push_back({.call = call,
+                                  .kind = ForwardReply::Kind::kRefused,
+                                  .status = request.status()});
+  };
+  take(from);  // which moves only its command
+  v1::ForwardRequest other;
+  internal::TupleReader rest(from.rest());
+  for (uint32_t writes = 1; !rest.done(); ++writes) {
+    const std::string_view bytes = rest.String();
+    if (writes == kSessionSlots ||
+        !other.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+      return Foreign();
+    take(other);
+  }
+  return to;
+}
+
 void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
-  to->set_kind(static_cast<uint32_t>(from.kind));
+  const ReplyCodes codes = ReplyCodes::Of(from);
+  to->set_call(from.call);
+  to->set_kind(codes.kind);
   to->set_duplicate(from.duplicate);
-  to->set_code(static_cast<uint32_t>(from.status.code()));
+  to->set_code(codes.code);
   to->set_words(std::string(from.status.message()));
-  to->set_reason(static_cast<uint32_t>(engine::ReasonIn(from.status)));
-  ToProto(from.receipt, to->mutable_receipt());
+  to->set_reason(codes.reason);
+  v1::Receipt& receipt = *to->mutable_receipt();
+  receipt.set_epoch(from.receipt.epoch);
+  receipt.set_index(from.receipt.index);
+  receipt.set_level(codes.level);
+  receipt.set_replicas(codes.replicas);
   to->set_outcome(from.outcome);
   to->set_popped(from.popped);
 }
 
 absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
-  ForwardReply to;
-  absl::StatusCode code = absl::StatusCode::kOk;
-  if (!Read(from.kind(), ForwardReply::Kind::kBackPressure, to.kind) ||
-      from.kind() == 0 ||
-      !Read(from.code(), absl::StatusCode::kUnauthenticated, code) ||
-      !FromProto(from.receipt(), to.receipt)) {
+  const ReplyCodes codes{.kind = from.kind(),
+                         .code = from.code(),
+                         .reason = from.reason(),
+                         .level = from.receipt().level(),
+                         .replicas = from.receipt().replicas()};
+  ForwardReply to{.call = from.call(),
+                  .duplicate = from.duplicate(),
+                  .receipt = {from.receipt().epoch(), from.receipt().index()},
+                  .outcome = std::move(*from.mutable_outcome()),
+                  .popped = from.popped()};
+  // This form has no room for the record of a kUncommitted.
+  if (!codes.ReadInto(to, from.words()) ||
+      to.kind == ForwardReply::Kind::kUncommitted)
     return Foreign();
-  }
-  to.duplicate = from.duplicate();
-  to.popped = from.popped();
-  to.status = engine::WithReason(engine::ToReason(from.reason()),
-                                 absl::Status(code, from.words()));
-  // Only kDone can be a success, whatever the master has sent.
-  if (to.kind != ForwardReply::Kind::kDone && to.status.ok())
-    to.status = absl::UnknownError("the master gave no reason");
-  to.outcome = std::move(*from.mutable_outcome());
   return to;
 }
 

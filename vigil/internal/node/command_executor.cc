@@ -7,20 +7,6 @@
 namespace vigil {
 namespace {
 
-Forwarder::AwaitRecord AwaitRecordOf(replication::Replicator& replicator) {
-  return [&replicator](const Receipt& receipt, bool recent, MonoTime deadline,
-                       std::function<void()> then) {
-    replicator.AskRecord(
-        receipt.epoch, receipt.index, deadline,
-        [&replicator, recent, then = std::move(then)](const auto& answer) {
-          // Who has written here can read here, even before the disk has it all.
-          if (recent && answer.outcome == replication::ReadOutcome::kConfirmed)
-            replicator.NoteCaughtUp();
-          then();
-        });
-  };
-}
-
 // A procedure, or an attempt of an Update. So it can be sent again after a refusal.
 bool MayBeOvertaken(const Command& command) {
   return command.kind == Command::Kind::kCall ||
@@ -45,9 +31,9 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       presence_(ports.presence),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
-      forwarder_(std::make_shared<Forwarder>(
-          options.forwarder, ports.transport, server_,
-          AwaitRecordOf(replicator_), ports.clock)),
+      forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport,
+                                             &replicator_, &server_,
+                                             ports.clock)),
       acks_(std::make_shared<AckWaiter>(
           [this] { return writer_.progress(); }, engine_.durable(),
           &ports.callbacks, ports.clock, options.async_operations_max)),

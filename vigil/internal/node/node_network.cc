@@ -55,10 +55,8 @@ class GrpcNetwork final : public NodeNetwork {
         shared_port_(shared_port),
         streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
                                                 MastersMessageBytesMax())),
-        to_master_(MakeGrpcForwardTransport(
-            server_.loop(), credentials, MastersMessageBytesMax(),
-            // Twice what may be in progress.
-            /*unanswered_bytes_max=*/2 * ForwardedBytesMax(options))),
+        to_master_(MakeGrpcForwardTransport(server_.loop(), credentials,
+                                            MastersMessageBytesMax())),
         to_sentinels_(
             sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
     server_.loop().resolver().SetSeeds(options.join);
@@ -85,7 +83,8 @@ class GrpcNetwork final : public NodeNetwork {
         replication::MakeLinkService(handlers.replicator, *authenticator_,
                                      options_.compress_replication),
         sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
-        MakeForwardService(handlers.forwarding, *authenticator_),
+        MakeForwardService(handlers.forwarding, *authenticator_,
+                           CommandBytesMax(options_)),
         admin::MakeAdminService(handlers.admin, *authenticator_)};
     std::vector<replication::GrpcService*> all = {authenticator_.get()};
     for (const auto& service : services_) all.push_back(service.get());

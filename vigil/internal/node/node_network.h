@@ -63,9 +63,9 @@ class NoNetwork final : public replication::Transport, public ForwardTransport {
     return std::make_unique<ClosedLink>();
   }
 
-  void Call(const std::string&, const ForwardRequest&,
-            Answered answered) override {
-    answered(absl::UnavailableError(kWhy));
+  void Send(const std::string&, const ForwardBatch& batch,
+            Listener& listener) override {
+    listener.OnBroken(batch.number, NotSentError(batch, kWhy));
   }
   void KeepOnly(const std::string&) override {}
   void Close() override {}

@@ -348,9 +348,13 @@ absl::Status NodeParts::OpenReplicator() {
                      : replication::DroppedDirIn(options.data_dir),
           .listener =
               MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
-          .done_again = [this](const auto& record) {
-            return IsDoneAgain(*engine, record);
-          }});
+          .done_again =
+              [this](const auto& record) {
+                return IsDoneAgain(*engine, record);
+              }},
+      [this](std::string_view attachment) {
+        commands->forwarder().OnAttachment(attachment);
+      });
   policy.emplace(opened.policy, *engine, *replicator, callbacks.logger);
   if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();

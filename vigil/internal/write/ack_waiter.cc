@@ -11,13 +11,13 @@
 namespace vigil {
 
 AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
-                     const Clock& clock, size_t permits, const char* thread)
+                     const Clock& clock, size_t permits)
     : progress_(std::move(progress)),
       disk_(disk),
       executor_(executor),
       clock_(clock),
       permits_(permits),
-      worker_(thread, [this] { return Run(); }) {}
+      worker_("vigil-acks", [this] { return Run(); }) {}
 
 absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
   if (forked()) return OpenedBeforeFork();
@@ -128,7 +128,6 @@ void AckWaiter::Wake() {
 }
 
 void AckWaiter::PostDeliver() {
-  if (!executor_) return Wake();
   executor_->Post([this] { Deliver(); });
 }
 
@@ -148,24 +147,17 @@ MonoTime AckWaiter::Run() {
   for (;;) {
     const uint64_t seen = disk_.Seen();
     MonoTime until;
-    bool delivers = false;
     {
       MutexLock lock(mu_);
       Poll();
-      if (BeginDelivering() && executor_) PostDeliver();
-      delivers = delivering_ && !executor_;
+      if (BeginDelivering()) PostDeliver();
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
     }
     // Only now, so that a Wake() which it misses sees sleeps_on_disk_.
     if (also_) until = std::min(until, also_());
-    if (delivers) {
-      Deliver();
-    } else if (sleeps_on_disk_) {
-      disk_.WaitPast(seen, until);
-    } else {
-      return until;
-    }
+    if (!sleeps_on_disk_) return until;
+    disk_.WaitPast(seen, until);
   }
 }
 

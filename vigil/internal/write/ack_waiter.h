@@ -7,8 +7,7 @@
 //   Cancel ─────┴────────────────┴─▶ answers ─▶ one task ─▶ Executor: done, done, ...
 //
 // Time: from `clock`.
-// Thread-safety: thread-safe. `done` runs on the executor's thread, or without
-// an executor on the waiter's own, under no lock; but see AckDelivery.
+// Thread-safety: thread-safe. `done` runs on the executor's thread, under no lock; but see AckDelivery.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
 // until Stop() has returned. Cancel() may be called even later.
 // Invariant: an operation that got a permit is answered exactly once, even if
@@ -45,10 +44,9 @@ class AckWaiter final : public Cancellable {
   using Progress = std::function<AckProgress()>;
 
   // `disk` is notified whenever the durable index moves. At most `permits`
-  // operations are outstanding. `executor` may be null if no `done` ever blocks.
+  // operations are outstanding. `executor` may be null if all are AckDelivery::kInline.
   AckWaiter(Progress progress, Signal& disk, Executor* executor,
-            const Clock& clock, size_t permits,
-            const char* thread = "vigil-acks");
+            const Clock& clock, size_t permits);
   ~AckWaiter() override { Stop(); }
 
   // Acquires a permit for an operation that is to begin; answering it releases

@@ -167,7 +167,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   const absl::StatusOr<Epoch> epoch = admission_.CheckAck(ack);
   if (!epoch.ok()) return epoch.status();
   Written written({clock_, timeout}, *epoch);
-  RequestAck(ack, index, /*defer_send=*/false, written.ack);
+  RequestAck(ack, index, /*defer_send=*/true, written.ack);
   written.ack.receipt.epoch = author.number;
   return written;
 }

@@ -99,7 +99,7 @@ class Writer {
       const Command& command, const WriteMode& mode,
       absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
   // Prepares the wait for the Ack of a record that is in the log already,
-  // whichever master wrote it. Errors are those of a write that was not applied.
+  // whichever master wrote it, as with WriteMode::defer_send. Errors are those of a write that was not applied.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
                                  absl::Duration timeout);
 
