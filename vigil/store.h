@@ -110,12 +110,13 @@ class Store : public WriteCommands {
   // and may call the node. If it throws, the exception passes to the caller.
   //
   // Any write that names the key while the loader runs wins, on whichever node or
-  // client it is made: a value that it wrote is kept, and returned; after a delete,
-  // even of the missing key, the loaded value is returned but not kept. So it is
+  // client it is made: a value that it wrote is kept, and the master returns it; after a
+  // delete, even of the missing key, the loaded value is returned but not kept. So it is
   // after a flush or a change of master. Calls that begin after such a write do not
-  // wait for the older load. For this a miss asks the master for a lease first, which
-  // costs a replica one more round trip. It is no error if the value cannot be
-  // stored, because there is no master or no room for it.
+  // wait for the older load. For this a miss asks the master for a lease first. That is the
+  // only round trip for which a replica waits: it returns the loaded value while that is being
+  // stored. A Get may miss it for that moment; a GetOrLoad does not. It is no error if the
+  // value cannot be stored, because there is no master or no room for it.
   //
   // Once a loader has outlasted the time-out of its own call, or of one that waited
   // for it, the next call runs its own loader. The first value to arrive is kept.

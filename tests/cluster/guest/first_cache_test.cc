@@ -4,6 +4,7 @@
 #include <atomic>
 #include <functional>
 #include <future>
+#include <latch>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -259,12 +260,70 @@ TEST_F(GetOrLoad, TheEndOfTheNodeCancelsAWaitingCallbackAndSparesTheLoader) {
   EXPECT_EQ(load.End(Returning("v")), Loaded("v"));
 }
 
+// A replica's later write reaches the master behind the value that it has loaded.
+bool AwaitFill(Node& node) { return node.Delete("behind the fill").ok(); }
+
+TEST(GetOrLoadOnAReplica, WaitsForOneRoundTripAndDoesNotLoadAgain) {
+  test::Group group(3, test::InMemory([](Options& o) {
+                      o.sentinel.down_after = absl::Seconds(5);
+                    }));
+  Node& replica = test::Replica(group);
+  ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
+  // Holds the key on the master, so that its value cannot be stored.
+  std::latch locked(1), returned(1);
+  std::jthread holder;
+  const auto load = [&] {
+    holder = std::jthread([&] {
+      test::Master(group)
+          .Transact({"k"},
+                    [&](Transaction&) {
+                      locked.count_down();
+                      returned.wait();
+                      return absl::OkStatus();
+                    })
+          .IgnoreError();
+    });
+    locked.wait();
+    return "v";
+  };
+  EXPECT_EQ(replica.GetOrLoad("k", load, {.timeout = absl::InfiniteDuration()}),
+            Loaded("v"));
+  returned.count_down();
+  EXPECT_EQ(replica.GetOrLoad("k", Returning("again")), Loaded("v"));
+}
+
+TEST(GetOrLoadOnAReplica, ThreadsThatMissTogetherRunOneLoader) {
+  test::Group group(3, test::InMemory([](Options& o) {
+                      o.sentinel.down_after = absl::Seconds(5);
+                    }));
+  Node& replica = test::Replica(group);
+  ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
+  constexpr int kKeys = 200;
+  std::atomic<int> loads{0};
+  {
+    std::vector<std::jthread> threads;
+    for (int t = 0; t < 4; ++t) {
+      threads.emplace_back([&] {
+        for (int i = 0; i < kKeys; ++i) {
+          const auto load = [&] { return absl::StrCat(++loads); };
+          EXPECT_TRUE(replica
+                          .GetOrLoad(absl::StrCat(i), load,
+                                     {.timeout = absl::Seconds(30)})
+                          .ok());
+        }
+      });
+    }
+  }
+  EXPECT_EQ(loads, kKeys);
+}
+
 TEST(GetOrLoadOnAReplica, StoresThroughTheMasterAndDoesNotWaitForOne) {
   test::Group group(2);
   Node& replica = test::Replica(group);
   // Now it has caught up.
   ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
   EXPECT_EQ(replica.GetOrLoad("k", Returning("v")), Loaded("v"));
+  ASSERT_TRUE(AwaitFill(replica));
   EXPECT_TRUE(test::Master(group).Exists("k").value());
 
   group.Stop(group.master());
@@ -283,11 +342,12 @@ class GetOrLoadInAGroup : public testing::Test {
   static void AwaitStoring(Node& node) {
     ASSERT_TRUE(test::Eventually([&] {
       return node.Delete("probe").ok() &&
-             node.GetOrLoad("probe", Returning("")).ok() &&
+             node.GetOrLoad("probe", Returning("")).ok() && AwaitFill(node) &&
              node.Get("probe").ok();
     }));
   }
   static bool IsStored(Node& node) {
+    EXPECT_TRUE(AwaitFill(node));
     const absl::Status found =
         node.Get("k", Freshness::Linearizable(), {}, absl::Seconds(30))
             .status();
@@ -337,6 +397,7 @@ TEST_F(GetOrLoadInAGroup, ACallAfterADeleteElsewhereDoesNotWaitForTheOldValue) {
   HeldLoad fresh(here, "k");
   EXPECT_EQ(old.End(Returning("old")), Loaded("old"));
   EXPECT_EQ(fresh.End(Returning("new")), Loaded("new"));
+  ASSERT_TRUE(AwaitFill(here));
   EXPECT_EQ(test::Master(group_).Get("k").value().data, "new");
 }
 

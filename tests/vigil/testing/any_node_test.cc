@@ -114,6 +114,7 @@ TEST_F(AnyNode, ADeleteWinsOverAnAsynchronousLoad) {
   EXPECT_TRUE(node(2).Delete("k", kByQuorum).ok());
   loaded("stale");
   EXPECT_EQ(load.result.Get().value(), "stale");
+  ASSERT_TRUE(node(1).Delete("behind the fill", kByQuorum).ok());
   EXPECT_EQ(On(0, "k"), "(none)");
 }
 

@@ -387,7 +387,10 @@ void NodeParts::OpenOperations() {
             return ReachesMaster(*replicator) && engine->shortage().ok();
           },
           [this](const Command& each) { return commands->Execute(each); },
-          std::bind_front(&CommandExecutor::Send, &*commands)});
+          std::bind_front(&CommandExecutor::Send, &*commands),
+          [this] {
+            return static_cast<bool>(replicator->write_terms().epoch);
+          }});
   async.emplace(*commands, reader, *transactions, loads,
                 options.is_private() ? "" : options.node_id);
 }

@@ -38,6 +38,8 @@ struct ReadThrough::Load {
   MonoTime overdue_at;
   std::vector<uint64_t> calls;
   LoadPtr joined;  // instead of loading
+  bool filling =
+      false;  // it has its value, and its calls do not wait for the master
   std::shared_ptr<const Result> result;
 };
 
@@ -173,24 +175,29 @@ void ReadThrough::Ask(const LoadPtr& load, internal::Request request,
 void ReadThrough::Join(const LoadPtr& load, const Answer& answer) {
   const LoadOptions& options = load->request.options;
   bool alone = false;
+  bool shares_value = false;
   {
     const MutexLock lock(mu_);
     if (stopped_) return;
     load->lease = LoadRequest::Grant::Of(answer).lease;
     load->overdue_at = load->claims_until = clock_.Mono() + options.timeout;
     const LoadPtr other = LoadToJoin(*load);
-    if (other != nullptr && other->blocks() && other->thread == load->thread) {
+    shares_value = other != nullptr && other->filling;
+    if (shares_value) {
+      load->result = other->result;
+    } else if (other == nullptr) {
+      alone = !loads_.contains(load->name()) && ended_ == load->ended_before;
+      loads_.emplace(load->name(), load);
+    } else if (other->blocks() && other->thread == load->thread) {
       load->result = std::make_shared<Result>(absl::FailedPreconditionError(
           "the loader of a key called GetOrLoad for the same key"));
       return;
-    }
-    if (other != nullptr) {
+    } else {
       load->joined = other;
       return other->calls.push_back(std::exchange(load->calls, {}).front());
     }
-    alone = !loads_.contains(load->name()) && ended_ == load->ended_before;
-    loads_.emplace(load->name(), load);
   }
+  if (shares_value) return End(load, Outcome{});
   if (options.once_per_group) return Claim(load);
   // Another load may have stored the key since the miss. Looking again in any case
   // would count each miss twice.
@@ -202,7 +209,8 @@ ReadThrough::LoadPtr ReadThrough::LoadToJoin(const Load& load) const {
   LoadPtr newest;
   for (auto [it, end] = loads_.equal_range(load.name()); it != end; ++it) {
     const LoadPtr& other = it->second;
-    if (other->blocks() != load.blocks()) continue;
+    if (other->filling && other->lease == load.lease) newest = other;
+    if (other->filling || other->blocks() != load.blocks()) continue;
     if (load.blocks() && other->thread == load.thread) return other;
     if (other->lease == load.lease && clock_.Mono() < other->overdue_at)
       newest = other;
@@ -254,7 +262,26 @@ void ReadThrough::Fetch(const LoadPtr& load, std::optional<Result> found) {
 void ReadThrough::Fill(const LoadPtr& load, bool stores) {
   if (load->lease == 0) return End(load, Outcome{});
   const std::string* const value = stores ? &load->result->value() : nullptr;
-  Ask(load, load->request.Fill(load->lease, value), &ReadThrough::End);
+  internal::Request fill = load->request.Fill(load->lease, value);
+  bool is_master = false;
+  gate_.Pass([&] {
+    is_master = ports_.is_master();
+    if (!is_master && ports_.reaches_master())
+      FillInBackground(load, fill.command());
+  });
+  is_master ? Ask(load, std::move(fill), &ReadThrough::End)
+            : End(load, Outcome{});
+}
+
+void ReadThrough::FillInBackground(const LoadPtr& load, const Command& fill) {
+  {
+    const MutexLock lock(mu_);
+    load->filling = load->result && load->result->ok();
+  }
+  ports_.send(fill, [this, self = shared_from_this(), load](const Answer&) {
+    const MutexLock lock(mu_);
+    Forget(load);
+  });
 }
 
 // Idempotent.
@@ -266,12 +293,7 @@ void ReadThrough::End(const LoadPtr& load, const Answer& filled) {
   {
     const MutexLock lock(mu_);
     calls.swap(load->calls);
-    for (auto [it, end] = loads_.equal_range(load->name()); it != end; ++it) {
-      if (it->second != load) continue;
-      loads_.erase(it);
-      ++ended_;
-      break;
-    }
+    if (!load->filling) Forget(load);
   }
   for (const uint64_t call : calls) {
     calls_.Answer(
@@ -281,6 +303,15 @@ void ReadThrough::End(const LoadPtr& load, const Answer& filled) {
                 ? "the loader of another thread threw an exception; try again"
                 : "the loader threw an exception, or dropped its callback; try "
                   "again"));
+  }
+}
+
+void ReadThrough::Forget(const LoadPtr& load) {
+  for (auto [it, end] = loads_.equal_range(load->name()); it != end; ++it) {
+    if (it->second != load) continue;
+    loads_.erase(it);
+    ++ended_;
+    return;
   }
 }
 

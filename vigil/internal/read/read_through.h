@@ -5,6 +5,9 @@
 //                              │ the first with this lease            ▲ all that joined
 //   a load:                    └▶ (Claim) ─▶ Fetch: loader ─▶ Fill ─▶ End
 //
+// On a replica the calls do not wait for Fill. Until it has ended, a call that gets the same
+// lease takes the loaded value. A later lease is answered when this node has the stored one.
+//
 // Any write of the key ends its lease (write/load_leases.h). The value that is being
 // loaded is then not stored, and later callers get another lease, and so do not wait
 // for it. Nor do they wait for a load that has outlasted a time-out: it may hang.
@@ -58,6 +61,7 @@ class ReadThrough final : public Cancellable,
     // As those of CommandExecutor.
     std::function<absl::StatusOr<Outcome>(const Command&)> execute;
     std::function<void(const Command&, Async::Done<Outcome>)> send;
+    std::function<bool()> is_master = nullptr;
   };
   ReadThrough(const Options& options, Ports ports);
 
@@ -93,7 +97,9 @@ class ReadThrough final : public Cancellable,
   void OnClaim(const LoadPtr& load, const Answer& answer);
   void Fetch(const LoadPtr& load, std::optional<Result> found);
   void Fill(const LoadPtr& load, bool stores);
+  void FillInBackground(const LoadPtr& load, const Command& fill);
   void End(const LoadPtr& load, const Answer& filled);
+  void Forget(const LoadPtr& load) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   void Publish(Load& load, Result result);
   Result ResultFor(Load& own, const absl::Status& otherwise);
