@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
+#include <latch>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/time/time.h"
+#include "tests/benchmarks/application.h"
 #include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/stopwatch.h"
@@ -92,6 +94,31 @@ void Fill(Node& node, const FillKeys& fill) {
   }
 }
 
+Worked DoWork(Node& node, const Work& work) {
+  const std::string value = ApplicationValue();
+  const SetOptions options{.ack = work.quorum ? Ack::kQuorum : Ack::kMemory};
+  const auto read = [&](int, const std::string& key) { Must(node.Get(key)); };
+  return RunWork(work, read, [&](int, const std::string& key) {
+    if (work.misses) {
+      Must(node.GetOrLoad(key, [&] { return value; }));
+    } else if (work.in_flight == 0) {
+      Must(node.Set(key, value, options));
+    } else {
+      const auto left = std::make_shared<std::latch>(work.in_flight);
+      for (int i = 0; i < work.in_flight; ++i) {
+        Must(node.async()
+                 .Set(key, value, options)
+                 .Then([left](absl::StatusOr<SetResult> set) {
+                   Must(set.status());
+                   left->count_down();
+                 })
+                 .status());
+      }
+      left->wait();
+    }
+  });
+}
+
 [[noreturn]] void Serve(const MemberOptions& member) {
   using process::SendReport;
   std::signal(SIGPIPE, SIG_IGN);  // report a closed pipe as a failed write
@@ -122,6 +149,7 @@ void Fill(Node& node, const FillKeys& fill) {
         [&](const GetWritten& get) {
           SendReport(writer.Account(*node, get.after_ns));
         },
+        [&](const Work& work) { SendReport(DoWork(*node, work)); },
         [&](const FillKeys& fill) {
           Fill(*node, fill);
           SendReport(Filled{});

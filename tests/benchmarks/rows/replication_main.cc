@@ -8,6 +8,7 @@ int main(int argc, char** argv) {
   namespace bench = vigil::bench;
   return bench::RunSuite(
       argc, argv,
-      {bench::QuorumRows, bench::RecipeRows, bench::StreamRows,
-       bench::FullSyncRows, bench::RewindRows, bench::CutRows});
+      {bench::QuorumRows, bench::ApplicationRows, bench::RecipeRows,
+       bench::StreamRows, bench::FullSyncRows, bench::RewindRows,
+       bench::CutRows});
 }

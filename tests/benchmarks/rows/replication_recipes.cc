@@ -1,7 +1,6 @@
 // Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1.
 #include <atomic>
 #include <functional>
-#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -10,7 +9,7 @@
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/stopwatch.h"
-#include "tests/benchmarks/peers/redis.h"
+#include "tests/benchmarks/peers/redis_group.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
 
@@ -36,46 +35,11 @@ double RoundsRate(int seconds,
   return static_cast<double>(rounds) / watch.seconds() / 1e3;
 }
 
-// A master with two replicas and append-only files, and a connection for each user.
-class ScriptedRedis {
- public:
-  explicit ScriptedRedis(const std::string& parent) {
-    const std::string port = absl::StrCat(Must(process::FreePorts(1))[0]);
-    for (int i = 0; i < 3; ++i) {
-      const std::string dir =
-          dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
-      std::vector<std::string> words = {
-          "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay",
-          "0"};
-      words.insert(words.end(), {i == 0 ? "--port" : "--replicaof",
-                                 i == 0 ? port : "127.0.0.1 " + port});
-      servers_.push_back(Must(Redis::Start(dir, words)));
-      if (i > 0) servers_.back()->AwaitLink();
-    }
-    for (int user = 0; user < kUsers; ++user)
-      users_.push_back(servers_[0]->Connect(std::stoi(port)));
-  }
-
-  std::string Load(const std::string& script) {
-    return servers_[0]->Command({"SCRIPT", "LOAD", script});
-  }
-  // The script and its WAIT share a round trip.
-  void Run(int user, const std::string& script, const std::string& arguments) {
-    users_[user]->RunLines(
-        absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
-  }
-
- private:
-  std::vector<std::unique_ptr<TempDir>> dirs_;
-  std::vector<std::unique_ptr<Redis>> servers_;
-  std::vector<std::unique_ptr<Redis>> users_;
-};
-
 void Recipes(const Settings& settings, Report& report) {
   Replicated group(2, settings.dir, /*on_disk=*/true);
   Node& replica = group.master();
   Must(replica.admin().Failover(group.replica(0).options().name()));
-  ScriptedRedis redis(settings.dir);
+  RedisGroup redis(settings.dir, kUsers);
   const auto add = [&](const char* row, auto ours, auto peer) {
     if (!report.Wanted(row)) return;
     const int seconds = settings.Choose(2, 1);

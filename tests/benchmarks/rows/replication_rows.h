@@ -10,6 +10,7 @@
 namespace vigil::bench {
 
 std::vector<Measurement> QuorumRows();
+std::vector<Measurement> ApplicationRows();
 std::vector<Measurement> RecipeRows();
 std::vector<Measurement> StreamRows();
 std::vector<Measurement> FullSyncRows();

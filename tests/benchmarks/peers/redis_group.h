@@ -1,0 +1,58 @@
+// RedisGroup: a master with two replicas and append-only files, and a connection over TCP for
+// each user.
+//
+// Thread-safety: each user may have a thread of its own.
+#ifndef VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_GROUP_H_
+#define VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_GROUP_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/peers/redis.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/temp_dir.h"
+
+namespace vigil::bench {
+
+class RedisGroup {
+ public:
+  RedisGroup(const std::string& parent, int users) {
+    const std::string port = absl::StrCat(Must(process::FreePorts(1))[0]);
+    for (int i = 0; i < 3; ++i) {
+      const std::string dir =
+          dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
+      std::vector<std::string> words = {
+          "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay",
+          "0"};
+      words.insert(words.end(), {i == 0 ? "--port" : "--replicaof",
+                                 i == 0 ? port : "127.0.0.1 " + port});
+      servers_.push_back(Must(Redis::Start(dir, words)));
+      if (i > 0) servers_.back()->AwaitLink();
+    }
+    for (int user = 0; user < users; ++user)
+      users_.push_back(servers_[0]->Connect(std::stoi(port)));
+  }
+
+  Redis& connection(int user) { return *users_[user]; }
+
+  std::string Load(const std::string& script) {
+    return servers_[0]->Command({"SCRIPT", "LOAD", script});
+  }
+  // The script and its WAIT share a round trip.
+  void Run(int user, const std::string& script, const std::string& arguments) {
+    users_[user]->RunLines(
+        absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
+  }
+
+ private:
+  std::vector<std::unique_ptr<TempDir>> dirs_;
+  std::vector<std::unique_ptr<Redis>> servers_;
+  std::vector<std::unique_ptr<Redis>> users_;
+};
+
+}  // namespace vigil::bench
+
+#endif  // VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_GROUP_H_
