@@ -160,9 +160,9 @@ bool Topology::IsOurs(const MemberView& view) const {
   if (!own().view.has_value() || !own().view->lineage) return true;
   const MemberView& mine = *own().view;
   if (view.lineage != mine.lineage) return false;
+  if (view.configuration.recovery < mine.configuration.recovery) return false;
   // A node that catches up passes through configurations from before its time.
   if (!mine.configuration.Names(mine.id)) return true;
-  if (view.configuration.recovery < mine.configuration.recovery) return false;
   // Two nodes that took over in turn have no member in common.
   if (allows_takeovers() &&
       view.configuration.recovery > mine.configuration.recovery)

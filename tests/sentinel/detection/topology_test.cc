@@ -238,6 +238,17 @@ TEST(TopologyOfANewcomer, LearnsWhoTheMembersAreFromANodeThatItWasToldOf) {
   EXPECT_TRUE(topology.joins());
 }
 
+TEST(TopologyOfANewcomer, IgnoresAMasterFromBeforeTheRecoveryInItsLog) {
+  replication::MemberView own =
+      Knowing(Formed("d", {kOne, 5}), Recorded({"c"}));
+  own.configuration.recovery = kOne;
+  Topology topology(OptionsFor("d"), At(0));
+  topology.Learn(topology.own(), own, At(1));
+  topology.Adopt(Knowing(Master("a", kTwo), Recorded({"a", "b", "c"})));
+  topology.FollowConfiguration(At(2));
+  EXPECT_EQ(topology.configuration().recovery, kOne);
+}
+
 TEST(TopologyOfANewcomer, FormsAGroupOnlyWithARestoredMemberThatNamesIt) {
   Options restored = OptionsFor("a");
   EXPECT_TRUE(Topology(restored, At(0)).founders().empty());
