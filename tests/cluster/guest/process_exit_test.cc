@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/cluster/guest/process_scenario.h"
+#include "tests/support/threads.h"
 
 namespace vigil::guest_process {
 namespace {
@@ -59,16 +60,6 @@ class ProcessExit : public ProcessScenario {
 
 const std::unique_ptr<Node> opened_before_main = ProcessExit::FilledIfAsked();
 
-bool HasThread(const std::string& name) {
-  for (const auto& task :
-       std::filesystem::directory_iterator("/proc/self/task")) {
-    std::string found;
-    std::ifstream(task.path() / "comm") >> found;
-    if (found == name) return true;
-  }
-  return false;
-}
-
 TEST_F(ProcessExit, AGlobalNodeIsClosedAndStillAnswersOlderGlobals) {
   InFreshProcess([&] {
     Node& node = *global_nodes.emplace_back(Filled(Alone()));
@@ -110,7 +101,8 @@ TEST_F(ProcessExit, AGroupWithTlsEndsBeforeOpenSslDoes) {
       return global_nodes[1]->Set("k", "v", {.ack = Ack::kQuorum}).ok();
     }));
     last_words.hold = [] {
-      return test::Eventually([] { return !HasThread("vigil-sentinel"); });
+      return test::Eventually(
+          [] { return !test::HasThread("vigil-sentinel"); });
     };
   });
 }

@@ -15,6 +15,7 @@
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/mutation.h"
+#include "tests/support/threads.h"
 #include "vigil/testing/in_process_transport.h"
 
 namespace vigil::replication {
@@ -115,14 +116,14 @@ class FeederTest : public ::testing::Test {
  protected:
   static constexpr absl::Duration kHeartbeat = absl::Seconds(1);
 
-  // Returns when the replica is level at index 1, and the feeder's thread rests:
-  // only then can this thread send.
+  // Returns when the replica is level at index 1, and the feeder's thread has ended:
+  // only then is it this thread that sends.
   FeederTest() {
     engine_->OpenGate({});
     Set();
-    do {
-      PaceAfter(kHeartbeat);
-    } while (!replica_->last_came_from_this_thread());
+    PaceAfter(kHeartbeat);
+    replica_->Await(1);
+    EXPECT_TRUE(test::EventuallyEnds("vigil-feed"));
     feeder_.Acknowledged(replica_->ack());
   }
   ~FeederTest() override { EXPECT_TRUE(replica_->in_order()); }
@@ -391,10 +392,14 @@ TEST(LinkTable, ThePaceSlowsWhileAReplicaComesBackForMore) {
                      Welcome{.epoch = {1, NodeId{9}}},
                      {},
                      /*nonce=*/7});
+  engine->OpenGate({});
+  ASSERT_TRUE(
+      engine::SetKey(*engine, "k", "v", {}, MonoTime::InfiniteFuture()).ok());
+  links.SendLogNow();
+  replica->Await(1);
+  ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
   const auto pace_after_answer = [&](absl::Duration back_in) {
-    // Until the feeder's thread has sent the Welcome, and rests.
-    while (!links.SendLogTo(7, "answer", /*acknowledge=*/false, back_in))
-      std::this_thread::yield();
+    EXPECT_TRUE(links.SendLogTo(7, "answer", /*acknowledge=*/false, back_in));
     absl::Duration pace;
     for (; !links.Pace(absl::Seconds(1)); pace += kPace) clock.Advance(kPace);
     return pace;

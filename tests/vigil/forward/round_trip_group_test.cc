@@ -16,6 +16,7 @@
 
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
+#include "tests/support/threads.h"
 #include "tests/vigil/node_writers.h"
 
 namespace vigil {
@@ -94,11 +95,8 @@ TEST_P(RoundTrip, ALoneWriteTakesTwoMessagesAndOnlyTheNetworksThreads) {
   StopThePace();
   group_.network().Freeze(group_[0].address, true);
   group_.network().Freeze(group_[2].address, true);
-  // The thread that has brought the replica level may not have left the stream yet.
-  ASSERT_TRUE(group_.Eventually([&] {
-    return group_[0].replicator->SendLogTo(group_[1].replicator->nonce(), "",
-                                           false);
-  }));
+  // It has brought the replica level, and may still have the stream.
+  ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
   char caller[16];
   pthread_getname_np(pthread_self(), caller, sizeof caller);
   for (int i = 1; i <= 100; ++i) {

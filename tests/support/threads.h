@@ -1,0 +1,30 @@
+// The threads of the test's own process.
+#ifndef VIGIL_TESTS_SUPPORT_THREADS_H_
+#define VIGIL_TESTS_SUPPORT_THREADS_H_
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include "tests/support/nodes.h"
+
+namespace vigil::test {
+
+inline bool HasThread(const std::string& name) {
+  for (const auto& task :
+       std::filesystem::directory_iterator("/proc/self/task")) {
+    std::string found;
+    std::ifstream(task.path() / "comm") >> found;
+    if (found == name) return true;
+  }
+  return false;
+}
+
+// Waits until the Workers of this name have had no work for so long that their threads ended.
+inline bool EventuallyEnds(const std::string& thread) {
+  return Eventually([&] { return !HasThread(thread); });
+}
+
+}  // namespace vigil::test
+
+#endif  // VIGIL_TESTS_SUPPORT_THREADS_H_
