@@ -366,12 +366,24 @@ TEST_F(ForwardCoreTest, IfThisNodeCannotSeeTheCommitTheMasterIsAskedAgain) {
   }
 }
 
+TEST_F(ForwardCoreTest, ANodeThatLagsLeavesTheWaitForTheQuorumToTheMaster) {
+  Begin();
+  Answer(TheSend(), UncommittedAt(7));
+  const MonoTime answered = now_;
+  Wait();
+  EXPECT_EQ(now_ - answered, options_.commit_wait_max);
+  Wait();
+  EXPECT_TRUE(TheSend().in_doubt);
+  EXPECT_FALSE(ended_);
+}
+
 TEST_F(ForwardCoreTest, AnUncommittedWriteHasAnUnknownOutcomeAtItsDeadline) {
   for (const bool changed : {true, false}) {
     Restart(kA);
     Begin();
     Answer(TheSend(), UncommittedAt(7, changed));
-    Wait();
+    now_ = now_ + kTimeout;
+    core_.OnTime(now_);
     const absl::Status ended = Ended();
     EXPECT_TRUE(absl::IsDeadlineExceeded(ended)) << ended;
     EXPECT_EQ(ReceiptOf(ended).has_value(), changed);

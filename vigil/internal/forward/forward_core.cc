@@ -198,6 +198,9 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
     case Kind::kUncommitted:
       TakeUnknown(write, AsUnknown(reply));
       write.state = State::kCommitting;
+      SetDeadline(
+          number, write,
+          std::min(write.caller_deadline, now + options_.commit_wait_max));
       actions_.push_back(
           AwaitCommit{write.call, write.epoch, reply.record, write.deadline});
       write.done = std::move(reply);
@@ -237,6 +240,10 @@ void ForwardCore::OnTime(MonoTime now) {
       // The write is done, but this node does not have it yet. With the receipt
       // the caller can wait for it.
       End(number, *std::move(write.done));
+    } else if (now < write.caller_deadline) {
+      // The time to see a commit is over.
+      SetDeadline(number, write, write.caller_deadline);
+      if (write.state == State::kCommitting) Retry(number, write, now);
     } else {
       EndInTime(number, write);
     }

@@ -75,6 +75,8 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // How long a caller waits, after the answer, until this node has the write.
   absl::Duration catch_up_max = absl::Seconds(1);
+  // How long this node may take to see a commit. If it lags, the others are a quorum sooner.
+  absl::Duration commit_wait_max = absl::Milliseconds(250);
   // A larger write is sent alone. Every port takes messages of twice this size.
   size_t batch_bytes_max = 512 << 10;
   // An answer that goes with the log is lost if that stream ends, and late if this node is slow

@@ -201,11 +201,12 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 }
 
 // A copy in doubt may be sent because its sender could not see the Ack. A Wait may be for a
-// record that does not exist.
+// record that does not exist. A large outcome could not be told again.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
                                         const PendingAck& ack) {
   if (ack.to_disk || ack.to_group != Ack::kQuorum || !ack.verdict.ok() ||
-      request.in_doubt || request.command->kind == Command::Kind::kWait)
+      request.in_doubt || request.command->kind == Command::Kind::kWait ||
+      (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))
     return false;
   Complete(Receipt(ack.receipt.epoch, ack.receipt.index, Ack::kQuorum));
   reply.kind = Kind::kUncommitted;
