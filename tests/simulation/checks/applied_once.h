@@ -75,14 +75,18 @@ class AppliedOnce {
     bool refused = false;            // told as not applied
   };
 
+  // Rival leaders may have used one epoch number, and their masters one index. The
+  // sender has then gone on to the greater epoch.
   Operation* Find(const std::string& value, const Receipt& receipt) {
+    Operation* found = nullptr;
     for (Operation* copy : writes_[value].copies) {
       if (copy->at.index == receipt.index &&
-          copy->at.epoch.number == receipt.epoch) {
-        return copy;
+          copy->at.epoch.number == receipt.epoch &&
+          (found == nullptr || copy->at > found->at)) {
+        found = copy;
       }
     }
-    return nullptr;
+    return found;
   }
   static std::string Refused(const Operation& copy) {
     return absl::StrCat("once: the write at ", ToString(copy.at),
