@@ -12,8 +12,10 @@ extern "C" {
 int __interceptor_pthread_create(pthread_t*, const pthread_attr_t*,
                                  void* (*)(void*), void*);
 
-int pthread_create(pthread_t* thread, const pthread_attr_t* attributes,
-                   void* (*run)(void*), void* argument) noexcept {
+// Hidden, it would not take gRPC's calls, and would hide the sanitizer's own from them too.
+__attribute__((visibility("default"))) int pthread_create(
+    pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*),
+    void* argument) noexcept {
   __lsan_ignore_object(argument);
   return __interceptor_pthread_create(thread, attributes, run, argument);
 }
