@@ -345,6 +345,34 @@ TEST(RefusedWrites, AreCountedByReasonTogetherWithThoseOfTheEngine) {
   EXPECT_EQ(all.refused.memory, 9u);
 }
 
+// A master that steps down between two questions of a writer.
+class SteppingDown final : public ReplicationPort {
+ public:
+  replication::WriteTerms write_terms() const override {
+    return {.epoch = {1, NodeId{9}}};
+  }
+  replication::CommitPoint commit_point() const override { return {}; }
+  replication::EndedEpoch ended_epoch() const override { return {}; }
+  bool isolated() const override { return false; }
+  Epoch EpochAt(uint64_t) const override { return {}; }
+  absl::Status NotMaster() const override {
+    return absl::FailedPreconditionError("not the master");
+  }
+  void RequestSync(uint64_t) override {}
+  void AskHeld(uint64_t) override {}
+  void AskDurable(uint64_t) override {}
+  void AskQuorum() override {}
+  void AwaitCommits(MonoTime, absl::FunctionRef<bool()>) override {}
+};
+
+TEST(RefusedWrites, AMasterThatStepsDownDoesNotBlameTheNumberOfReplicas) {
+  EngineGroup group(PatientWithoutSyncs());
+  const SystemClock clock;
+  SteppingDown port;
+  const WriteAdmission admission(*group[0].engine, port, clock, {});
+  EXPECT_EQ(admission.CheckAck(Ack::Replicas(2)).status(), port.NotMaster());
+}
+
 // --- min_replicas_to_write
 
 TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {

@@ -113,8 +113,11 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
     if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
   }
   if (ack.level() == Ack::kReplicas) {
-    const int replicas = port_.commit_point().replicas;
+    const replication::CommitPoint point = port_.commit_point();
+    const int replicas = point.replicas;
     if (ack.replicas() < 1 || ack.replicas() > replicas) {
+      // The role may have changed since `terms` were read.
+      if (point.epoch != terms.epoch) return port_.NotMaster();
       return absl::InvalidArgumentError(
           absl::StrCat("ack is '", ToString(ack), "'; the master has ",
                        replicas, " replicas in its group"));
