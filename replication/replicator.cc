@@ -227,16 +227,16 @@ Token Replicator::AskCommit(const Epoch& epoch, uint64_t index,
                                        index, deadline);
 }
 
-Token Replicator::AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
+Token Replicator::AskRecord(const Position& record, MonoTime deadline,
                             ReadAnswered answer) {
-  return requests_.Submit<RecordAsked>({.read = std::move(answer)}, epoch,
-                                       index, deadline);
+  return requests_.Submit<RecordAsked>({.read = std::move(answer)},
+                                       record.epoch, record.index, deadline);
 }
 
 // A switch is part of one turn, so any later turn may answer. Every log has the
 // position before its first record.
 Token Replicator::AskSwitched(MonoTime deadline, ReadAnswered answer) {
-  return AskRecord(/*epoch=*/0, /*index=*/0, deadline, std::move(answer));
+  return AskRecord(Position{}, deadline, std::move(answer));
 }
 
 void Replicator::ChangeMembers(

@@ -177,9 +177,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Answered when the log up to `index` is committed in `epoch`.
   Token AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
                   ReadAnswered answer);
-  // Answered when the log has the record that the epoch of this number wrote at
-  // `index`.
-  Token AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
+  // Answered when the log has this record.
+  Token AskRecord(const Position& record, MonoTime deadline,
                   ReadAnswered answer);
   // Answered when the switch that is under way has ended (switches()).
   Token AskSwitched(MonoTime deadline, ReadAnswered answer);

@@ -17,6 +17,9 @@ struct ReadPoint : LogPosition {
   ReadPoint(uint64_t in_epoch, uint64_t at_index,
             absl::Duration of_age = absl::InfiniteDuration())
       : LogPosition(in_epoch, at_index), age(of_age) {}
+  explicit ReadPoint(const LogPosition& at,
+                     absl::Duration of_age = absl::InfiniteDuration())
+      : LogPosition(at), age(of_age) {}
 
   // The read saw every write that was acknowledged at least this long ago.
   // While the master is in reach this is about a second more than this node lags
@@ -58,14 +61,18 @@ struct Freshness {
     return freshness;
   }
   static Freshness AtLeast(const LogPosition& seen) {
-    return {.level = kAtLeast, .epoch = seen.epoch, .index = seen.index};
+    return {.level = kAtLeast,
+            .epoch = seen.epoch,
+            .index = seen.index,
+            .leader = seen.leader};
   }
   static Freshness Linearizable() { return {.level = kLinearizable}; }
 
   Level level = kLocal;
   Duration max_staleness = absl::ZeroDuration();  // of kMaxStaleness
-  uint64_t epoch = 0;                             // of kAtLeast
+  uint64_t epoch = 0;                             // these three of kAtLeast
   uint64_t index = 0;
+  uint64_t leader = 0;
 };
 
 }  // namespace vigil

@@ -108,19 +108,19 @@ struct LogPosition {
       : epoch(in_epoch), leader(of_leader), index(at_index) {}
 
   uint64_t epoch = 0;
-  // The master of that epoch; 0: not told. A Watch tells it. It keeps apart the two epochs of
-  // one number that a forced recovery can leave.
+  // Who began that epoch. It keeps apart two epochs of one number, which a forced recovery or
+  // two takeovers can leave. 0: not told, as by a node of version 0.3.
   uint64_t leader = 0;
   uint64_t index = 0;
 
-  // As text, such as "3-1207", for a URL, a header, a cookie or a file.
+  // As text, such as "3-1207-5581093217745", for a URL, a header, a cookie or a file.
   std::string ToString() const;
   // The reverse, for any input; nullopt: not such a text. A position grants nothing: an
   // invented one can at worst make the call that is given it wait for its time-out, or read
   // as if it had none.
   static std::optional<LogPosition> Parse(std::string_view text);
 
-  // Leaders count only if both are told, so that a receipt equals the position of its change.
+  // Leaders count only if both are told.
   friend bool operator==(const LogPosition& a, const LogPosition& b) {
     return a.epoch == b.epoch && a.index == b.index &&
            (a.leader == b.leader || a.leader == 0 || b.leader == 0);
@@ -132,6 +132,8 @@ struct Receipt : LogPosition {
   Receipt() = default;
   Receipt(uint64_t in_epoch, uint64_t at_index, Ack has_reached = Ack::kMemory)
       : LogPosition(in_epoch, at_index), reached(has_reached) {}
+  Receipt(const LogPosition& at, Ack has_reached)
+      : LogPosition(at), reached(has_reached) {}
 
   // The Ack that the write is known to have reached: the one that was asked for
   // (kDisk for kMemory with Fsync::kAlways); in an error, perhaps a weaker one.

@@ -79,8 +79,8 @@ class ConsistentReads {
     // answered. (The answer may be 0: the first master may be asked before it
     // has a record.)
     std::optional<uint64_t> index;
-    uint64_t epoch = 0;  // kRecord: number of the epoch that wrote it
-    LinkId reader = 0;   // kReadIndex: who reads, as in read_index.h
+    Epoch epoch = {};   // as in RecordAsked
+    LinkId reader = 0;  // kReadIndex: who reads, as in read_index.h
   };
 
   // Returns the number of the read; numbers rise.

@@ -98,7 +98,7 @@ struct CommitAsked {
 // A reader wants data with at least this record. Answered when the log has it.
 struct RecordAsked {
   Token token;
-  uint64_t epoch = 0;  // number of the epoch that wrote it
+  Epoch epoch;  // that wrote it: see Epoch::CompareToNamed
   uint64_t index = 0;
   MonoTime deadline;
 };

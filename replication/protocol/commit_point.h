@@ -33,8 +33,8 @@ struct FollowedLog {
   bool completes_quorum = false;
 
   // False: not known from this alone.
-  bool Has(uint64_t epoch_number, uint64_t index) const {
-    return epoch && epoch.number == epoch_number && index <= last;
+  bool Has(const Position& record) const {
+    return epoch && epoch.IsNamedBy(record.epoch) && record.index <= last;
   }
   bool HasCommitted(const Epoch& in, uint64_t index) const {
     return epoch && epoch == in && index <= commit;

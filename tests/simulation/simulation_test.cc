@@ -146,6 +146,13 @@ TEST(Simulation, TheChecksSeeRecordsThatTheLogHasTrimmed) {
         1, {}, [](const Outcome&) {}, /*first=*/seed);
 }
 
+// Two takeovers got one epoch number, and a transaction that had read under one of them was
+// applied under the other.
+TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {
+  RunSeeds(
+      1, {}, [](const Outcome&) {}, /*first=*/5801786);
+}
+
 TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
   uint64_t recoveries = 0;
   const auto add = [&](const Outcome& outcome) {

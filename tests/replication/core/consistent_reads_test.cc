@@ -244,7 +244,7 @@ TEST_F(ReplicaReads, WithoutAMasterTheyAreToldSo) {
 }
 
 TEST_F(ReplicaReads, ARecordIsWaitedFor) {
-  b.Step(RecordAsked{kRecord, /*epoch=*/2, 14, kForever});
+  b.Step(RecordAsked{kRecord, E(2), 14, kForever});
   b.Progress(13);
   EXPECT_EQ(b.Answer(kRecord), nullptr);
   b.Progress(14);
@@ -254,21 +254,30 @@ TEST_F(ReplicaReads, ARecordIsWaitedFor) {
 // After a full sync that was given up. The log is complete, but not the data.
 TEST_F(ReplicaReads, ARecordIsNotThereUntilTheDataAreLoaded) {
   b.Step(LogProgressed{.last = 14, .held = 14, .durable = 14, .loading = true});
-  b.Step(RecordAsked{kRecord, /*epoch=*/2, 14, kForever});
+  b.Step(RecordAsked{kRecord, E(2), 14, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr);
   b.Progress(14);
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
 TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
-  b.Step(RecordAsked{40, /*epoch=*/3, 12, kForever});
+  b.Step(RecordAsked{40, E(3), 12, kForever});
   EXPECT_EQ(b.Answer(40), nullptr)
       << "this log may be the one that is replaced";
-  b.Step(RecordAsked{kRecord, /*epoch=*/1, 12, kForever});
+  b.Step(RecordAsked{kRecord, E(1), 12, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr) << "epoch 2 has committed nothing";
   ReceiveReadIndex(0, 12, /*commit=*/11);
   b.Step(Ticked{});
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kLost);
+}
+
+TEST_F(ReplicaReads, ARecordOfAnotherEpochOfTheSameNumberIsNotThere) {
+  ReceiveReadIndex(0, 12, /*commit=*/11);
+  const Epoch rival{2, NodeId{E(2).leader.value + 1}};
+  b.Step(RecordAsked{kRecord, rival, 12, kForever});
+  EXPECT_EQ(b.Answer(kRecord), nullptr);
+  b.Step(RecordAsked{40, Epoch{2, NodeId{}}, 12, kForever});
+  EXPECT_EQ(b.Outcome(40), ReadOutcome::kConfirmed) << "as version 0.3 asks";
 }
 
 // Epoch 2 wrote at 12, and epoch 3 was won with a longer tail of epoch 1.
@@ -277,14 +286,14 @@ TEST(LostRecord, MayHaveOneOfAnOlderEpochInItsPlace) {
   b.Follow("a", WelcomeOf(H({{1, 1}, {3, 15}}), 10, 15));
   b.Progress(15);
   b.FromUpstream(Records{.epoch = E(3), .commit = 15, .end = 15});
-  b.Step(RecordAsked{kRecord, /*epoch=*/2, 12, kForever});
+  b.Step(RecordAsked{kRecord, E(2), 12, kForever});
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kLost);
 }
 
 // A read that meets a switch waits with this question.
 TEST_F(ReplicaReads, TheRecordBeforeTheFirstIsAlwaysThere) {
   ReceiveReadIndex(0, 12, /*commit=*/11);
-  b.Step(RecordAsked{kRecord, /*epoch=*/0, 0, kForever});
+  b.Step(RecordAsked{kRecord, Epoch{}, 0, kForever});
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
@@ -332,7 +341,7 @@ TEST_F(ReadsInAFullSync, AsksWithTheNextTickWhenItsLogHasTheSameEnd) {
 
 // The new log has the same length, so its end does not change.
 TEST_F(ReadsInAFullSync, FindsARecordInTheLogThatHasReplacedItsOwn) {
-  b.Step(RecordAsked{kRecord, /*epoch=*/2, 10, kForever});
+  b.Step(RecordAsked{kRecord, E(2), 10, kForever});
   SyncTo(10);
   EXPECT_EQ(b.Answer(kRecord), nullptr) << "the log's end is not known yet";
   b.TickAt(100);

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/checks/log_tree.h"
 #include "tests/simulation/world/operation.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
 
@@ -75,18 +76,11 @@ class AppliedOnce {
     bool refused = false;            // told as not applied
   };
 
-  // Rival leaders may have used one epoch number, and their masters one index. The
-  // sender has then gone on to the greater epoch.
   Operation* Find(const std::string& value, const Receipt& receipt) {
-    Operation* found = nullptr;
     for (Operation* copy : writes_[value].copies) {
-      if (copy->at.index == receipt.index &&
-          copy->at.epoch.number == receipt.epoch &&
-          (found == nullptr || copy->at > found->at)) {
-        found = copy;
-      }
+      if (copy->at == ToPosition(receipt)) return copy;
     }
-    return found;
+    return nullptr;
   }
   static std::string Refused(const Operation& copy) {
     return absl::StrCat("once: the write at ", ToString(copy.at),

@@ -44,11 +44,10 @@ class SerialTransactions {
   std::string OnApplied(const std::string& text, const Position& at,
                         const Branch& branch) {
     applied_[at] = text;
-    // A receipt has only the number of the epoch.
     const Position& read_at = runs_.at(text).read_at;
-    if (read_at.index == 0 || (read_at.index < at.index &&
-                               branch.history.EpochAt(read_at.index).number ==
-                                   read_at.epoch.number)) {
+    if (read_at.index == 0 ||
+        (read_at.index < at.index &&
+         branch.history.EpochAt(read_at.index) == read_at.epoch)) {
       return {};
     }
     return Wrong(at, absl::StrCat("has read at ", ToString(read_at),

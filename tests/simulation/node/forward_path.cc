@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "vigil/internal/forward/answer_coding.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
 
@@ -116,9 +117,9 @@ void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
   const auto then = [this, write = wait.write](const replication::ReadAnswer&) {
     Step([this, write](MonoTime) { core_.OnCaughtUp(write); });
   };
-  const Receipt& record = wait.receipt;
-  if (with_.member.followed().Has(record.epoch, record.index)) return then({});
-  with_.member.AskRecord(record.epoch, record.index, wait.deadline, then);
+  const Position record = ToPosition(wait.receipt);
+  if (with_.member.followed().Has(record)) return then({});
+  with_.member.AskRecord(record, wait.deadline, then);
 }
 
 void ForwardPath::Execute(ForwardCore::Finish& finish) {

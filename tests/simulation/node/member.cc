@@ -94,9 +94,10 @@ void Member::AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
   Submit<CommitAsked>({.read = std::move(answer)}, epoch, index, deadline);
 }
 
-void Member::AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
+void Member::AskRecord(const Position& record, MonoTime deadline,
                        ReadAnswered answer) {
-  Submit<RecordAsked>({.read = std::move(answer)}, epoch, index, deadline);
+  Submit<RecordAsked>({.read = std::move(answer)}, record.epoch, record.index,
+                      deadline);
 }
 
 void Member::ChangeMembers(const ChangeRequest& request, MonoTime deadline,

@@ -98,7 +98,7 @@ class Member final : public replication::MemberPort,
   void AskRead(MonoTime deadline, ReadAnswered answer);
   void AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
                  ReadAnswered answer);
-  void AskRecord(uint64_t epoch, uint64_t index, MonoTime deadline,
+  void AskRecord(const Position& record, MonoTime deadline,
                  ReadAnswered answer);
   replication::LogFacts log_facts() const {
     return publisher_.snapshot().log_facts();

@@ -15,7 +15,7 @@ void ReadPath::Read(const Freshness& freshness, MonoTime deadline,
   if (freshness.level == Freshness::kLocal) return ReadNow(request);
   if (freshness.level != Freshness::kAtLeast) return CatchUp(request);
   member_.AskRecord(
-      freshness.epoch, freshness.index, deadline,
+      {{freshness.epoch, NodeId{freshness.leader}}, freshness.index}, deadline,
       [this, request](const ReadAnswer& answer) {
         if (answer.outcome == ReadOutcome::kLost)
           return request->done(absl::AbortedError("a failover lost it"));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/transaction/transaction.h"
+#include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil::simulation {
@@ -70,7 +71,7 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
   absl::StatusOr<Proposal> proposal =
       Proposal{.commands = run.commands,
                .now = run.now,
-               .point = {read_at.epoch.number, read_at.index},
+               .point = ReadPoint(ToLogPosition(read_at)),
                .verdict = run.verdict,
                .ack = call->ack};
   internal::Request batch =

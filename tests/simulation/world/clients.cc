@@ -7,6 +7,7 @@
 #include "tests/simulation/world/ledger_update.h"
 #include "tests/support/get_many.h"
 #include "vigil/internal/write/command.h"
+#include "vigil/internal/write/log_position.h"
 #include "vigil/node.h"
 
 namespace vigil::simulation {
@@ -117,9 +118,7 @@ void Clients::ReadOwnWrites(Process& process, int client) {
   const Position session = sessions_[client];
   if (session.index == 0) return;
   process.reads().Read(
-      {.level = Freshness::kAtLeast,
-       .epoch = session.epoch.number,
-       .index = session.index},
+      Freshness::AtLeast(ToLogPosition(session)),
       process.clock().Mono() + kTimeout, [] {},
       [this, &process, client, session](const absl::StatusOr<Position>& seen) {
         if (absl::IsAborted(seen.status())) sessions_[client] = {};

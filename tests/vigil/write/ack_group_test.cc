@@ -109,6 +109,9 @@ TEST(AckLevels, ALaterMasterAnswersForWhatItHas) {
   EXPECT_EQ(waited->epoch, set->receipt.epoch);
   EXPECT_EQ(waited->index, set->receipt.index);
   EXPECT_TRUE(absl::IsAborted(Wait(b, lost, Ack::kQuorum).status()));
+  Receipt rival = set->receipt;  // of another epoch with that number
+  ++rival.leader;
+  EXPECT_TRUE(absl::IsAborted(Wait(b, rival, Ack::kQuorum).status()));
 }
 
 // Calls a function whenever somebody reads the time.

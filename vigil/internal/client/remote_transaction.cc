@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 
@@ -48,7 +49,7 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
   if (reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");
   // After a failover or a swap, equal versions prove nothing.
-  if (request.now && (reply.point.epoch != last_.point.epoch ||
+  if (request.now && (EpochOf(reply.point) != EpochOf(last_.point) ||
                       reply.point.index < last_.point.index ||
                       reply.swapped_at != last_.swapped_at)) {
     return absl::AbortedError("the master or the databases have changed");

@@ -14,7 +14,7 @@ auto SentMembers(auto& reply, auto& codes, auto& message) {
   return std::tie(reply.call, codes.kind, codes.code, codes.reason, message,
                   reply.duplicate, reply.receipt.epoch, reply.receipt.index,
                   codes.level, codes.replicas, reply.outcome, reply.popped,
-                  reply.record, reply.changed);
+                  reply.record, reply.changed, reply.receipt.leader);
 }
 
 void AppendAnswer(const ForwardAnswer& answer, std::string& bytes) {

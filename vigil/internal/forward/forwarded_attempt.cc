@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/write/command.h"
+#include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
@@ -105,9 +106,10 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
   Refuse(written.status());
   // Only a node that is still master, and of a later epoch than the receipt's,
   // can say that the write is lost.
-  if (command.receipt.epoch > epoch.number || writer.master_epoch() != epoch) {
+  const auto order = epoch.CompareToNamed(EpochOf(command.receipt));
+  if (order < 0 || writer.master_epoch() != epoch) {
     reply.kind = Kind::kNotMaster;
-  } else if (command.receipt.epoch < epoch.number) {
+  } else if (order > 0) {
     reply.kind = Kind::kDone;
   }
   return std::nullopt;
@@ -208,7 +210,7 @@ bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
       request.in_doubt || request.command->kind == Command::Kind::kWait ||
       (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))
     return false;
-  Complete(Receipt(ack.receipt.epoch, ack.receipt.index, Ack::kQuorum));
+  Complete(Receipt(ack.receipt, Ack::kQuorum));
   reply.kind = Kind::kUncommitted;
   reply.record = ack.receipt.index;
   reply.changed = ack.applied;

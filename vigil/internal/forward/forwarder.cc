@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/forward/answer_coding.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 namespace {
@@ -240,7 +241,7 @@ void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
 }
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
-  const Receipt& record = wait.receipt;
+  const Position record = ToPosition(wait.receipt);
   // The master's log ended with it during the call. That of a Wait may be of any age.
   bool recent = false;
   {
@@ -256,10 +257,9 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
          Then::kLeaveIt);
   };
   if (replica_ == nullptr || record.index == 0) return then(false);
-  if (replica_->followed().Has(record.epoch, record.index)) return then(true);
+  if (replica_->followed().Has(record)) return then(true);
   replica_->AskRecord(
-      record.epoch, record.index, wait.deadline,
-      [then](const replication::ReadAnswer& answer) {
+      record, wait.deadline, [then](const replication::ReadAnswer& answer) {
         then(answer.outcome == replication::ReadOutcome::kConfirmed);
       });
 }

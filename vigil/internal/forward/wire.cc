@@ -37,13 +37,15 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_in_doubt(from.in_doubt);
   to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
   to->set_command(EncodeCommand(*from.command));
+  to->set_receipt_leader(from.command->receipt.leader);
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   if (const auto why = replication::ProtocolRefusal(from.protocol());
       !why.empty())
     return absl::UnimplementedError("the master refuses this client: " + why);
-  auto command = DecodeCommand(std::move(*from.mutable_command()));
+  auto command =
+      DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
   if (!command || from.slot() >= kSessionSlots || from.sequence() == 0)
     return Foreign();
   ForwardRequest to;
@@ -114,6 +116,7 @@ void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
   to->set_reason(codes.reason);
   v1::Receipt& receipt = *to->mutable_receipt();
   receipt.set_epoch(from.receipt.epoch);
+  receipt.set_leader(from.receipt.leader);
   receipt.set_index(from.receipt.index);
   receipt.set_level(codes.level);
   receipt.set_replicas(codes.replicas);
@@ -132,6 +135,7 @@ absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
                   .receipt = {from.receipt().epoch(), from.receipt().index()},
                   .outcome = std::move(*from.mutable_outcome()),
                   .popped = from.popped()};
+  to.receipt.leader = from.receipt().leader();
   // This form has no room for the record of a kUncommitted.
   if (!codes.ReadInto(to, from.words()) ||
       to.kind == ForwardReply::Kind::kUncommitted)

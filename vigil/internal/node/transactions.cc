@@ -8,6 +8,7 @@
 
 #include "engine/base/random.h"
 #include "engine/transaction/transaction.h"
+#include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
@@ -41,7 +42,7 @@ struct Transactions::Call {
   bool popped = false;
   bool touches = true;
   uint64_t gate = 0;  // as in TransactionScope
-  uint64_t epoch = 0;
+  Epoch epoch;
   bool in_loop = false;  // see CommitAndContinue
 };
 
@@ -60,7 +61,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     if (call.in_loop && (leases != nullptr ? !writer.admission().has_bounds()
                                            : ports_.presence.HasData())) {
       handle.AllowCommits(
-          {.receipt = {call.epoch, 0},
+          {.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
            .pending = leases != nullptr && writer.Waits(handle.ack()),
            .ack = handle.ack()});
     }
@@ -126,7 +127,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
        .from_source = call.from_source},
       [&](const Admitted& admitted) {
         call.gate = admitted.gate;
-        call.epoch = admitted.epoch.number;
+        call.epoch = admitted.epoch;
         absl::StatusOr<uint64_t> index =
             Run(call, TransactionMode::kWrite, admitted.deadline);
         command.ack = call.ack;

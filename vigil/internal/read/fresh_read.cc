@@ -4,12 +4,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 namespace {
 
 using replication::ReadAnswer;
 using replication::ReadOutcome;
+
+Position LeastPosition(const Freshness& freshness) {
+  return {{freshness.epoch, NodeId{freshness.leader}}, freshness.index};
+}
 
 absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
   switch (outcome) {
@@ -90,7 +95,7 @@ void FreshRead::Start() {
                  : CatchUp();
     case Freshness::kAtLeast:
       if (freshness.index == 0) return ReadNow();
-      waits_for_ = node_.replicator.AskRecord(freshness.epoch, freshness.index,
+      waits_for_ = node_.replicator.AskRecord(LeastPosition(freshness),
                                               request_.deadline,
                                               Then(&FreshRead::OnRecord));
       return;
@@ -144,15 +149,17 @@ void FreshRead::ReadNow() {
   // A rewind may have removed the record before `read` ran.
   if (freshness.level == Freshness::kAtLeast && freshness.index != 0 &&
       (seen < freshness.index ||
-       history.EpochAt(freshness.index).number != freshness.epoch)) {
+       !history.EpochAt(freshness.index)
+            .IsNamedBy(LeastPosition(freshness).epoch))) {
     return Start();
   }
-  Finish(ReadPoint{history.EpochAt(seen).number, seen, node_.AgeOf(as_of_)});
+  Finish(
+      ReadPoint(ToLogPosition(history.PositionAt(seen)), node_.AgeOf(as_of_)));
 }
 
 void FreshRead::AwaitCommit(const Epoch& epoch) {
   if (!CallRead()) return;
-  seen_ = {epoch.number, node_.engine.visible_index()};
+  seen_ = ReadPoint(ToLogPosition({epoch, node_.engine.visible_index()}));
   // The commit needs the acknowledgements of this node and of others.
   node_.engine.PersistNow();
   node_.replicator.ReplicateNow();

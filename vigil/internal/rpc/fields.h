@@ -101,8 +101,9 @@ VIGIL_FIELDS(LockStatus, F(name), F(holder), F(token), F(waiters), F(silence),
              F(ttl))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
-VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index))
-VIGIL_FIELDS(ReadPoint, F(epoch), F(index), F(age))
+VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index),
+             F(leader))
+VIGIL_FIELDS(ReadPoint, F(epoch), F(index), F(age), F(leader))
 VIGIL_FIELDS(Value, F(data), F(version), F(expires_at))
 VIGIL_FIELDS(KeyInfo, F(type), F(version), F(expires_at), F(size),
              F(memory_bytes), F(idle), F(frequency))

@@ -38,13 +38,4 @@ ChangeGap ChangeCursor::SkipTo(uint64_t first, const History& history) {
 
 LogPosition ChangeCursor::position() const { return ToLogPosition(position_); }
 
-Position ToPosition(const LogPosition& position) {
-  return {.epoch = {position.epoch, NodeId{position.leader}},
-          .index = position.index};
-}
-
-LogPosition ToLogPosition(const Position& position) {
-  return {position.epoch.number, position.epoch.leader.value, position.index};
-}
-
 }  // namespace vigil

@@ -16,6 +16,7 @@
 #include "replication/protocol/log_facts.h"
 #include "replication/protocol/position.h"
 #include "vigil/change.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 
@@ -45,10 +46,6 @@ class ChangeCursor {
   // LogFacts::generation of the log on which the position was last found.
   std::optional<uint64_t> generation_;
 };
-
-// Convert between the application's form of a position and the replicator's.
-Position ToPosition(const LogPosition& position);
-LogPosition ToLogPosition(const Position& position);
 
 }  // namespace vigil
 

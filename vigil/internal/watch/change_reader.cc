@@ -94,9 +94,9 @@ void ChangeReader::MoveTo(const std::optional<LogPosition>& after) {
   const uint64_t last = source_.engine.last_index();
   const replication::LogFacts facts = source_.facts();
   Position to = after ? ToPosition(*after) : facts.history.PositionAt(last);
-  // A receipt names its epoch by the number alone.
+  // Version 0.3 names an epoch by its number alone.
   if (const Epoch epoch = facts.history.EpochAt(to.index);
-      after && after->leader == 0 && epoch.number == after->epoch)
+      epoch.IsNamedBy(to.epoch))
     to.epoch = epoch;
   cursor_ = ChangeCursor(to);
   delivered_ = to.index;

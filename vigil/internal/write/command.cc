@@ -12,10 +12,11 @@ namespace {
 
 constexpr char kPoppedPayload[] = "vigil/popped";
 
-std::shared_ptr<Command> Own(std::string bytes) {
+std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(
       std::move(bytes), Command{});
   internal::TupleReader(owner->first).Read(owner->second);
+  owner->second.receipt.leader = receipt_leader;
   return {owner, &owner->second};
 }
 
@@ -28,8 +29,10 @@ std::string EncodeCommand(const Command& command) {
   return bytes;
 }
 
-std::shared_ptr<const Command> DecodeCommand(std::string bytes) {
-  const std::shared_ptr<const Command> command = Own(std::move(bytes));
+std::shared_ptr<const Command> DecodeCommand(std::string bytes,
+                                             uint64_t receipt_leader) {
+  const std::shared_ptr<const Command> command =
+      Own(std::move(bytes), receipt_leader);
   const bool valid = command->kind <= Command::kLastKind &&
                      command->ack.level() >= Ack::kMemory &&
                      command->ack.level() <= Ack::kQuorumDurable;
@@ -37,7 +40,8 @@ std::shared_ptr<const Command> DecodeCommand(std::string bytes) {
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
-  const std::shared_ptr<Command> copy = Own(EncodeCommand(command));
+  const std::shared_ptr<Command> copy =
+      Own(EncodeCommand(command), command.receipt.leader);
   copy->timeout = command.timeout;
   copy->wait = command.wait;
   return copy;

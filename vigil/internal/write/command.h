@@ -21,10 +21,10 @@ using engine::CheckDatabase;
 using internal::Command;
 using internal::Outcome;
 
-// A command as it is sent: a tuple of its members.
+// A command as it is sent: a tuple of its members. The leader of its receipt travels beside it.
 std::string EncodeCommand(const Command& command);
 // Null: `bytes` is not one.
-SharedCommand DecodeCommand(std::string bytes);
+SharedCommand DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
 // At least the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);
 

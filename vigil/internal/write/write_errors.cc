@@ -16,7 +16,7 @@ namespace {
 
 constexpr char kMasterPayload[] = "vigil/master";  // "name address"
 constexpr char kReceiptPayload[] =
-    "vigil/receipt";  // "epoch index level replicas"
+    "vigil/receipt";  // "epoch index level replicas leader"
 
 // The words of a payload, if it has exactly `count`.
 std::optional<std::vector<std::string>> Words(const absl::Status& status,
@@ -49,11 +49,11 @@ absl::Status NotMasterError(const RoleView& view) {
 }
 
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
-  status.SetPayload(
-      kReceiptPayload,
-      absl::Cord(absl::StrCat(receipt.epoch, " ", receipt.index, " ",
-                              static_cast<int>(receipt.reached.level()), " ",
-                              receipt.reached.replicas())));
+  status.SetPayload(kReceiptPayload,
+                    absl::Cord(absl::StrCat(
+                        receipt.epoch, " ", receipt.index, " ",
+                        static_cast<int>(receipt.reached.level()), " ",
+                        receipt.reached.replicas(), " ", receipt.leader)));
   return status;
 }
 
@@ -66,14 +66,15 @@ std::optional<MasterHint> MasterOf(const absl::Status& status) {
 }
 
 std::optional<Receipt> ReceiptOf(const absl::Status& status) {
-  const auto words = Words(status, kReceiptPayload, 4);
+  const auto words = Words(status, kReceiptPayload, 5);
   Receipt receipt;
   int level = 0, replicas = 0;
   if (!words || !absl::SimpleAtoi((*words)[0], &receipt.epoch) ||
       !absl::SimpleAtoi((*words)[1], &receipt.index) ||
       !absl::SimpleAtoi((*words)[2], &level) || level < Ack::kMemory ||
       level > Ack::kQuorumDurable ||
-      !absl::SimpleAtoi((*words)[3], &replicas)) {
+      !absl::SimpleAtoi((*words)[3], &replicas) ||
+      !absl::SimpleAtoi((*words)[4], &receipt.leader)) {
     return std::nullopt;
   }
   receipt.reached = internal::AckOf(static_cast<Ack::Level>(level), replicas);

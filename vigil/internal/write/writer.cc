@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/transaction/transaction.h"
+#include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
@@ -63,7 +64,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
 
 [[gnu::noinline]] bool Writer::Has(const LogPosition& receipt) const {
   return receipt.index <= engine_.last_index() &&
-         port_.EpochAt(receipt.index).number == receipt.epoch;
+         port_.EpochAt(receipt.index).IsNamedBy(EpochOf(receipt));
 }
 
 int Writer::CountReplicas(const LogPosition& receipt) const {
@@ -168,7 +169,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   if (!epoch.ok()) return epoch.status();
   Written written({clock_, timeout}, *epoch);
   RequestAck(ack, index, /*defer_send=*/true, written.ack);
-  written.ack.receipt.epoch = author.number;
+  written.ack.receipt = {ToLogPosition({author, index}), Ack::kMemory};
   return written;
 }
 
@@ -177,14 +178,15 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   const absl::StatusOr<Epoch> epoch =
       admission_.CheckAck(command.ack, receipt.index);
   if (!epoch.ok()) return epoch.status();
-  if (epoch->number < receipt.epoch) {
+  const Epoch author = EpochOf(receipt);
+  if (epoch->CompareToNamed(author) < 0) {
     return absl::UnavailableError(absl::StrCat(
         "this node is master of epoch ", epoch->number, ", and epoch ",
         receipt.epoch, " has begun: it will follow the new master"));
   }
   // A later master answers for records of earlier epochs that its log has.
-  if (epoch->number != receipt.epoch &&
-      port_.EpochAt(receipt.index).number != receipt.epoch) {
+  if (!epoch->IsNamedBy(author) &&
+      !port_.EpochAt(receipt.index).IsNamedBy(author)) {
     const replication::CommitPoint group = port_.commit_point();
     if (group.epoch != *epoch || group.index == 0) {
       return absl::UnavailableError(
@@ -200,8 +202,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   const uint64_t known = std::min(receipt.index, engine_.last_index());
   Written written({clock_, command.timeout}, *epoch);
   RequestAck(command.ack, known, /*defer_send=*/false, written.ack);
-  written.ack.receipt.epoch = receipt.epoch;
-  written.ack.receipt.index = receipt.index;
+  written.ack.receipt = {receipt, Ack::kMemory};
   return written;
 }
 
@@ -335,6 +336,7 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
 void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send,
                         PendingAck& pending) {
   pending.receipt.epoch = pending.epoch.number;
+  pending.receipt.leader = pending.epoch.leader.value;
   pending.receipt.index = index;
   if (!Waits(ack)) return;
   pending.to_disk = ack == Ack::kDisk || SyncsAll();
