@@ -189,6 +189,9 @@ endfunction()
 function(vigil_program name)
   add_executable(${name})
   vigil_target(${name} ${ARGN})
+  if(VIGIL_BUILD_TESTS AND VIGIL_SANITIZE MATCHES "address")
+    target_link_libraries(${name} PRIVATE vigil_thread_arguments)
+  endif()
 endfunction()
 
 # vigil_tool(NAME the same): a program that is installed.

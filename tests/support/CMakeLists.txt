@@ -1,6 +1,9 @@
 vigil_library(vigil_mutation SOURCES mutation.cc LINK vigil_engine)
 vigil_library(vigil_memory_storage SOURCES fakes/memory_storage.cc LINK vigil_mutation)
 vigil_library(vigil_collection_checks SOURCES collections/*.cc LINK vigil_mutation)
+if(VIGIL_SANITIZE MATCHES "address")
+  add_library(vigil_thread_arguments OBJECT thread_arguments.cc)
+endif()
 if(VIGIL_BUILD_TESTS)
   vigil_library(vigil_fakes SOURCES fakes/*.cc EXCEPT "/memory_storage.cc$" PCH vigil_test_pch
     LINK vigil_memory_storage vigil_in_process vigil_front OpenSSL::Crypto GTest::gmock)
