@@ -61,7 +61,8 @@ class Patch {
 
     uint64_t offset = 0;
     std::string_view bytes;
-    std::optional<uint64_t> removed = {};  // of a splice; strings have none
+    // Of a splice. No string has one, but that of a lock.
+    std::optional<uint64_t> removed = {};
   };
   using Visitor = absl::FunctionRef<void(const Edit&)>;
 

@@ -44,6 +44,9 @@ struct Rule {
     // A dry run only proposes it, and reads nothing, so that it conflicts with no other write.
     // The body then has no result. Therefore a failure is that of the whole transaction.
     kOnMaster = 512,
+    // A read that has a result for one caller at a time. Without arguments, its result is the
+    // arguments of that caller. So a change need not wake all who wait.
+    kTakesTurns = 1024 | kAwaitsFirstKey,
   };
 
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }

@@ -18,7 +18,7 @@
 namespace vigil::engine {
 namespace {
 
-// Each step rewrites the line. Further waiters get their places as it shortens.
+// Each step reads the whole line. Further waiters get their places as it shortens.
 constexpr size_t kLineMax = 1024;
 // No value of version 0.2 begins with this.
 constexpr int kLockFormat = 1;
@@ -99,7 +99,11 @@ class OpenLock {
       expires_at =
           std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
     const std::string bytes = TupleOf(kLockFormat, state, line);
-    if (bytes != stored.value) op_.Set(key_, bytes, expires_at);
+    if (bytes == stored.value) return;
+    if (!stored.exists) return op_.Set(key_, bytes, expires_at);
+    // A step changes few places of a long line, and the log gets only those.
+    op_.Fail(op_.limits().CheckValue(bytes.size()));
+    if (op_.MayWrite()) op_.draft().Rewrite(key_, bytes, expires_at);
   }
 
   LockState state;
@@ -166,13 +170,15 @@ void LockRelease(Invocation& op) {
   lock.Save();
 }
 
-// Every waiter asks this at each change, so it reads only the first of the line.
-// caller ─▶ true; nothing unless it may take the lock
+// A node with waiters asks this at each change, so it reads only the first of the line.
+// caller, or nothing for any ─▶ the caller; nothing unless it may take the lock
 void LockTurn(Invocation& op) {
   TupleReader in(op.PeekString(op.Locate()).value_or(KeyState{}).value);
-  if (in.Integer() == kLockFormat && in.Read<LockState>().beat == 0 &&
-      in.More() && in.Unsigned() == op.in.Unsigned())
-    op.out.Add(true);
+  if (in.Integer() != kLockFormat || in.Read<LockState>().beat != 0 ||
+      !in.More())
+    return;
+  const uint64_t first = in.Unsigned();
+  if (op.in.done() || op.in.Unsigned() == first) op.out.Add(first);
 }
 
 // ─▶ as vigil::LockStatus
@@ -188,7 +194,7 @@ constexpr Rule kLockRules[] = {
     {"lock.acquire", Rule::kWrites, LockAcquire},
     {"lock.renew", Rule::kWrites | Rule::kDrains, LockRenew},
     {"lock.release", Rule::kWrites | Rule::kDrains, LockRelease},
-    {"lock.turn", Rule::kReads, LockTurn},
+    {"lock.turn", Rule::kTakesTurns, LockTurn, OperationKind::kGet, "lock"},
     {"lock.status", Rule::kReads, LockDescribe},
 };
 

@@ -1,4 +1,5 @@
-// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1.
+// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1; and
+// about a lock with many waiters, beside one with few.
 #include <atomic>
 #include <functional>
 #include <string>
@@ -18,15 +19,17 @@ namespace {
 
 constexpr char kJobsRow[] = "recipe_jobs";
 constexpr char kLocksRow[] = "recipe_locks";
+constexpr char kLineOnMasterRow[] = "lock_500_waiters_on_master";
+constexpr char kLineOnReplicaRow[] = "lock_500_waiters_on_replica";
 constexpr int kUsers = 16;
 
 // In thousands a second. Each thread calls round(its number, a name of this round).
-double RoundsRate(int seconds,
+double RoundsRate(int users, int seconds,
                   const std::function<void(int, const std::string&)>& round) {
   std::atomic<uint64_t> rounds{0};
   std::vector<std::jthread> threads;
   const Stopwatch watch;
-  for (int user = 0; user < kUsers; ++user) {
+  for (int user = 0; user < users; ++user) {
     threads.emplace_back([&, user] {
       while (watch.seconds() < seconds) round(user, absl::StrCat(++rounds));
     });
@@ -44,8 +47,9 @@ void Recipes(const Settings& settings, Report& report) {
     if (!report.Wanted(row)) return;
     const int seconds = settings.Choose(2, 1);
     const Medians rates = Alternate(
-        settings.Choose(3, 1), [&] { return RoundsRate(seconds, ours); },
-        [&] { return RoundsRate(seconds, peer); });
+        settings.Choose(3, 1),
+        [&] { return RoundsRate(kUsers, seconds, ours); },
+        [&] { return RoundsRate(kUsers, seconds, peer); });
     report.Add(row, {.ours = rates.ours, .peer = rates.peer});
   };
 
@@ -92,6 +96,27 @@ void Recipes(const Settings& settings, Report& report) {
       });
 }
 
+void LockLine(const Settings& settings, Report& report) {
+  Replicated group(2, settings.dir, /*on_disk=*/true);
+  Node& node = group.master();
+  const Lock lock(node, "line");
+  const auto turns = [&](int waiters) {
+    return RoundsRate(waiters, settings.Choose(3, 1), [&](int, const auto&) {
+      Must(Must(lock.Acquire(absl::Minutes(10))).Release());
+    });
+  };
+  const auto add = [&](const char* row) {
+    if (!report.Wanted(row)) return;
+    const Medians rates = Alternate(
+        settings.Choose(3, 1), [&] { return turns(500); },
+        [&] { return turns(25); });
+    report.Add(row, {.ours = rates.ours, .peer = rates.peer});
+  };
+  add(kLineOnMasterRow);
+  Must(node.admin().Failover(group.replica(0).options().name()));
+  add(kLineOnReplicaRow);
+}
+
 }  // namespace
 
 std::vector<Measurement> RecipeRows() {
@@ -104,10 +129,19 @@ std::vector<Measurement> RecipeRows() {
             ", 16 threads on a replica of three, kQuorum; peer: Lua and WAIT 1",
         {Bound::kRatioAtLeast, 1}};
   };
+  const auto line = [](const char* name) {
+    return RowSpec{name,
+                   "k turns/s",
+                   "500 threads take turns at one lock, in a group of three; "
+                   "peer: 25 threads",
+                   {Bound::kRatioAtLeast, 0.7}};
+  };
   return {{.rows = {row(kJobsRow, "k jobs/s", "Push, Pop and Done"),
                     row(kLocksRow, "k locks/s",
                         "Acquire and Release, a lock each")},
-           .measure = Recipes}};
+           .measure = Recipes},
+          {.rows = {line(kLineOnMasterRow), line(kLineOnReplicaRow)},
+           .measure = LockLine}};
 }
 
 }  // namespace vigil::bench

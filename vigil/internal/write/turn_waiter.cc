@@ -12,6 +12,14 @@ namespace {
 // How long a caller that was told, but has died or is busy, holds up its queue.
 constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
+// Of a call with the key of `command`, and with these arguments.
+std::string NameOfTurn(const Command& command, std::string_view arguments) {
+  std::string name;
+  internal::TupleWriter(name).Add(command.key.database, command.key.name,
+                                  arguments);
+  return name;
+}
+
 }  // namespace
 
 uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
@@ -96,6 +104,7 @@ void TurnWaiter::Serve(uint64_t number) {
   const MutexLock lock(mu_);
   if (goes_on) return Schedule(number, wait->step.until);
   schedule_.erase({wait->due, number});
+  turns_.erase({std::move(wait->turn), number});
   waits_.erase(number);
   thread_.Release();
 }
@@ -115,7 +124,10 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
         CatchOutOfMemory([&] { return Join(number, wait); });
     return joined.ok() || end(joined);
   }
-  if (!WouldAnswer(*wait.command)) return has_time || end(false);
+  if (!WouldAnswer(*wait.command)) {
+    if (!wait.turn.empty()) WakeWhoseTurnItIs(*wait.command);
+    return has_time || end(false);
+  }
   end(true);
   wait.step.until = clock_.Mono() + kPlaceKeptMax;
   return wait.command->kind != Command::Kind::kRead;
@@ -125,10 +137,17 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
   engine::RuleCall call(*wait.command);
   if (absl::Status s = call.Decode({.databases = databases_}); !s.ok())
     return s;
-  // Whatever rule it names, a client that may only read must not hold up a queue.
-  const bool reads = wait.command->kind == Command::Kind::kRead;
+  const bool takes_turns = call.rule->has(engine::Rule::kTakesTurns);
+  if (takes_turns) {
+    wait.turn = NameOfTurn(*wait.command, wait.command->arguments);
+    const MutexLock lock(mu_);
+    turns_.emplace(wait.turn, number);
+    Wake(number);  // its turn may have come already
+  }
+  // A client that may only read must not hold up a queue, as it could by naming a pop.
+  const bool alone = wait.command->kind == Command::Kind::kRead && !takes_turns;
   wait.ticket =
-      engine_.waiters()->Join(call.AwaitedKeys(), reads ? "" : call.Queue(),
+      engine_.waiters()->Join(call.AwaitedKeys(), alone ? "" : call.Queue(),
                               wait.step.since, [this, number] {
                                 const MutexLock lock(mu_);
                                 Wake(number);
@@ -137,18 +156,35 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
 }
 
 bool TurnWaiter::WouldAnswer(const Command& command) const {
-  using Mode = engine::TransactionScope::Mode;
-  bool found = false;
-  const absl::Status ran = CatchOutOfMemory([&] {
-    const bool reads = command.kind == Command::Kind::kRead;
-    Outcome outcome;
-    const auto result = engine_.Execute(
-        command, outcome, {.mode = reads ? Mode::kRead : Mode::kPropose});
-    found = !outcome.tuple.empty();
-    return result.status();
-  });
+  const absl::StatusOr<Outcome> outcome = DryRun(command);
   // The caller gets an error from its own attempt.
-  return ran.ok() ? found : !engine_.loading();
+  return outcome.ok() ? !outcome->tuple.empty() : !engine_.loading();
+}
+
+void TurnWaiter::WakeWhoseTurnItIs(const Command& command) {
+  Command anybody = command;
+  anybody.arguments = {};
+  const absl::StatusOr<Outcome> whose = DryRun(anybody);
+  if (!whose.ok() || whose->tuple.empty()) return;
+  const std::string turn = NameOfTurn(command, whose->tuple.view());
+  const MutexLock lock(mu_);
+  for (auto it = turns_.lower_bound({turn, 0});
+       it != turns_.end() && it->first == turn; ++it)
+    Wake(it->second);
+}
+
+absl::StatusOr<Outcome> TurnWaiter::DryRun(const Command& command) const {
+  using Mode = engine::TransactionScope::Mode;
+  const bool reads = command.kind == Command::Kind::kRead;
+  Outcome outcome;
+  const absl::Status ran = CatchOutOfMemory([&] {
+    return engine_
+        .Execute(command, outcome,
+                 {.mode = reads ? Mode::kRead : Mode::kPropose})
+        .status();
+  });
+  if (!ran.ok()) return ran;
+  return outcome;
 }
 
 }  // namespace vigil

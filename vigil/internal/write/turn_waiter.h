@@ -5,6 +5,9 @@
 // its node, only if there is something to get. Once told, a pop keeps its place until the
 // key changes, or the whole queue would be sent after one element.
 //
+// The waiters for a lock are served in the master's order, which need not be that of their queue
+// here. So the first of the queue asks whose turn it is, and wakes that one (Rule::kTakesTurns).
+//
 // Thread-safety: thread-safe. It borrows the thread of the AckWaiter, which, unlike the
 // callback thread, never waits for the application.
 // Lifetime: the arguments of the constructor must live until Stop() has returned. Cancel()
@@ -18,6 +21,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -61,6 +65,8 @@ class TurnWaiter final : public Cancellable {
     WaitStep step;
     Done done;  // empty: it was told, and only keeps its place
     std::optional<engine::KeyWaiters::Ticket> ticket = {};
+    std::string turn =
+        {};  // its name in `turns_`; empty: its rule takes no turns
     // Under mu_.
     MonoTime due = MonoTime::InfiniteFuture();
     bool cancelled = false;
@@ -70,6 +76,8 @@ class TurnWaiter final : public Cancellable {
   bool Advance(uint64_t number, Wait& wait, bool cancelled);
   absl::Status Join(uint64_t number, Wait& wait);
   bool WouldAnswer(const Command& command) const;
+  void WakeWhoseTurnItIs(const Command& command);
+  absl::StatusOr<Outcome> DryRun(const Command& command) const;
   // No later than `due`.
   void Schedule(uint64_t number, MonoTime due)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -84,6 +92,7 @@ class TurnWaiter final : public Cancellable {
   Mutex mu_;      // taken after them
   std::map<uint64_t, Wait> waits_ ABSL_GUARDED_BY(mu_);  // only Run() erases
   std::set<std::pair<MonoTime, uint64_t>> schedule_ ABSL_GUARDED_BY(mu_);
+  std::set<std::pair<std::string, uint64_t>> turns_ ABSL_GUARDED_BY(mu_);
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
 };
