@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "engine/memory/large_memory.h"
 #include "engine/record/databases.h"
 #include "engine/record/head.h"
 
@@ -373,6 +374,22 @@ void Draft::Encode() {
       AppendEffect(change.effect, record_);
   }
   if (rare_) record_.append(rare_->messages);
+}
+
+[[gnu::noinline]] void Draft::EncodeWithGaps() {
+  if (rare().changes_databases) PutDatabasesFirst();
+  for (size_t place = 0; place < changes_.size(); ++place) {
+    const RecordView& effect = changes_[place].effect;
+    if (effect.database == kOwnDatabase) continue;
+    if (effect.value.size() < LargeMemory::kBytesMin) {
+      AppendEffect(effect, record_);
+      continue;
+    }
+    AppendEffectHead(effect, record_);
+    rare_->gaps.push_back({place, record_.size()});
+    rare_->gap_bytes += effect.value.size();
+  }
+  record_.append(rare_->messages);
 }
 
 void Draft::Attach(std::string_view key, std::string_view value,

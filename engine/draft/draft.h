@@ -75,6 +75,12 @@ class Draft {
     std::unique_ptr<Owned> owned;
   };
 
+  // The value of a change belongs at this byte of record().
+  struct Gap {
+    size_t change;  // its place in changes()
+    size_t at;
+  };
+
   Draft(const LockPlan& locks, const WriteLimits& limits)
       : locks_(locks), limits_(limits) {}
   Draft(const Draft&) = delete;
@@ -189,16 +195,26 @@ class Draft {
   }
   // Makes record(), the value of a kBatch. Call it once, after the last change.
   void Encode();
+  // Likewise, but leaves large values out. They are copied straight to the log.
+  void EncodeWithGaps();
   std::string_view record() const { return record_.view(); }
+  bool has_gaps() const { return rare_ && !rare_->gaps.empty(); }
+  // REQUIRES: has_gaps().
+  absl::Span<const Gap> gaps() const { return rare_->gaps; }
+  // With the gaps filled.
+  size_t record_bytes() const {
+    return record_.size() + (rare_ ? rare_->gap_bytes : 0);
+  }
   // After Encode(): adds a key of kOwnDatabase.
   void Attach(std::string_view key, std::string_view value,
               WallTime expires_at);
-  // `large`: as for Shard::Apply, of a plain record.
+  // `large`: null, or one for each change, as for Shard::Apply.
   void Apply(DataSet& data, uint64_t index, CellDraft* large) {
     DataSet::Commit commit(data, locks_.at());
     for (Change& change : changes_) {
       change.effect.index = index;
       commit.Apply(change.effect, change.stored, large);
+      if (large != nullptr) ++large;
     }
   }
 
@@ -223,6 +239,8 @@ class Draft {
     std::string messages;                 // encoded effects
     std::bitset<256> flushed;
     bool changes_databases = false;
+    std::vector<Gap> gaps;
+    size_t gap_bytes = 0;
     // Older changes as they were at the savepoint, with their places.
     std::vector<std::pair<size_t, Change>> undo;
   };

@@ -33,9 +33,14 @@ bool DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
 
 bool DataSet::Apply(const RecordView& record) {
   Effects effects = EffectsOf(record);
-  CellDraft large = Draft(record);
+  std::vector<CellDraft> large;
+  if (record.value.size() >= LargeMemory::kBytesMin) {
+    for (const auto& [effect, hash] : effects.with_hashes)
+      large.push_back(Draft(effect));
+  }
   return ReadMany(effects.shards.Sorted(), [&](At at) {
-    return Commit(*this, at).Apply(effects, record.index, &large);
+    return Commit(*this, at).Apply(effects, record.index,
+                                   large.empty() ? nullptr : large.data());
   });
 }
 
@@ -60,6 +65,7 @@ bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
     effect.index = index;
     found_bases &=
         Apply(effect, at_.Find(hash, effect.database, effect.key), large);
+    if (large != nullptr) ++large;
   }
   return found_bases;
 }

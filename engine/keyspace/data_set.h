@@ -405,7 +405,7 @@ class DataSet {
   }
 
   // An effect that ConcernsDatabases() needs all shards locked. The results are as those
-  // of DataSet::Apply; `large` is as for Shard::Apply.
+  // of DataSet::Apply; `large` is null, or one for each effect, as for Shard::Apply.
   class Commit {
    public:
     Commit(DataSet& data, At at) : data_(data), at_(at), tally_(data) {}

@@ -108,19 +108,20 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   return index;
 }
 
-[[gnu::noinline]] LogRing::Draft Log::Draft(const RecordView& record) {
+[[gnu::noinline]] LogRing::Draft Log::Draft(size_t bytes) {
   std::vector<LogRing::Keep> dropped;
   {
     FairLock lock(mu_);
-    dropped = ring_.Trim(droppable_index(), kept_bytes_, record.value.size());
+    dropped = ring_.Trim(droppable_index(), kept_bytes_, bytes);
   }
   dropped.clear();
-  return LogRing::Draft(record, memory_);
+  return LogRing::Draft(bytes, memory_);
 }
 
 [[gnu::noinline]] uint64_t Log::AppendLarge(const RecordView& record,
                                             uint64_t gate) {
-  LogRing::Draft draft = Draft(record);
+  LogRing::Draft draft = Draft(record.key.size() + record.value.size());
+  CopyBytes(record.value, CopyBytes(record.key, draft.data()));
   return Append(record, gate, &draft);
 }
 
@@ -234,7 +235,7 @@ LogSlice Log::Unpersisted(size_t bytes_max) const {
     if (persisted_index() == last_index() || failed_) return {};
     view = ring_.Read(persisted_index() + 1, bytes_max);
   }
-  return view.Copy();
+  return view.Slice();
 }
 
 void Log::MarkPersisted(const LogSlice& slice) {
@@ -361,7 +362,7 @@ LogSlice Log::Read(uint64_t from, size_t bytes_max) const {
     if (from < ring_.first_index() || from > ring_.last_index()) return {};
     view = ring_.Read(from, bytes_max);
   }
-  return view.Copy();
+  return view.Slice();
 }
 
 std::optional<LogSlice> Log::ReadRecent(uint64_t from, size_t bytes_max) const {
@@ -373,7 +374,7 @@ std::optional<LogSlice> Log::ReadRecent(uint64_t from, size_t bytes_max) const {
     view = ring_.Read(from, bytes_max);
   }
   if (view.bytes() > bytes_max) return std::nullopt;
-  return view.Copy();
+  return view.Slice();
 }
 
 }  // namespace vigil::engine

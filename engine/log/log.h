@@ -83,9 +83,9 @@ class Log {
             !HeldByShortage(adds)) ||
            failed_;
   }
-  // Copies a large record for Append(). First drops the old records that it is
-  // going to displace, so that they are not in memory together.
-  LogRing::Draft Draft(const RecordView& record);
+  // Memory for the key and value of a large record, for Append(). First drops the old
+  // records that it is going to displace, so that they are not in memory together.
+  LogRing::Draft Draft(size_t bytes);
   // Appends `record` and returns its index. Returns 0 if the gate is
   // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
   // copy of the record's key and value, if the caller has made one.

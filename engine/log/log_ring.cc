@@ -1,24 +1,22 @@
 #include "engine/log/log_ring.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace vigil::engine {
 
-LogSlice LogRing::View::Copy() const {
-  LogSlice slice{.first = first_, .last = last_, .records = {}};
-  slice.records.reserve(bytes());
-  for (std::string_view part : parts_) slice.records.append(part);
-  return slice;
+LogSlice LogRing::View::Slice() const {
+  if (parts_.size() == 1 && parts_[0].size() >= kChunkBytes)
+    return {first_, last_, SharedBytes(parts_[0], keep_[0])};
+  std::string records;
+  records.reserve(bytes());
+  for (std::string_view part : parts_) records.append(part);
+  return {first_, last_, std::move(records)};
 }
 
-LogRing::Draft::Draft(const RecordView& record,
-                      std::shared_ptr<LargeMemory> memory)
-    : chunk_(std::make_shared<Chunk>(
-          EncodedSizeMax(record.key.size(), record.value.size()),
-          std::move(memory))) {
-  DraftRecord(record, chunk_->bytes.data());
-  chunk_->bytes.Extend(chunk_->bytes.room());
+LogRing::Draft::Draft(size_t capacity, std::shared_ptr<LargeMemory> memory)
+    : chunk_(std::make_shared<Chunk>(kHeadroom + capacity, std::move(memory))) {
 }
 
 LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
@@ -63,6 +61,7 @@ size_t LogRing::Append(const RecordView& record) {
 [[gnu::noinline]] size_t LogRing::Append(const RecordView& record,
                                          Draft draft) {
   Chunk& chunk = Begin(std::move(draft.chunk_));
+  chunk.bytes.Extend(EncodedSizeMax(record.key.size(), record.value.size()));
   RecordView next = record;
   next.index = last_ + 1;
   const size_t offset = FinishDraft(next, chunk.bytes.data());
@@ -167,7 +166,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     counted -= oldest.held() - uncounted(oldest);
     bytes_ -= oldest.held();
     if (trimmed_ != nullptr)
-      trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Copy());
+      trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Slice());
     dropped.push_back(std::move(chunks_.front()));
     chunks_.pop_front();
   }

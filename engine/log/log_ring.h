@@ -5,7 +5,7 @@
 //       dropped from here                        appended here
 //
 // A chunk's bytes never move and never change once written. So a reader takes a
-// View under the owner's lock, and copies the bytes after releasing it.
+// View under the owner's lock, and reads the bytes after releasing it.
 //
 // Thread-safety: thread-compatible. The bytes of a View may be read at any
 // time.
@@ -41,7 +41,8 @@ class LogRing {
   // A run of records and what keeps its bytes alive.
   class View {
    public:
-    LogSlice Copy() const;
+    // Shares the bytes of a large record, and copies others.
+    LogSlice Slice() const;
     size_t bytes() const;
 
    private:
@@ -57,11 +58,17 @@ class LogRing {
   class Draft {
    public:
     Draft() = default;  // empty
-    Draft(const RecordView& record, std::shared_ptr<LargeMemory> memory);
+    // With room for so many bytes of key and value, which the caller writes to data().
+    Draft(size_t capacity, std::shared_ptr<LargeMemory> memory);
     bool empty() const { return chunk_ == nullptr; }
+    size_t capacity() const {
+      return empty() ? 0 : chunk_->bytes.capacity() - kHeadroom;
+    }
+    char* data() { return chunk_->bytes.data() + kHeadroom; }
 
    private:
     friend class LogRing;
+    static constexpr size_t kHeadroom = EncodedSizeMax(0, 0);
     std::shared_ptr<Chunk> chunk_;
   };
   // Whether a record is worth a Draft: it gets a chunk of its own in any case.

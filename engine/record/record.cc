@@ -108,14 +108,18 @@ char* StoreKeyAndValue(const RecordView& record, char* end) {
   return CopyBytes(record.value, CopyBytes(record.key, end));
 }
 
-// Returns its end. It takes less than EncodedSizeMax().
-char* StoreEffect(const RecordView& effect, char* end) {
+// Stores what stands before the key of an effect. Returns its end.
+char* StoreEffectFields(const RecordView& effect, char* end) {
   *end++ = static_cast<char>(effect.type);
   *end++ = static_cast<char>(FlagsOf(effect));
   end = StoreOptional(effect, end);
   end = StoreVarint(effect.key.size(), end);
-  end = StoreVarint(effect.value.size(), end);
-  return StoreKeyAndValue(effect, end);
+  return StoreVarint(effect.value.size(), end);
+}
+
+// Returns its end. It takes less than EncodedSizeMax().
+char* StoreEffect(const RecordView& effect, char* end) {
+  return StoreKeyAndValue(effect, StoreEffectFields(effect, end));
 }
 
 // Removes the first effect from the value of a batch; false if it is
@@ -222,10 +226,6 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
   return bytes;
 }
 
-void DraftRecord(const RecordView& record, char* draft) {
-  StoreKeyAndValue(record, draft + kHeadroomBytes);
-}
-
 size_t FinishDraft(const RecordView& record, char* draft) {
   char fields[kFieldBytesMax];
   const auto bytes =
@@ -249,6 +249,11 @@ void AppendEffect(const RecordView& effect, std::string& batch) {
   batch.resize(size + EncodedSizeMax(effect.key.size(), effect.value.size()));
   batch.resize(
       static_cast<size_t>(StoreEffect(effect, &batch[size]) - batch.data()));
+}
+
+void AppendEffectHead(const RecordView& effect, ByteBuffer& batch) {
+  char* const end = batch.Reserve(EncodedSizeMax(effect.key.size(), 0));
+  batch.EndAt(CopyBytes(effect.key, StoreEffectFields(effect, end)));
 }
 
 void ForEachEffect(const RecordView& record,

@@ -95,16 +95,16 @@ constexpr size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {
 }
 
 // EncodeRecord() in two steps, for a large record whose index is not known yet.
-// DraftRecord() writes its key and value, with headroom in front of them, into
-// exactly EncodedSizeMax() bytes. FinishDraft() adds the rest, and returns where
-// the record begins in them; it ends where they end.
-void DraftRecord(const RecordView& record, char* draft);
+// The caller writes its key and value to the end of exactly EncodedSizeMax() bytes.
+// FinishDraft() adds the rest, and returns where the record begins in them.
 size_t FinishDraft(const RecordView& record, char* draft);
 
 // Appends `effect` (its type, expiry, database, cause, key and value) to the
 // value of a batch that is being built. REQUIRES: neither a batch nor a marker.
 void AppendEffect(const RecordView& effect, ByteBuffer& batch);
 void AppendEffect(const RecordView& effect, std::string& batch);
+// Likewise, but without the bytes of its value, which must follow.
+void AppendEffectHead(const RecordView& effect, ByteBuffer& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The
 // effects of a batch have its index. Any other record is its own single effect.

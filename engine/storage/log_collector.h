@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -39,15 +40,15 @@ class LogCollector {
                                                 next_));
       }
       const size_t bytes = before.size() - blob.size();
-      if (slice_.first != 0 && slice_.records.size() + bytes > bytes_max_) {
+      if (slice_.first != 0 && records_.size() + bytes > bytes_max_) {
         full_ = true;
         break;
       }
       if (slice_.first == 0) slice_.first = next_;
       slice_.last = next_++;
-      slice_.records.append(before.substr(0, bytes));
+      records_.append(before.substr(0, bytes));
     }
-    if (slice_.records.size() >= bytes_max_) full_ = true;
+    if (records_.size() >= bytes_max_) full_ = true;
     return absl::OkStatus();
   }
 
@@ -60,6 +61,7 @@ class LogCollector {
       return absl::OutOfRangeError(
           absl::StrCat("the stored log does not hold record ", next_));
     }
+    slice_.records = std::move(records_);
     return std::move(slice_);
   }
 
@@ -68,6 +70,7 @@ class LogCollector {
   const size_t bytes_max_;
   bool full_ = false;
   LogSlice slice_;
+  std::string records_;  // of slice_
 };
 
 }  // namespace vigil::engine

@@ -36,6 +36,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/record/hash.h"
 #include "engine/record/record.h"
 
@@ -52,7 +53,7 @@ class TaskRegistry;  // engine/stats/task_registry.h
 struct LogSlice {
   uint64_t first = 0;
   uint64_t last = 0;
-  std::string records;
+  SharedBytes records;
 };
 
 // Slices are numbered from 0 to kStateSlices - 1.

@@ -24,10 +24,10 @@ bool GrowsCollection(Draft& draft, const Draft::Change& change) {
 
 }  // namespace
 
-[[gnu::noinline]] Room::Room(Workspace& workspace, const RecordView* large)
+[[gnu::noinline]] Room::Room(Workspace& workspace, LargeValues large)
     : adds_(workspace.draft().Adds()),
-      need_(workspace.max_memory() == 0 ? MemoryNeed{} : workspace.Need()) {
-  if (large != nullptr) large_ = *large;
+      need_(workspace.max_memory() == 0 ? MemoryNeed{} : workspace.Need()),
+      large_(std::move(large)) {
   const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
   for (const Draft::Change& change : workspace.draft().changes()) {
     if (IsHidden(change.effect.database)) continue;
@@ -60,14 +60,11 @@ absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
   return freed;
 }
 
-std::unique_ptr<ValueCopies> Room::CopyLargeValue(Log& log,
-                                                  DataSet& data) const {
-  RecordView record = *large_;
-  record.key = changed_[0].name;
-  return std::make_unique<ValueCopies>(ValueCopies{
-      record.value.data(),
-      LogRing::IsLarge(record) ? log.Draft(record) : LogRing::Draft(),
-      data.Draft(record)});
+std::unique_ptr<ValueCopies> Room::CopyLargeValues(Log& log,
+                                                   DataSet& data) const {
+  auto copies = std::make_unique<ValueCopies>(log, data);
+  copies->Copy(large_);
+  return copies;
 }
 
 }  // namespace vigil::engine

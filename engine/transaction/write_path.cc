@@ -14,6 +14,7 @@
 #include "engine/transaction/room.h"
 #include "engine/transaction/running_bodies.h"
 #include "engine/transaction/transaction.h"
+#include "engine/transaction/value_copies.h"
 #include "engine/types/invocation.h"
 
 namespace vigil::engine {
@@ -86,21 +87,14 @@ struct WritePath::Write {
   const RecordView* PlainRecord(const Draft& draft) const {
     return dedup == nullptr ? draft.plain_record() : nullptr;
   }
-  // Likewise, if it has a large value that can be copied without the locks, and was not yet.
-  const RecordView* RecordToCopy(const Draft& draft) const {
-    if (value_bytes < LargeMemory::kBytesMin) return nullptr;
-    const RecordView* const plain = PlainRecord(draft);
-    const bool is_large =
-        plain != nullptr && plain->value.size() >= LargeMemory::kBytesMin;
-    return is_large && copies == nullptr && draft.IsBorrowed(plain->value)
-               ? plain
-               : nullptr;
+  // The large values of a command are copied without the locks, once. A body is not run again
+  // for that.
+  bool MayCopy() const {
+    return value_bytes >= LargeMemory::kBytesMin && copies == nullptr;
   }
-  // Null unless `copies` are of the value in `draft`: another attempt may decide otherwise.
-  ValueCopies* CopiesFor(const Draft& draft) const {
-    const RecordView* const plain = copies ? PlainRecord(draft) : nullptr;
-    return plain && plain->value.data() == copies->original ? copies.get()
-                                                            : nullptr;
+  LargeValues ValuesToCopy(const Draft& draft) const {
+    return MayCopy() ? LargeValues::Borrowed(draft, PlainRecord(draft))
+                     : LargeValues{};
   }
 
   const TransactionScope& scope;
@@ -138,7 +132,7 @@ absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
 
       if (Fits(write, transaction))
         return Commit(write, transaction.draft(), verdict);
-      room.emplace(transaction, write.RecordToCopy(transaction.draft()));
+      room.emplace(transaction, write.ValuesToCopy(transaction.draft()));
     }
     if (absl::Status s = MakeRoom(write, *room, retries); !s.ok()) return s;
   }
@@ -192,11 +186,12 @@ absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
   Draft& draft = workspace.draft();
   if (write.PlainRecord(draft) != nullptr || draft.empty())
     return absl::OkStatus();
-  draft.Encode();
+  draft.logged_bytes() < LogRing::kChunkBytes ? draft.Encode()
+                                              : draft.EncodeWithGaps();
   const internal::Outcome* const outcome =
       write.dedup == nullptr ? nullptr : write.dedup->outcome;
   const size_t kept = outcome && outcome->popped ? outcome->tuple.size() : 0;
-  return workspace.CheckRecordSize(draft.record().size() + kept);
+  return workspace.CheckRecordSize(draft.record_bytes() + kept);
 }
 
 // --- Make room
@@ -209,7 +204,7 @@ bool WritePath::Fits(const Write& write, Workspace& workspace) const {
   const bool volume_is_low =
       !log_.HasCapacity(/*adds=*/true) && log_.HasCapacity(/*adds=*/false);
   if (volume_is_low && draft.Adds()) return false;
-  return write.RecordToCopy(draft) == nullptr;
+  return !write.MayCopy() || write.ValuesToCopy(draft).values.empty();
 }
 
 [[gnu::noinline]] absl::Status WritePath::MakeRoom(Write& write,
@@ -219,7 +214,7 @@ bool WritePath::Fits(const Write& write, Workspace& workspace) const {
   const MonoTime deadline = write.deadline.at();
   if (absl::Status s = room.Make(memory_, write.keys, deadline); !s.ok())
     return s;
-  if (room.has_large_value()) write.copies = room.CopyLargeValue(log_, data_);
+  if (room.has_large_values()) write.copies = room.CopyLargeValues(log_, data_);
   if (retries >= kRetriesMin && clock_.Mono() >= deadline)
     return RetriesTimedOut();
   return absl::OkStatus();
@@ -247,21 +242,26 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
 }
 
 // Returns the index of the record; 0: the gate is closed.
-uint64_t WritePath::Append(const Write& write, const Draft& draft) {
-  const RecordView* const plain = write.PlainRecord(draft);
-  if (plain == nullptr) {
-    return log_.Append({.type = RecordType::kBatch, .value = draft.record()},
-                       write.scope.gate);
-  }
-  ValueCopies* const copies = write.CopiesFor(draft);
-  return log_.Append(
-      *plain, write.scope.gate,
-      copies && !copies->record.empty() ? &copies->record : nullptr);
+uint64_t WritePath::Append(Write& write, const Draft& draft) {
+  if (write.copies != nullptr || draft.has_gaps())
+    return AppendCopies(write, draft);
+  if (const RecordView* const plain = write.PlainRecord(draft))
+    return log_.Append(*plain, write.scope.gate);
+  return log_.Append({.type = RecordType::kBatch, .value = draft.record()},
+                     write.scope.gate);
+}
+
+[[gnu::noinline]] uint64_t WritePath::AppendCopies(Write& write,
+                                                   const Draft& draft) {
+  if (write.copies == nullptr)
+    write.copies = std::make_unique<ValueCopies>(log_, data_);
+  const RecordView record =
+      write.copies->Complete(draft, write.PlainRecord(draft));
+  return log_.Append(record, write.scope.gate, write.copies->record());
 }
 
 void WritePath::Apply(Write& write, Draft& draft, uint64_t index) {
-  ValueCopies* const copies = write.CopiesFor(draft);
-  draft.Apply(data_, index, copies ? &copies->cell : nullptr);
+  draft.Apply(data_, index, write.copies ? write.copies->cells() : nullptr);
   if (write.scope.from_source) memory_.AcceptSurplus();
   write.appended = true;
 }
@@ -364,6 +364,7 @@ absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
       return std::nullopt;
     }
     Apply(write, draft, index);
+    write.copies = nullptr;
   }
   transaction.Reset();
   return index;

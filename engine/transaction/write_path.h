@@ -111,7 +111,8 @@ class WritePath {
   absl::Status MakeRoom(Write& write, const Room& room, int retries);
   absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft,
                                   const absl::Status& verdict);
-  uint64_t Append(const Write& write, const Draft& draft);
+  uint64_t Append(Write& write, const Draft& draft);
+  uint64_t AppendCopies(Write& write, const Draft& draft);
   void Apply(Write& write, Draft& draft, uint64_t index);
 
   // As Transaction::CommitAndContinue.

@@ -349,7 +349,7 @@ void ReplicaCore::OnRecords(
                                                        : progress.durable);
     actions.push_back(Persist{state_});
   }
-  actions.push_back(Apply{link(), std::move(records.records)});
+  actions.push_back(Apply{link(), std::move(records.records).ToString()});
   Sync(std::min(records.sync, records.last), actions);
 }
 

@@ -83,7 +83,7 @@ void ResyncProgress::OnRecords(
     Records records, const std::vector<ConfigurationLog::Entry>& configurations,
     Actions& actions) {
   welcome_.configurations.AppendMissing(configurations);
-  actions.push_back(StageLog{link_, std::move(records.records)});
+  actions.push_back(StageLog{link_, std::move(records.records).ToString()});
   last_ = records.last;
 }
 

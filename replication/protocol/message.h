@@ -17,6 +17,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/snapshot/snapshot_cursor.h"
 #include "replication/protocol/configuration_log.h"
 #include "replication/protocol/options.h"
@@ -113,7 +114,7 @@ struct Records {
   Epoch epoch;
   uint64_t first = 0;
   uint64_t last = 0;
-  std::string records;
+  SharedBytes records;
   uint64_t commit = 0;
   uint64_t end = 0;    // the master's last index
   uint64_t sync = 0;   // a writer waits until the replica has synced this index

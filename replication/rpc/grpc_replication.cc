@@ -121,9 +121,7 @@ class ServerLink final
         compress_(compress) {}
 
   bool Send(Message message) override {
-    v1::FromMaster out;
-    if (!ToProto(std::move(message), &out)) return false;
-    return SendInParts(std::move(out), [this](v1::FromMaster part) {
+    return SendInParts(std::move(message), [this](v1::FromMaster part) {
       grpc::WriteOptions options;
       // Changes nothing if the stream is not compressed.
       if (part.ByteSizeLong() < kCompressedBytesMin)

@@ -25,6 +25,7 @@
 #include <variant>
 #include <vector>
 
+#include "engine/base/shared_bytes.h"
 #include "replication/protocol/position.h"
 
 // A file of tables abbreviates the last three as F, AS and ONE_OF. A table stands
@@ -108,7 +109,8 @@ struct ProtoReader {
       member = std::get<0>(std::tuple(functions...))(field.get(from));
     } else if constexpr (std::is_scalar_v<T> || IsId<T>) {
       member = T{field.get(from)};
-    } else if constexpr (std::same_as<T, std::string>) {
+    } else if constexpr (std::same_as<T, std::string> ||
+                         std::same_as<T, SharedBytes>) {
       member = std::move(Take(field));
     } else {
       ReadProto(field.get(from), member);
@@ -132,7 +134,9 @@ struct ProtoReader {
 
 template <typename Value, typename Proto>
 void WriteProto(Value& from, Proto& to) {
-  if constexpr (std::same_as<Proto, std::string>) {
+  if constexpr (std::same_as<Value, SharedBytes>) {
+    to = std::move(from).ToString();
+  } else if constexpr (std::same_as<Proto, std::string>) {
     to = std::move(from);
   } else if constexpr (requires { from.entries(); }) {  // such as a History
     WriteProto(from.entries(), to);

@@ -16,6 +16,7 @@ import ssl
 import subprocess
 import sys
 import threading
+import unittest
 import urllib.request
 
 import redis
@@ -111,6 +112,23 @@ class OneServer(Test):
         self.assertEqual(server.start().ready().redis.get("key"), "value")
         server.redis.shutdown()
         self.assertEqual(server.wait(), 0)
+
+    @unittest.skipIf(os.environ.get("VIGIL_SANITIZE"), "a sanitizer keeps memory that was freed")
+    def test_a_large_exec_is_copied_only_to_the_log_and_the_keys(self):
+        server = self.server("--save", "", "--appendonly", "no").start().ready()
+
+        def mib(field):
+            with open(f"/proc/{server.child.pid}/status") as status:
+                return next(int(line.split()[1]) for line in status if line.startswith(field)) / 1024
+
+        before, size = mib("VmRSS"), 64  # the first 20 MiB of a queue are on the heap, and may stay
+        transaction = server.redis.pipeline()
+        for i in range(size):
+            transaction.set(i, "v" * (1 << 20))
+        transaction.execute()
+        self.assertLess(mib("VmHWM") - before, 3.5 * size)
+        self.assertEqual(server.redis.strlen(0), 1 << 20)
+        self.assertLess(mib("VmRSS") - before, 2.5 * size, "the queue has been given back")
 
     def test_the_strict_mode_cannot_be_promised_later(self):
         with self.assertRaisesRegex(redis.ResponseError, "restart them"):

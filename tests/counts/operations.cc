@@ -179,7 +179,9 @@ void Apply(const std::string& row,
       internal::Outcome outcome;
       return master->Execute(write(i).command(), outcome).ok();
     });
-    return master->ReadLog(replica->last_index() + 1, SIZE_MAX).value().records;
+    return master->ReadLog(replica->last_index() + 1, SIZE_MAX)
+        .value()
+        .records.ToString();
   };
   const auto apply = [&](const std::string& bytes) {
     Repeat(0, 1, [&](size_t) { return replica->Apply(bytes).ok(); });

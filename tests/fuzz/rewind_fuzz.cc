@@ -49,7 +49,7 @@ void Finish(engine::Rewind& rewind, const std::set<Key>& asked) {
   const uint64_t last = rewind.last_index();
   if (last == kCommon) return;
   const engine::LogSlice log =
-      rewind.TakeRing().Read(kCommon + 1, kLogBytes).Copy();
+      rewind.TakeRing().Read(kCommon + 1, kLogBytes).Slice();
   const auto run = engine::DecodeRun(log.records, kCommon + 1);
   Require(run.ok() && run->back().record.index == last, "a run, to its end");
 }

@@ -100,6 +100,10 @@ std::optional<CommitResult> CommitAndContinue(Transaction& transaction);
 // REQUIRES: it is a node's transaction, not a client's.
 void ReleaseViews(Transaction& transaction);
 
+// From now on the transaction does not copy values that lie within `bytes`, until the next call.
+// REQUIRES: they outlive the call that runs the body; it is a node's transaction, not a client's.
+void Borrow(Transaction& transaction, std::string_view bytes);
+
 // Whether it has taken elements out of a collection, and returned them.
 // REQUIRES: it is a node's transaction, not a client's.
 bool HasPopped(Transaction& transaction);

@@ -17,10 +17,12 @@ namespace {
 // Gives the records their indexes.
 LogSlice LogOf(const std::vector<RecordView>& records, uint64_t first) {
   LogSlice slice{.first = first, .last = first - 1};
+  std::string bytes;
   for (RecordView record : records) {
     record.index = ++slice.last;
-    slice.records += Encoded(record);
+    bytes += Encoded(record);
   }
+  slice.records = bytes;
   return slice;
 }
 
@@ -139,7 +141,8 @@ TEST(ChangeFilter, ReportsTheApplicationsNumbersAcrossASwap) {
 
 TEST(ChangeFilter, DamagedBytesAreReportedNotSkipped) {
   LogSlice slice = OneOfEach();
-  slice.records.pop_back();
+  slice.records =
+      std::string(slice.records.view().substr(0, slice.records.size() - 1));
   DatabaseNumbers numbers;
   EXPECT_TRUE(
       absl::IsDataLoss(FilterChanges(slice, 100, {}, numbers).status()));

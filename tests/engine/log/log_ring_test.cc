@@ -38,7 +38,7 @@ TEST(LogRing, GivesRecordsTheirIndex) {
   const LogRing ring = Filled(42, 50);
   EXPECT_EQ(ring.first_index(), 42u);
   EXPECT_EQ(ring.last_index(), 50u);
-  const LogSlice slice = ring.Read(42, 1 << 20).Copy();
+  const LogSlice slice = ring.Read(42, 1 << 20).Slice();
   EXPECT_EQ(slice.first, 42u);
   EXPECT_EQ(slice.last, 50u);
   EXPECT_EQ(Held(slice), ring.bytes());
@@ -53,7 +53,7 @@ TEST(LogRing, ReadsFromAnywhere) {
     for (const size_t limit :
          {size_t{0}, size_t{1}, record + 5, 10 * (record + 5),
           300 * (record + 5), size_t{1} << 30}) {
-      const LogSlice slice = ring.Read(from, limit).Copy();
+      const LogSlice slice = ring.Read(from, limit).Slice();
       ASSERT_EQ(slice.first, from);
       ASSERT_LE(slice.last, 1000u);
       const auto run = DecodeRun(slice.records, from);
@@ -74,9 +74,9 @@ TEST(LogRing, TakesARecordLargerThanAChunk) {
   LogRing ring = Filled(1, 3);
   ring.Append({.key = "big", .value = std::string(1 << 20, 'b')});
   ring.Append({.key = "small", .value = "s"});
-  EXPECT_EQ(ring.Read(4, 10).Copy().records.size(),
+  EXPECT_EQ(ring.Read(4, 10).Slice().records.size(),
             SetRecord(4, "big", std::string(1 << 20, 'b')).size());
-  EXPECT_EQ(DecodeRun(ring.Read(1, 4 << 20).Copy().records, 1)->size(), 5u);
+  EXPECT_EQ(DecodeRun(ring.Read(1, 4 << 20).Slice().records, 1)->size(), 5u);
 }
 
 TEST(LogRing, ALargeRecordMayBeCopiedInAdvance) {
@@ -84,16 +84,30 @@ TEST(LogRing, ALargeRecordMayBeCopiedInAdvance) {
   const RecordView large{.key = "big", .value = value};
   EXPECT_TRUE(LogRing::IsLarge(large));
   LogRing ring = Filled(1, 3);
-  LogRing::Draft draft(large, nullptr);
+  LogRing::Draft draft(3 + value.size(), nullptr);
+  CopyBytes(value, CopyBytes(large.key, draft.data()));
   ring.Append({.key = "small", .value = "s"});
   const std::string encoded = SetRecord(5, "big", value);
   EXPECT_EQ(ring.Append(large, std::move(draft)), encoded.size());
   ring.Append({.key = "small", .value = "s"});
-  EXPECT_EQ(DecodeRun(ring.Read(1, 1 << 30).Copy().records, 1)->size(), 6u);
-  EXPECT_TRUE(ring.Read(5, 1).Copy().records == encoded);
+  EXPECT_EQ(DecodeRun(ring.Read(1, 1 << 30).Slice().records, 1)->size(), 6u);
+  EXPECT_TRUE(ring.Read(5, 1).Slice().records == encoded);
   ring.Trim(6, 0).clear();
   EXPECT_EQ(ring.first_index(), 6u);
-  EXPECT_EQ(ring.bytes(), Held(ring.Read(6, 1 << 30).Copy()));
+  EXPECT_EQ(ring.bytes(), Held(ring.Read(6, 1 << 30).Slice()));
+}
+
+// Regression test: each feeder, each Hello and the log writer made a copy of it.
+TEST(LogRing, ReadersShareALargeRecordEvenAfterItIsTrimmed) {
+  const std::string value(300'000, 'b');
+  LogRing ring = Filled(1, 3);
+  ring.Append({.key = "big", .value = value});
+  const LogSlice one = ring.Read(4, 1).Slice(), other = ring.Read(4, 1).Slice();
+  EXPECT_TRUE(one.records.view().data() == other.records.view().data());
+  ring.Append({.key = "big", .value = value});
+  ring.Trim(5, 0).clear();
+  ASSERT_EQ(ring.first_index(), 5u);
+  EXPECT_TRUE(one.records == SetRecord(4, "big", value));
 }
 
 TEST(LogRing, TrimsOldChunksButNothingAboveTheLimitIndex) {
@@ -104,14 +118,14 @@ TEST(LogRing, TrimsOldChunksButNothingAboveTheLimitIndex) {
   EXPECT_EQ(dropped.size(), 2u);
   EXPECT_GT(ring.first_index(), 1u);
   EXPECT_LE(ring.first_index(), 601u);
-  EXPECT_EQ(ring.Read(ring.first_index(), 1 << 30).Copy().last, 1000u);
+  EXPECT_EQ(ring.Read(ring.first_index(), 1 << 30).Slice().last, 1000u);
 }
 
 TEST(LogRing, KeepsItsBytesCountThroughTrimming) {
   LogRing ring = Filled(1, 1000, 1000);
   ring.Trim(1000, 300 << 10).clear();
   // Some chunks end with space that was too small for the next record.
-  const size_t held = Held(ring.Read(ring.first_index(), 1 << 30).Copy());
+  const size_t held = Held(ring.Read(ring.first_index(), 1 << 30).Slice());
   EXPECT_GE(ring.bytes(), held);
   EXPECT_LE(ring.bytes(), held + held / 100);
 }
@@ -119,7 +133,7 @@ TEST(LogRing, KeepsItsBytesCountThroughTrimming) {
 // Each record leaves nearly half of its chunk unused.
 TEST(LogRing, LargeRecordsDoNotHoldMoreThanItCounts) {
   LogRing ring = Filled(1, 100, 140'000);
-  const size_t records = Held(ring.Read(1, 1 << 30).Copy());
+  const size_t records = Held(ring.Read(1, 1 << 30).Slice());
   EXPECT_GT(ring.bytes(), records * 18 / 10);
   ring.Trim(100, 4 << 20).clear();
   EXPECT_LE(ring.bytes(), size_t{4} << 20);
@@ -131,7 +145,7 @@ TEST(LogRing, AViewOutlivesTheTrimming) {
   const LogRing::View view = ring.Read(1, 10'000);
   ring.Trim(1000, 0).clear();
   EXPECT_GT(ring.first_index(), 1u);
-  EXPECT_TRUE(DecodeRun(view.Copy().records, 1).ok());
+  EXPECT_TRUE(DecodeRun(view.Slice().records, 1).ok());
 }
 
 TEST(LogRing, ARecordLargerThanTheLogStaysAWhileWithThoseBeforeIt) {
@@ -167,9 +181,9 @@ TEST(LogRing, AChunkIsNotUsedAgainWhileItIsRead) {
   ring.AllocateFrom(std::make_shared<Reclaimer>(wakeup));
   GoRound(ring, 'a');
   const LogRing::View view = ring.Read(ring.first_index(), 1 << 30);
-  const std::string before = view.Copy().records;
+  const std::string before(view.Slice().records);
   GoRound(ring, 'b');
-  EXPECT_TRUE(view.Copy().records == before);
+  EXPECT_TRUE(view.Slice().records == before);
 }
 
 TEST(LogRing, TakesEncodedRecordsAsTheyAre) {
@@ -177,7 +191,7 @@ TEST(LogRing, TakesEncodedRecordsAsTheyAre) {
   const std::string record = SetRecord(5, "k", "v");
   EXPECT_EQ(ring.AppendEncoded(record), record.size());
   EXPECT_EQ(ring.last_index(), 5u);
-  EXPECT_EQ(ring.Read(5, 1000).Copy().records, record);
+  EXPECT_EQ(ring.Read(5, 1000).Slice().records, record);
 }
 
 TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
@@ -190,7 +204,7 @@ TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
     const uint64_t end = std::min<uint64_t>(last, 5000);
     EXPECT_EQ(prefix.last_index(), end);
     if (end > 0) {
-      const LogSlice all = prefix.Read(1, 1 << 30).Copy();
+      const LogSlice all = prefix.Read(1, 1 << 30).Slice();
       EXPECT_EQ(all.last, end);
       EXPECT_GE(prefix.bytes(), Held(all));
       EXPECT_LE(prefix.bytes(), Held(all) + Held(all) / 100);
@@ -200,7 +214,7 @@ TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
     EXPECT_EQ(prefix.last_index(), end + 1);
   }
   ring = ring.UpTo(3999);
-  EXPECT_TRUE(DecodeRun(dropped.Copy().records, 4000).ok())
+  EXPECT_TRUE(DecodeRun(dropped.Slice().records, 4000).ok())
       << "who was reading goes on";
 }
 

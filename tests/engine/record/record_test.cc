@@ -54,11 +54,8 @@ TEST(Record, DecodesToWhatWasEncoded) {
 
 TEST(Record, ADraftThatIsFinishedIsTheEncodedRecord) {
   for (const RecordView& sample : Samples()) {
-    RecordView unnumbered = sample;
-    unnumbered.index = 0;
-    std::string draft(EncodedSizeMax(sample.key.size(), sample.value.size()),
-                      0);
-    DraftRecord(unnumbered, draft.data());
+    std::string draft(EncodedSizeMax(0, 0), 0);
+    draft.append(sample.key).append(sample.value);
     const size_t begin = FinishDraft(sample, draft.data());
     EXPECT_TRUE(draft.substr(begin) == Encoded(sample)) << sample.index;
   }

@@ -1,5 +1,6 @@
 #include "replication/rpc/grpc_parts.h"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,13 +18,38 @@ v1::FromMaster EntriesOf(size_t bytes) {
   return message;
 }
 
-std::vector<v1::FromMaster> Written(const v1::FromMaster& message) {
+std::vector<v1::FromMaster> Written(Message message) {
   std::vector<v1::FromMaster> parts;
-  SendInParts(message, [&](const v1::FromMaster& part) {
+  SendInParts(std::move(message), [&](const v1::FromMaster& part) {
     parts.push_back(part);
     return true;
   });
   return parts;
+}
+
+std::vector<v1::FromMaster> Written(const v1::FromMaster& message) {
+  return Written(*FromProto(v1::FromMaster(message)));
+}
+
+Records RecordsOf(SharedBytes bytes) {
+  return {.first = 7,
+          .last = 8,
+          .records = std::move(bytes),
+          .commit = 6,
+          .attachment = "answer"};
+}
+
+v1::FromMaster ProtoOf(Message message) {
+  v1::FromMaster proto;
+  ToProto(std::move(message), &proto);
+  return proto;
+}
+
+v1::FromMaster PartOf(std::string bytes, bool more) {
+  v1::FromMaster part;
+  part.mutable_part()->set_bytes(std::move(bytes));
+  part.mutable_part()->set_more(more);
+  return part;
 }
 
 TEST(GrpcParts, AUsualMessageGoesWhole) {
@@ -32,9 +58,11 @@ TEST(GrpcParts, AUsualMessageGoesWhole) {
 }
 
 TEST(GrpcParts, ALargeMessageArrivesAsItWas) {
-  for (const size_t bytes :
-       {kWholeBytesMax, 5 * kPartBytes, size_t{5'000'000}}) {
-    const v1::FromMaster message = EntriesOf(bytes);
+  for (const v1::FromMaster& message :
+       {EntriesOf(kWholeBytesMax), EntriesOf(5 * kPartBytes),
+        ProtoOf(RecordsOf(std::string(kWholeBytesMax, 'r'))),
+        ProtoOf(RecordsOf(std::string(5'000'000, 'r'))),
+        ProtoOf(Refused{.why = std::string(kWholeBytesMax, 'w')})}) {
     std::vector<v1::FromMaster> parts = Written(message);
     ASSERT_GE(parts.size(), 4u);
     PartCollector collector(kBytesMax);
@@ -45,18 +73,49 @@ TEST(GrpcParts, ALargeMessageArrivesAsItWas) {
         ASSERT_TRUE(whole.ok()) << whole.status();
         ASSERT_EQ(whole->has_value(), i + 1 == parts.size());
         if (whole->has_value()) {
-          EXPECT_EQ((*whole)->SerializeAsString(), message.SerializeAsString());
+          EXPECT_TRUE((*whole)->SerializeAsString() ==
+                      message.SerializeAsString());
         }
       }
     }
   }
 }
 
+// It joins the parts, and parses them. It sends protobuf's own order of the fields.
+TEST(GrpcParts, Version03UnderstandsThemAndIsUnderstood) {
+  const Records records = RecordsOf(std::string(2'000'000, 'r'));
+  const std::string encoded = ProtoOf(records).SerializeAsString();
+  std::string joined;
+  for (const v1::FromMaster& part : Written(records))
+    joined += part.part().bytes();
+  v1::FromMaster parsed;
+  ASSERT_TRUE(parsed.ParseFromString(joined));
+  EXPECT_TRUE(parsed.SerializeAsString() == encoded);
+
+  PartCollector collector(kBytesMax);
+  ASSERT_TRUE(collector.Add(PartOf(encoded.substr(0, kPartBytes), true)).ok());
+  const auto whole = collector.Add(PartOf(encoded.substr(kPartBytes), false));
+  ASSERT_TRUE(whole.ok() && whole->has_value());
+  EXPECT_TRUE((*whole)->SerializeAsString() == encoded);
+}
+
+// Regression test: the master was silent while it made two copies of a large record.
+TEST(GrpcParts, EachPartIsReadFromTheLogWhenItIsSent) {
+  const auto log = std::make_shared<std::string>(2'000'000, 'r');
+  std::string joined;
+  SendInParts(RecordsOf({*log, log}), [&](const v1::FromMaster& part) {
+    log->back() = '!';
+    joined += part.part().bytes();
+    return true;
+  });
+  EXPECT_NE(joined.find("rrr!"), std::string::npos);
+}
+
 TEST(GrpcParts, TheWriterStopsWhenTheStreamIsDead) {
   int written = 0;
-  EXPECT_FALSE(SendInParts(EntriesOf(5'000'000), [&](const v1::FromMaster&) {
-    return ++written < 3;
-  }));
+  EXPECT_FALSE(
+      SendInParts(Entries{std::string(5'000'000, 'e')},
+                  [&](const v1::FromMaster&) { return ++written < 3; }));
   EXPECT_EQ(written, 3);
 }
 
@@ -69,8 +128,14 @@ TEST(GrpcParts, WhatMakesNoMessageIsRefused) {
   }
   {
     PartCollector collector(kBytesMax);
+    EXPECT_FALSE(collector.Add(PartOf(parts[1].part().bytes(), false)).ok())
+        << "the middle alone";
+  }
+  {
+    PartCollector collector(kBytesMax);
+    ASSERT_TRUE(collector.Add(v1::FromMaster(parts[0])).ok());
     EXPECT_FALSE(collector.Add(v1::FromMaster(parts.back())).ok())
-        << "the end alone";
+        << "without the middle";
   }
   {
     PartCollector collector(2 * kPartBytes);

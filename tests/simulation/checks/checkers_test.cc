@@ -131,6 +131,7 @@ TEST(LogTap, HasEveryRecordOfALogThatOverflowsAlsoAfterAFullSync) {
 TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
   using Kind = ElementChange::Kind;
   engine::LogSlice log{.first = 1};
+  std::string records;
   for (const Kind kind : {Kind::kInsert, Kind::kRemoveRange}) {
     std::string change, batch;
     engine::ElementEffect{.kind = kind, .value = "job"}.EncodeTo(change);
@@ -142,8 +143,9 @@ TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
     engine::EncodeRecord({.type = engine::RecordType::kBatch,
                           .index = ++log.last,
                           .value = batch},
-                         log.records);
+                         records);
   }
+  log.records = records;
   const Branch branch{.history = History({{kOne, 1}}), .last = log.last};
   LogTree tree;
   ASSERT_EQ(tree.Learn(log, branch), "");

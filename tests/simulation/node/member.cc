@@ -110,7 +110,9 @@ void Member::ChangeMembers(const ChangeRequest& request, MonoTime deadline,
 void Member::OnMessage(LinkId link, Message message) {
   if (Welcome* welcome = std::get_if<Welcome>(&message)) MaybeReplay(*welcome);
   if (Records* log = std::get_if<Records>(&message)) {
-    MaybeDamage(log->records);
+    std::string records = std::move(log->records).ToString();
+    MaybeDamage(records);
+    log->records = std::move(records);
     // After the records, unless the core is busy.
     if (!log->attachment.empty())
       host_.Post(2 * kContextSwitch,

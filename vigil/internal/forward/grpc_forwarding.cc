@@ -280,7 +280,7 @@ class ServerStream final
       if (in.more()) return absl::OkStatus();
       // A command in parts is alone in its batch.
       if (const size_t bytes = std::exchange(part_bytes_, 0);
-          bytes > command_bytes_max_) {
+          bytes != parts_.size()) {  // AddPart() has dropped them
         refusal.Update(engine::TooLargeError(absl::StrCat(
             "the write has ", bytes,
             " bytes; allowed by the master: ", command_bytes_max_)));

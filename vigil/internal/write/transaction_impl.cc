@@ -170,6 +170,10 @@ void ReleaseViews(Transaction& transaction) {
   static_cast<TransactionImpl&>(transaction).engine().ReleaseViews();
 }
 
+void Borrow(Transaction& transaction, std::string_view bytes) {
+  static_cast<TransactionImpl&>(transaction).engine().draft().Borrow(bytes);
+}
+
 bool HasPopped(Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).engine().popped();
 }

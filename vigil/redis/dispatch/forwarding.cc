@@ -214,7 +214,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
       return absl::UnimplementedError("the master has no such command");
     job.queue.Add(*command, arguments);
   }
-  job.Run();
+  job.Run(CommandQueue::Values::kCopied);
   if (job.queue.results().replies.size() > ResultBytesMax(service))
     return absl::UnimplementedError("the replies are too large to be sent");
   if (const std::string& error = job.context.effects.abort_error;

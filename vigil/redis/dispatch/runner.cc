@@ -210,8 +210,9 @@ void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
   Entry entry{&command};
   size_t size = 0;
   for (const std::string_view word : arguments) size += word.size();
-  entry.bytes.resize(size);
-  char* next = entry.bytes.data();
+  if (!arena_) arena_ = std::make_shared<std::pmr::monotonic_buffer_resource>();
+  char* next = static_cast<char*>(arena_->allocate(size, /*alignment=*/1));
+  entry.bytes = {next, size};
   for (const std::string_view word : arguments) {
     entry.arguments.emplace_back(next, word.size());
     next = std::copy(word.begin(), word.end(), next);
@@ -241,7 +242,7 @@ Plan CommandQueue::MakePlan(int database, int databases) const {
 }
 
 void CommandQueue::RunWithin(Context& context, int protocol,
-                             size_t reply_bytes_max) {
+                             size_t reply_bytes_max, Values values) {
   results_ = {.first_database = context.database};
   results_.watched_key_changed = std::any_of(
       watched_.begin(), watched_.end(),
@@ -252,6 +253,7 @@ void CommandQueue::RunWithin(Context& context, int protocol,
   for (const Entry& entry : entries_) {
     if (!entry.runs_within()) continue;
     const size_t begin = reply.size();
+    if (values == Values::kBorrowed) Borrow(*context.data, entry.bytes);
     Stopwatch stopwatch;
     Call call(context, *entry.command, entry.arguments, reply);
     call.Run();

@@ -9,6 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <memory_resource>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -77,7 +79,7 @@ class CommandQueue {
  public:
   struct Entry {
     const RedisCommand* command;
-    std::vector<char> bytes = {};
+    std::string_view bytes = {};                   // in the queue's arena
     std::vector<std::string_view> arguments = {};  // in `bytes`
     std::string refusal = {};  // not empty: its reply, and it does not run
 
@@ -96,6 +98,9 @@ class CommandQueue {
     }
   };
 
+  // Whether the queue outlives the transaction, which then need not copy its values.
+  enum class Values { kCopied, kBorrowed };
+
   void Add(const RedisCommand& command, Arguments arguments);
   void Watch(WatchedKey key);
 
@@ -109,7 +114,8 @@ class CommandQueue {
   // The body of the transaction: runs the commands that can run within it, unless
   // a watched key has changed. It is undone if their replies take more than
   // `reply_bytes_max`, or more than the node's max_memory.
-  void RunWithin(Context& context, int protocol, size_t reply_bytes_max);
+  void RunWithin(Context& context, int protocol, size_t reply_bytes_max,
+                 Values values);
   bool watched_key_changed() const { return results_.watched_key_changed; }
   Results& results() { return results_; }
   bool HasAllResults() const;
@@ -121,6 +127,9 @@ class CommandQueue {
   void Finish(Context& context, Reply& reply, Done done);
 
  private:
+  // Its blocks grow, and large ones go back to the system when they are freed. The heap would
+  // keep many blocks of a megabyte, just when the log needs as much again for the disk.
+  std::shared_ptr<std::pmr::monotonic_buffer_resource> arena_;
   std::vector<Entry> entries_;
   std::vector<WatchedKey> watched_;
   size_t memory_bytes_ = 0;
@@ -137,7 +146,9 @@ struct OwnedRun {
   size_t reply_bytes_max;
 
   Plan MakePlan() const;
-  void Run() { queue.RunWithin(context, protocol, reply_bytes_max); }
+  void Run(CommandQueue::Values values) {
+    queue.RunWithin(context, protocol, reply_bytes_max, values);
+  }
 };
 
 }  // namespace vigil::redis

@@ -78,7 +78,8 @@ bool BlockingCommand::RunByProxy() {
   OwnedRun job = proxy_->job;
   job.queue.Add(command_, arguments_);
   std::optional<RunResult> result =
-      RunNow(job.context, job.MakePlan(), proxy_->mode, [&] { job.Run(); });
+      RunNow(job.context, job.MakePlan(), proxy_->mode,
+             [&] { job.Run(CommandQueue::Values::kBorrowed); });
   if (result && !job.context.effects.block)
     served_.emplace(Served{std::move(job), *std::move(result)});
   return result.has_value();

@@ -325,7 +325,8 @@ void Session::Exec(Reply& reply) {
   const std::shared_ptr<OwnedRun> job = NewJob(std::move(state_.queue), true);
   state_.EndMulti();
   const std::optional<RunResult> result =
-      RunNow(job->context, job->MakePlan(), run_mode(), [&] { job->Run(); });
+      RunNow(job->context, job->MakePlan(), run_mode(),
+             [&] { job->Run(CommandQueue::Values::kBorrowed); });
   result ? FinishJob(*job, *result, reply) : StartWaiting(job, reply);
 }
 
@@ -347,13 +348,15 @@ void Session::StartWaiting(std::shared_ptr<OwnedRun> job, Reply& reply) {
 
 void Session::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
   // The session is used only by what is returned, which runs only if it is there.
-  Offload(reply, [this, job, wanted = ack(),
-                  timeout = options_->write_timeout] {
-    const RunResult result = RunWaiting(job->context, job->MakePlan(), wanted,
-                                        timeout, [&] { job->Run(); });
-    return
-        [this, job, result](Reply& later) { FinishJob(*job, result, later); };
-  });
+  Offload(reply,
+          [this, job, wanted = ack(), timeout = options_->write_timeout] {
+            const RunResult result =
+                RunWaiting(job->context, job->MakePlan(), wanted, timeout,
+                           [&] { job->Run(CommandQueue::Values::kBorrowed); });
+            return [this, job, result](Reply& later) {
+              FinishJob(*job, result, later);
+            };
+          });
 }
 
 void Session::FinishJob(OwnedRun& job, const RunResult& result, Reply& reply) {
