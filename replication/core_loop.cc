@@ -12,6 +12,16 @@ namespace {
 // events it leaves the rest to the loop's own thread.
 constexpr int kEventsPerTurnMax = 16;
 
+// For so long a replica that applies `message` counts neither as silent nor as hanging. It is
+// zero for all but large records.
+absl::Duration TimeToApply(const Message& message) {
+  // Far less than a busy machine applies.
+  constexpr size_t kBytesPerSecond = 1 << 20;
+  const Records* const log = std::get_if<Records>(&message);
+  if (log == nullptr) return absl::ZeroDuration();
+  return absl::Seconds(log->records.size() / kBytesPerSecond);
+}
+
 }  // namespace
 
 void CoreLoop::Start(std::function<void()> on_tick,
@@ -107,6 +117,13 @@ bool CoreLoop::ProcessNext() {
   if (std::holds_alternative<Ticked>(*event)) watchdog_.Beat(clock_.Mono());
   if (const auto* closed = std::get_if<LinkClosed>(&*event))
     links_.OnClosed(closed->link);
+  if (const auto* received = std::get_if<MessageReceived>(&*event)) {
+    if (const absl::Duration patience = TimeToApply(received->message);
+        patience > absl::ZeroDuration()) {
+      watchdog_.Beat(clock_.Mono() + patience);
+      links_.KeepAlive(received->link, patience);
+    }
+  }
   driver_.Process(*std::move(event));
   return true;
 }

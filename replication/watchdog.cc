@@ -8,7 +8,9 @@ namespace vigil::replication {
 bool Watchdog::Missing(MonoTime now, absl::Duration patience) {
   MutexLock lock(mu_);
   const int64_t beat_ns = beat_ns_;
-  if (beat_ns != seen_ns_ || now - looked_at_ > patience / 2) since_ = now;
+  if (beat_ns != seen_ns_ || now.ns < beat_ns ||
+      now - looked_at_ > patience / 2)
+    since_ = now;
   seen_ns_ = beat_ns;
   looked_at_ = now;
   return now - since_ > patience;

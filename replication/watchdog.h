@@ -20,7 +20,7 @@ namespace vigil::replication {
 // Thread-safety: thread-safe.
 class Watchdog {
  public:
-  // Called by the thread.
+  // Called by the thread. Before long work it names the time by which that should be done.
   void Beat(MonoTime now) { beat_ns_ = now.ns; }
 
   // Time since the last beat. It is also long after the whole process stood

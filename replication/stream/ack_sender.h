@@ -9,7 +9,8 @@
 //
 // A ReplicaAck that acknowledges nothing, as during a full sync, is only a
 // keepalive. The thread repeats it by itself, because the disk may hold up the
-// replicator's thread for longer than the master waits.
+// replicator's thread for longer than the master waits. So may a large record:
+// see KeepAlive().
 #ifndef VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 #define VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 
@@ -41,6 +42,8 @@ class AckSender {
 
   void Send(const ReplicaAck& ack) {
     MutexLock lock(mu_);
+    last_ = ack;
+    repeats_until_ = {};
     // Never overtake a message that is waiting.
     if (ack.formed && !sending_ && !request_ && link_->HasRoom()) {
       ack_.reset();
@@ -57,6 +60,13 @@ class AckSender {
     worker_.Wake();
   }
 
+  // Repeats the last acknowledgement until there is a new one, but no longer than `patience`.
+  void KeepAlive(absl::Duration patience) {
+    MutexLock lock(mu_);
+    repeats_until_ = SystemClock().Mono() + patience;
+    worker_.Wake();
+  }
+
   void Close() { link_->Close(); }
 
  private:
@@ -66,7 +76,7 @@ class AckSender {
     {
       MutexLock lock(mu_);
       request.swap(request_);
-      ack = ack_;
+      ack = SystemClock().Mono() < repeats_until_ ? last_ : ack_;
       if (ack && ack->formed) ack_.reset();
       sending_ = true;
     }
@@ -77,7 +87,9 @@ class AckSender {
     }
     MutexLock lock(mu_);
     sending_ = false;
-    return ack_ ? SystemClock().Mono() + keepalive_period_ : Worker::kIdle;
+    const MonoTime now = SystemClock().Mono();
+    return ack_ || now < repeats_until_ ? now + keepalive_period_
+                                        : Worker::kIdle;
   }
 
   const absl::Duration keepalive_period_;
@@ -85,7 +97,9 @@ class AckSender {
   Mutex mu_;
   std::optional<Message> request_ ABSL_GUARDED_BY(mu_);  // the Hello, or keys
   std::optional<ReplicaAck> ack_
-      ABSL_GUARDED_BY(mu_);                    // unsent, or a keepalive
+      ABSL_GUARDED_BY(mu_);  // unsent, or a keepalive
+  std::optional<ReplicaAck> last_ ABSL_GUARDED_BY(mu_);
+  MonoTime repeats_until_ ABSL_GUARDED_BY(mu_);
   bool sending_ ABSL_GUARDED_BY(mu_) = false;  // the thread is
   // Last: it uses the rest.
   Worker worker_{"vigil-ack", [this] { return Run(); }};

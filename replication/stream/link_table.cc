@@ -122,6 +122,11 @@ void LinkTable::Execute(SendAck action) {
   if (it != outbound_.end()) it->second->Send(action.ack);
 }
 
+void LinkTable::KeepAlive(LinkId link, absl::Duration patience) {
+  if (const auto it = outbound_.find(link); it != outbound_.end())
+    it->second->KeepAlive(patience);
+}
+
 void LinkTable::Close(LinkId link) {
   if (const auto it = outbound_.find(link); it != outbound_.end())
     return it->second->Close();

@@ -72,6 +72,8 @@ class LinkTable final : public Links {
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);
+  // AckSender::KeepAlive(), if `link` is one to a master.
+  void KeepAlive(LinkId link, absl::Duration patience);
   // Frees the streams that have ended. Closes accepted ones that are not welcome
   // after as long as a replica would wait for its answer.
   void Reap();

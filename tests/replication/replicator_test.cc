@@ -413,6 +413,30 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
       << "the link was given up";
 }
 
+// Regression test: the master closed their streams, and counted as isolated.
+TEST(Replicator, ReplicasThatApplyALargeRecordAreNotSilent) {
+  GroupOptions options;
+  options.replication.link_timeout = absl::Milliseconds(500);
+  options.replication.isolation_timeout = options.replication.link_timeout;
+  EngineGroup group(options);
+  group.Bootstrap();
+  group[0].Set("key", "value");
+  for (size_t replica : {1, 2}) {
+    ASSERT_TRUE(group.AreLevel(group[0], group[replica]));
+    group[replica].disk->Hang(true);
+  }
+  group[0].Set("large", std::string(8 << 20, 'v'));
+  const MonoTime until =
+      SystemClock().Mono() + 2 * options.replication.link_timeout;
+  ASSERT_TRUE(group.Eventually([&] { return SystemClock().Mono() > until; }));
+  EXPECT_TRUE(
+      group.Eventually([&] { return !group[0].replicator->isolated(); }));
+  for (size_t replica : {1, 2}) {
+    group[replica].disk->Hang(false);
+    EXPECT_TRUE(group.AreLevel(group[0], group[replica]));
+  }
+}
+
 // A read asks both replicas for an echo, on the calling thread if it is its
 // turn.
 TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {

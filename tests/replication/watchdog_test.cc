@@ -21,6 +21,14 @@ TEST(Watchdog, IsMissingWhenTheThreadHasNotBeatenForLong) {
   EXPECT_EQ(watchdog.Silence(AtSecond(18)), absl::Seconds(2));
 }
 
+TEST(Watchdog, AThreadThatHasAnnouncedLongWorkGetsItsTime) {
+  Watchdog watchdog;
+  watchdog.Beat(AtSecond(30));
+  for (int i = 10; i <= 33; ++i)
+    EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
+  EXPECT_TRUE(watchdog.Missing(AtSecond(34), kPatience));
+}
+
 TEST(Watchdog, AProcessThatStoodStillProvesNothing) {
   Watchdog watchdog;
   EXPECT_FALSE(watchdog.Missing(AtSecond(10), kPatience));
