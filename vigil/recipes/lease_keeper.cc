@@ -30,7 +30,9 @@ MonoTime LeaseKeeper::Now() {
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
-  if (entry.lease.renew_at() < timer_at_) timer_.Wake();
+  // The timer runs within Worker::kLinger anyway, and most leases have ended by then.
+  if (entry.lease.renew_at() < std::min(timer_at_, Now() + Worker::kLinger))
+    timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
   return last_id_;
 }

@@ -1,5 +1,6 @@
 #include "vigil/internal/steps.h"
 
+#include <future>
 #include <optional>
 #include <utility>
 
@@ -144,9 +145,12 @@ void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
   while (
       (step = Prepared(*this, machine, step, cancel.stop_requested())).kind !=
       CallStep::kEnd) {
-    OneShot<absl::AnyInvocable<CallStep()>> next;
-    const auto done = [&](auto answer) {
-      next.Set([&machine, answer = std::move(answer)]() mutable {
+    // No OneShot: that wakes this thread under a lock, on which it would sleep once more.
+    // Shared: set_value() may still be running when get() has returned.
+    const auto next =
+        std::make_shared<std::promise<absl::AnyInvocable<CallStep()>>>();
+    const auto done = [&machine, next](auto answer) {
+      next->set_value([&machine, answer = std::move(answer)]() mutable {
         return NextAfter(machine, std::move(answer));
       });
     };
@@ -154,7 +158,7 @@ void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
         BeginStep(*this, step, done, AckDelivery::kInline);
     const std::stop_callback on_cancel(
         step.cancellable ? cancel : std::stop_token(), [&] { begun.Cancel(); });
-    step = begun.accepted() ? next.Get()()
+    step = begun.accepted() ? next->get_future().get()()
                             : NextAfterRefusal(machine, step, begun.status());
   }
 }
