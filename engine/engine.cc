@@ -55,12 +55,10 @@ void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes,
   memory.entries_bytes = bytes.cells;
   memory.table_bytes = bytes.table + bytes.directory;
   memory.overhead_bytes = bytes.policy;
-  memory.gone_keys_bytes = bytes.tombstones;
   memory.free_bytes = bytes.empty_pages() + idle_page_bytes;
   memory.total_bytes = memory.used_bytes + memory.log_bytes +
-                       memory.gone_keys_bytes + memory.free_bytes +
-                       memory.storage_bytes + memory.staging_bytes +
-                       memory.unfreed_bytes;
+                       memory.free_bytes + memory.storage_bytes +
+                       memory.staging_bytes + memory.unfreed_bytes;
   if (bytes.small_cells == 0) return;
   memory.fragmentation = static_cast<double>(bytes.pages + idle_page_bytes) /
                          static_cast<double>(bytes.small_cells + bytes.table);
@@ -120,11 +118,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   auto reclaimer =
       std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
   auto waiters = std::make_shared<KeyWaiters>();
-  const uint64_t hash_seed = storage != nullptr       ? storage->hash_seed()
+  const uint64_t hash_seed = storage != nullptr ? storage->snapshot().hash_seed
                              : options.hash_seed != 0 ? options.hash_seed
                                                       : RandomFromSystem();
   const ShardOptions shard_options = {.hash_seed = hash_seed,
-                                      .track_changes = storage != nullptr,
                                       .eviction = options.eviction,
                                       .large_memory = reclaimer,
                                       .observer = waiters.get()};
@@ -349,7 +346,7 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
   MetaMap all_labels = labels;
   // While the keys are on disk only, the storage knows about how many there are.
   const uint64_t keys =
-      loading() ? parts_->storage->size().state_keys : status().keys;
+      loading() ? parts_->storage->snapshot().sums.entries : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
   return parts_->storage->Backup(dir, all_labels, *parts_->tasks, limit);
 }
@@ -392,7 +389,9 @@ EngineStatus Engine::status() const {
   SumShards(parts_->data, parts_->options.databases, status);
   // Read the lowest index first, so that they are in order although writers go
   // on.
-  status.checkpoint_index = memory_only() ? 0 : parts_->storage->checkpoint();
+  const StoredSnapshot snapshot =
+      memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();
+  status.checkpoint_index = snapshot.begin_index;
   status.durable_index = durable_index();
   status.persisted_index = persisted_index();
   status.last_index = last_index();
@@ -403,7 +402,7 @@ EngineStatus Engine::status() const {
   const StorageSize disk =
       memory_only() ? StorageSize{} : parts_->storage->size();
   status.persistent = !memory_only();
-  status.state_disk_bytes = disk.state_bytes;
+  status.state_disk_bytes = snapshot.sums.bytes;
   status.log_disk_bytes = disk.log_bytes;
   status.health = parts_->log.health();
   status.health.Update(shortage());

@@ -58,7 +58,7 @@ struct EngineOptions {
   // Size of the log on disk, which is kept for replicas that were disconnected
   // (snapshot/disk_budget.h).
   uint64_t log_disk_bytes = uint64_t{1} << 30;
-  absl::Duration checkpoint_period = absl::Seconds(30);
+  absl::Duration checkpoint_period = absl::Hours(24);
   // How often the housekeeper looks for expired keys and unused memory.
   absl::Duration housekeeping_period = absl::Milliseconds(100);
 };

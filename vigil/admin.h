@@ -190,16 +190,22 @@ class Admin {
 // The Admin of a node in this process, which can do more.
 class NodeAdmin : public Admin {
  public:
-  // Writes all changed keys to the state on disk and syncs, as Redis' SAVE does,
+  // Writes a snapshot of all keys to disk and syncs, as Redis' SAVE does,
   // on any node. No Ack needs it, and the node does it regularly by itself; it
   // makes the next Open quicker. Reads and writes go on meanwhile.
   //   kFailedPrecondition  this node has no data_dir
-  //   kUnavailable         another call of it is running
+  //   kUnavailable         another call of it is running, or a full sync or rewind
+  //   kResourceExhausted   the snapshot does not fit on the volume
   //   kInternal            the disk failed
   //   kDeadlineExceeded    options.timeout has passed
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both the work may go on
   [[nodiscard]] virtual absl::Status Checkpoint(
+      const WorkOptions& options = {}) = 0;
+
+  // Returns when all writes that this node has are on its disk, on any node. It costs one fsync,
+  // however many keys there are. Errors as for Checkpoint.
+  [[nodiscard]] virtual absl::Status SyncLog(
       const WorkOptions& options = {}) = 0;
 
   // Makes this node master and the only member, as Redis' REPLICAOF NO ONE does. The other

@@ -326,9 +326,8 @@ struct Options {
   // Size of the part of the log that is kept on disk, so that a replica that
   // was away gets only what it missed, not all data. The log stays shorter if it
   // would take more of its volume than it leaves free, and up to a quarter of it is
-  // left free for bursts of writes. A data_dir takes at most twice the data, this, and 128 MiB;
-  // to keep to that, a short log makes checkpoints frequent, and writers may
-  // wait for them. Range: at least 1 MiB.
+  // left free for bursts of writes. The log since the last snapshot is kept in any case. A data_dir takes at most 3.5 times
+  // the data, this, and 128 MiB (docs/operations.md). Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
 
   // Whether a master compresses what it sends to replicas. This takes CPU time
@@ -336,10 +335,10 @@ struct Options {
   // sites. Nodes may differ in it.
   bool compress_replication = false;
 
-  // How often, at least, changed keys are written to the state on disk. A
-  // shorter time makes a restart quicker and frees the space of deleted keys
-  // sooner, but writes more. Range: 100 ms to 1 h.
-  Duration checkpoint_period = absl::Seconds(30);
+  // How often, at least, a snapshot of all keys is written to disk, if anything has changed. Until
+  // then deleted values can stay on the disk. A node also writes one whenever its log has grown by
+  // the size of its data. Each costs as much as writing all data. Range: 100 ms to 7 days.
+  Duration checkpoint_period = absl::Hours(24);
 
   // Operations that take at least this long are recorded in
   // NodeStatus::slow_log. Timed are batches, transactions, scans, reads of several keys,

@@ -222,10 +222,7 @@ struct MemoryStatus {
   uint64_t table_bytes = 0;     // hash tables
   uint64_t overhead_bytes = 0;  // bookkeeping of the eviction policy
   // The limit does not count the following.
-  uint64_t log_bytes = 0;  // the part of the log that is kept in memory
-  // Names of deleted keys that are still to be deleted on disk. This is done
-  // once per checkpoint_period and, with a max_memory, when there are many.
-  uint64_t gone_keys_bytes = 0;
+  uint64_t log_bytes = 0;      // the part of the log that is kept in memory
   uint64_t free_bytes = 0;     // unused parts of the pages for entries and log
   uint64_t storage_bytes = 0;  // RocksDB's memory, mostly unflushed writes
   uint64_t staging_bytes = 0;  // for a running full sync or rewind
@@ -361,8 +358,9 @@ struct StoreStatus {
   uint64_t last_index = 0;
   uint64_t persisted_index = 0;
   uint64_t durable_index = 0;
-  uint64_t checkpoint_index = 0;  // the state on disk includes the log to here
-  uint64_t log_first_index = 0;   // oldest record still in memory
+  uint64_t checkpoint_index =
+      0;  // the snapshot on disk includes the log to here
+  uint64_t log_first_index = 0;  // oldest record still in memory
   uint64_t keys = 0;
   uint64_t expired_keys = 0;  // deleted by this node after they had expired
   uint64_t evicted_keys = 0;  // deleted by this node to free memory
@@ -370,7 +368,7 @@ struct StoreStatus {
   MemoryStatus memory;
   BackPressureStatus back_pressure;
   bool persistent = false;        // the node has a data_dir
-  uint64_t state_disk_bytes = 0;  // estimated size of the entries on disk
+  uint64_t state_disk_bytes = 0;  // size of the snapshot on disk
   uint64_t log_disk_bytes = 0;    // size of the log records kept on disk
   // kInternal: the storage failed, and why. kResourceExhausted: it lacks space or
   // descriptors, and takes writes again when that is over.

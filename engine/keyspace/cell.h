@@ -65,7 +65,7 @@ class Cell {
     return value().size() == content.value_bytes() && HasLayoutOf(content);
   }
   bool HasLayoutOf(const Content& content) const {
-    return (flags() & ~(kDirty | kStored | kOverflow)) == FlagsFor(content);
+    return (flags() & ~kOverflow) == FlagsFor(content);
   }
   // These three REQUIRE that no reader shares the cell. This one also:
   // HasLayoutOf(content), and the cell's memory has room for that.
@@ -101,16 +101,12 @@ class Cell {
       __builtin_prefetch(Base() + at);
   }
 
-  // The key changed since the state on disk was written.
-  bool dirty() const { return (flags() & kDirty) != 0; }
-  void set_dirty(bool on) { SetFlag(kDirty, on); }
-  // The state on disk has a row for this key.
-  bool stored() const { return (flags() & kStored) != 0; }
-  void set_stored(bool on) { SetFlag(kStored, on); }
-
   // A small cell that is not in a slab (cell_heap.h).
   bool overflow() const { return (flags() & kOverflow) != 0; }
-  void set_overflow(bool on) { SetFlag(kOverflow, on); }
+  void set_overflow(bool on) {
+    flags_ =
+        static_cast<uint8_t>(on ? flags_ | kOverflow : flags_ & ~kOverflow);
+  }
 
   // What the eviction policy remembers about accesses to the key.
   uint32_t access() const {
@@ -121,9 +117,7 @@ class Cell {
  private:
   static constexpr uint8_t kExpires = 1;
   static constexpr uint8_t kWide = 2;
-  static constexpr uint8_t kDirty = 4;
-  static constexpr uint8_t kStored = 8;
-  static constexpr uint8_t kOverflow = 16;
+  static constexpr uint8_t kOverflow = 4;
   static constexpr int kTypeShift = 5;
   static constexpr size_t kHeadBytes = 12;
   static constexpr size_t kNarrowSizes = 3;
@@ -153,15 +147,8 @@ class Cell {
         (IsWide(content) ? kWide : 0) |
         (content.expires_at != WallTime{} ? kExpires : 0));
   }
-  // Atomic, because a reader with a pin reads the flags of a large cell without
-  // a lock, while a checkpoint clears kDirty. They are only changed under the
-  // lock.
-  uint8_t flags() const { return __atomic_load_n(&flags_, __ATOMIC_RELAXED); }
+  uint8_t flags() const { return flags_; }
   bool wide() const { return (flags() & kWide) != 0; }
-  void SetFlag(uint8_t flag, bool on) {
-    const int changed = on ? flags() | flag : flags() & ~flag;
-    __atomic_store_n(&flags_, static_cast<uint8_t>(changed), __ATOMIC_RELAXED);
-  }
   const char* Base() const { return reinterpret_cast<const char*>(this); }
   const char* Sizes() const { return Base() + kHeadBytes; }
   size_t SizesBytes() const { return wide() ? kWideSizes : kNarrowSizes; }

@@ -89,7 +89,6 @@ class HashTable {
   struct Summary {
     // A lower bound: no cell expires earlier.
     int64_t earliest_expiry_ms = INT64_MAX;
-    bool dirty = false;  // some cells may be dirty
   };
   Summary& SummaryAt(uint64_t hash);
 

@@ -129,19 +129,9 @@ CellDraft Shard::Draft(const RecordView& effect,
     if (flushed_ != 0) found = table_.Find(hash, effect.database, effect.key);
   }
   if (effect.type == RecordType::kDelete) return Erase(hash, effect, found);
-  return MarkDirty(hash,
-                   effect.type == RecordType::kPatch
-                       ? ApplyPatch(hash, effect, found)
-                       : Store(hash, effect, found, /*loaded=*/false, draft));
-}
-
-bool Shard::MarkDirty(uint64_t hash, Cell* cell) {
-  if (cell == nullptr) return false;
-  if (options_.track_changes && !cell->dirty()) {
-    cell->set_dirty(true);
-    table_.SummaryAt(hash).dirty = true;
-  }
-  return true;
+  if (effect.type == RecordType::kPatch)
+    return ApplyPatch(hash, effect, found) != nullptr;
+  return Store(hash, effect, found, /*loaded=*/false, draft) != nullptr;
 }
 
 Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
@@ -202,14 +192,9 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
 }
 
 void Shard::Load(uint64_t hash, const RecordView& entry) {
-  if (entry.index < Of(entry.database).floor) {
-    if (options_.track_changes) AddTombstone(entry.database, entry.key);
-    return;
-  }
-  Cell* const present = table_.Find(hash, entry.database, entry.key);
-  Cell* const cell = Store(hash, entry, present, /*loaded=*/true);
-  // There is a newer cell already, but this row is on disk all the same.
-  (cell != nullptr ? cell : present)->set_stored(true);
+  if (entry.index < Of(entry.database).floor) return;
+  Store(hash, entry, table_.Find(hash, entry.database, entry.key),
+        /*loaded=*/true);
 }
 
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
@@ -266,8 +251,6 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
                                         CellDraft* draft) {
   Count(cell, false);
   Cell* const fresh = heap_.Make(content, draft);
-  fresh->set_stored(cell.stored());
-  fresh->set_dirty(cell.dirty());
   fresh->set_access(cell.access());
   table_.Replace(hash, &cell, fresh);
   heap_.Free(&cell);
@@ -284,8 +267,6 @@ bool Shard::Erase(uint64_t hash, const RecordView& effect, Cell* cell) {
 
 [[gnu::noinline]] void Shard::Remove(uint64_t hash, Cell& cell, bool evicted) {
   Count(cell, false);
-  if (options_.track_changes && cell.stored())
-    AddTombstone(cell.database(), cell.key());
   if (PolicyKnows(cell)) evictor_->Erased(hash, cell, evicted);
   table_.Erase(hash, &cell);
   heap_.Free(&cell);
@@ -380,23 +361,6 @@ void Shard::VisitSome(uint64_t& position,
   });
 }
 
-void Shard::VisitDirty(uint64_t& position,
-                       absl::FunctionRef<void(const Cell&)> visit) {
-  HashTable::Group group = table_.Step(position);
-  if (!group.summary().dirty) return;
-  group.summary().dirty = false;
-  group.Update([&](Cell* cell) {
-    if (cell->dirty()) {
-      cell->set_dirty(false);
-      if (!IsFlushed(*cell)) {
-        cell->set_stored(true);
-        visit(*cell);
-      }
-    }
-    return cell;
-  });
-}
-
 bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
                          absl::FunctionRef<bool(const Cell&)> expire) {
   uint64_t behind = position;
@@ -464,7 +428,6 @@ ShardBytes Shard::bytes() const {
           .table = table_.bytes(),
           .directory = table_.directory_bytes(),
           .policy = evictor_ == nullptr ? 0 : evictor_->bytes(),
-          .tombstones = tombstones_.bytes(),
           .pages = heap_.page_bytes() + table_.page_bytes(),
           .small_cells = heap_.small_bytes()};
 }

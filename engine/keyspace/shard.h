@@ -1,18 +1,15 @@
-// Shard: the keys of one range of hashes, and which of them the disk lacks.
+// Shard: the keys of one range of hashes.
 //
 // Pure: its content depends only on the effects applied. An effect is skipped
 // if its index is not above the version of the key's cell, or is below the
 // floor of its database; a patch also if that version is not its base. So a log can be replayed over a state that already has
 // some of it.
 //
-// Work on many keys (expiry, checkpoint, snapshot, scan) goes segment by
+// Work on many keys (expiry, snapshot, scan) goes segment by
 // segment, a few hundred keys at a time, along positions of the HashTable.
 //
 // Time: an argument of reads; applying an effect never looks at a clock.
 // Thread-safety: thread-compatible.
-// Invariants: a cell whose content the state on disk does not have is dirty,
-// and the summary of its segment says so; if a deleted key still has a row on
-// disk, its name is in tombstones_.
 #ifndef VIGIL_ENGINE_KEYSPACE_SHARD_H_
 #define VIGIL_ENGINE_KEYSPACE_SHARD_H_
 
@@ -34,7 +31,6 @@
 #include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/key_watches.h"
 #include "engine/keyspace/recipe_keys.h"
-#include "engine/keyspace/tombstones.h"
 #include "engine/memory/page_source.h"
 #include "engine/record/databases.h"
 #include "engine/record/entry.h"
@@ -47,11 +43,8 @@ namespace vigil::engine {
 
 struct ShardOptions {
   uint64_t hash_seed = 0;
-  // Whether changes are tracked for checkpoints. Without a storage there are
-  // none.
-  bool track_changes = false;
   Eviction eviction = Eviction::kNoEviction;
-  // For large cells, tombstones and the log; may be null.
+  // For large cells and the log; may be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
   KeyObserver* observer = nullptr;  // may be null; outlives the shard
 };
@@ -164,33 +157,19 @@ class Shard {
   const ShardOptions& options() const { return options_; }
   // So many keys are going to be loaded (HashTable::Expect).
   void Expect(size_t keys) { table_.Expect(keys); }
-  // Inserts an entry of the stored state. Does not count as a change, because
-  // the disk has the entry.
+  // Inserts an entry of a snapshot. No observer is told.
   void Load(uint64_t hash, const RecordView& entry);
-  // Replaces the cell of a key, even a newer one, by a stored entry (nullptr:
-  // by none). The state on disk has been changed in the same way already.
+  // Replaces the cell of a key, even a newer one, by an entry (nullptr: by none).
   void Restore(uint64_t hash, uint8_t database, std::string_view key,
                const RecordView* entry);
   // Flushes `database`: its keys with a version below `floor` no longer exist.
   void Flush(uint8_t database, uint64_t floor);
-  // The state on disk has a row of this key, which must be deleted.
-  void AddTombstone(uint8_t database, std::string_view key) {
-    tombstones_.Add(database, key, options_.large_memory);
-  }
-  // Stops tracking changes: nothing will be written to the disk any more.
-  void EndTracking() {
-    options_.track_changes = false;
-    tombstones_ = {};
-  }
 
   // --- Segment by segment. Each call handles one segment and moves `position`
   // behind it. Begin at 0, end at HashTable::kPositionEnd.
   // Calls visit(cell) for each cell, including expired ones.
   void VisitSome(uint64_t& position,
                  absl::FunctionRef<void(const Cell&)> visit) const;
-  // Calls visit(cell) for each dirty cell, which is clean afterwards.
-  void VisitDirty(uint64_t& position,
-                  absl::FunctionRef<void(const Cell&)> visit);
   // Calls expire(cell) for up to `max` expired keys. expire() must apply a
   // delete, or return false to end the visit. `position` stays if the segment
   // may have more of them. Returns whether any key was checked: usually the
@@ -209,8 +188,6 @@ class Shard {
   // Erases the flushed cells of the next segment. Repeated calls reach all of
   // them.
   void EraseSomeFlushed();
-
-  Tombstones TakeTombstones() { return std::exchange(tombstones_, {}); }
 
   // --- Eviction.
   // A new policy is told of every cell, as if it had just been loaded.
@@ -297,8 +274,6 @@ class Shard {
   Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell);
   Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch,
                Cell* cell);
-  // `cell`, unless it is null, has changed. Returns whether it has.
-  bool MarkDirty(uint64_t hash, Cell* cell);
   bool Erase(uint64_t hash, const RecordView& effect, Cell* cell);
   void Remove(uint64_t hash, Cell& cell, bool evicted);
   void Count(const Cell& cell, bool comes);
@@ -325,7 +300,6 @@ class Shard {
   size_t unevictable_ = 0;  // hidden and protected cells
   Orphans orphans_;
   uint32_t tick_ = 0;  // for the next policy
-  Tombstones tombstones_;
   KeyWatches watches_;
   RecipeKeys recipe_keys_;
   PageSource& pool_;

@@ -49,16 +49,10 @@ class ShardSet {
   void Expect(size_t keys) {
     for (Shard& shard : shards_) shard.Expect(keys / size());
   }
-  // Inserts an entry of a stored state. An entry that flushes a database has no
-  // effect by itself: the caller must call Flush() after loading.
+  // Inserts an entry of a snapshot. REQUIRES: it is not that of a flush.
   void Load(const RecordView& entry) {
     const uint64_t hash = HashKey(entry.database, entry.key, seed_);
     shards_[ShardOf(hash, size())].Load(hash, entry);
-  }
-  // Prefetches what Load() needs first.
-  void PrefetchLoad(const RecordView& entry) const {
-    const uint64_t hash = HashKey(entry.database, entry.key, seed_);
-    shards_[ShardOf(hash, size())].PrefetchBucket(hash);
   }
   void Flush(uint8_t database, uint64_t floor) {
     for (Shard& shard : shards_) shard.Flush(database, floor);

@@ -55,7 +55,8 @@ absl::Status Log::WhyNoCapacity() const {
         absl::StrCat(lack.message(), "; nothing was applied"));
   if (quota_.exhausted()) {
     return BackPressureError(
-        "the disk is behind: the log has reached log_disk_bytes, and a "
+        "the disk is behind: the log has reached its limit (log_disk_bytes), "
+        "and a "
         "checkpoint has not ended yet; nothing was applied");
   }
   return BackPressureError(

@@ -206,6 +206,13 @@ uint64_t ChecksumOf(std::string_view records) {
   return sum;
 }
 
+size_t CountRecords(std::string_view records) {
+  size_t count = 0;
+  for (size_t at = 0; at + kHeadBytes <= records.size(); ++count)
+    at += kHeadBytes + LoadLittleEndian<4>(records.data() + at);
+  return count;
+}
+
 size_t EncodeRecord(const RecordView& record, std::string& out) {
   char head[kHeadroomBytes];
   const char* const end = StoreFields(record, record.index, head + kHeadBytes);

@@ -115,6 +115,8 @@ void ForEachEffect(const RecordView& record,
 // checksums of the records themselves, it reveals a missing record. It covers
 // only their sizes and checksums, which DecodeRecord() compares with the rest.
 uint64_t ChecksumOf(std::string_view records);
+// Their number. It checks nothing.
+size_t CountRecords(std::string_view records);
 
 // Decodes the first record of `bytes`, and removes it from there. Errors:
 //   kOutOfRange  `bytes` ends before the record does: a torn tail, or no record

@@ -27,6 +27,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
                                      uint64_t hash_seed) {
   if (hash_seed == 0) hash_seed = data_.seed();
   CancelLoad();
+  Checkpointer::Suspension suspension = persistence_.SuspendCheckpoints();
   Reset();
   Storage* const storage = persistence_.storage();
   if (storage != nullptr) {
@@ -34,8 +35,6 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
       return log_.FailWith(s);
     if (!options_.serve_during_full_sync) {
       if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
-      // A running checkpoint must not find keys missing.
-      const auto pause = persistence_.PauseCheckpoints();
       Unload();
     }
   }
@@ -47,6 +46,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
                                 options_.log_memory_bytes);
   staging->Expect(keys_estimate);
   resync_ = std::move(staging);
+  suspension_ = std::move(suspension);
   return absl::OkStatus();
 }
 
@@ -67,6 +67,11 @@ absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
     uint64_t common, size_t bytes_max) {
   Drop();
   if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
+  Checkpointer::Suspension suspension = persistence_.SuspendCheckpoints();
+  Storage* const storage = persistence_.storage();
+  if (storage != nullptr && storage->snapshot().end_index > common)
+    return absl::OutOfRangeError(
+        "the snapshot on disk may have writes that are to be dropped");
   // What this node wrote as a master may still be on its way to the disk, where
   // the new records will follow the common ones.
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
@@ -78,7 +83,6 @@ absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
     if (absl::Status s = rewind.AddTail(tail->records); !s.ok()) return s;
     next = tail->last + 1;
   }
-  Storage* const storage = persistence_.storage();
   if (storage != nullptr) {
     if (absl::Status s = storage->BeginTail(common); !s.ok())
       return log_.FailWith(s);
@@ -86,6 +90,7 @@ absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
   std::vector<std::string> keys = rewind.Keys(bytes_max);
   task_.emplace(tasks_, "rewind", rewind.key_count(), 0);
   resync_ = std::make_unique<StagedRewind>(storage, std::move(rewind));
+  suspension_ = std::move(suspension);
   return keys;
 }
 
@@ -120,8 +125,6 @@ absl::Status Resyncer::AfterAdding(const absl::Status& added) {
 absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
   if (resync_ == nullptr) return NothingIsStaged();
   if (!persistence_.Persist().ok() || !log_.healthy()) return log_.health();
-  // No checkpoint may run between the switch on disk and that in memory.
-  const auto pause = persistence_.PauseCheckpoints();
   if (absl::Status s = resync_->CommitToStorage(values); !s.ok())
     return log_.FailWith(s);
   meta.Adopt(values);
@@ -134,6 +137,7 @@ absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
 
 void Resyncer::Drop() {
   if (resync_ == nullptr) return;
+  const Checkpointer::Suspension until_dropped = std::move(suspension_);
   Reset();
   Storage* const storage = persistence_.storage();
   if (storage == nullptr) return;
@@ -143,6 +147,7 @@ void Resyncer::Drop() {
 
 void Resyncer::Reset() {
   resync_.reset();
+  suspension_.reset();
   if (std::exchange(full_sync_, false)) pool_.EndLoading();
   bytes_ = 0;
   task_.reset();

@@ -67,7 +67,7 @@ class Resyncer {
   // pieces of about `bytes_max`.
   //   kUnimplemented       the tail flushes or swaps databases (rewind.h)
   //   kResourceExhausted   the tail is too long (rewind.h)
-  //   kOutOfRange          the log no longer holds the whole tail
+  //   kOutOfRange          the snapshot on disk was taken during the tail or after it
   //   kFailedPrecondition  the data set is unloaded
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
                                                        size_t bytes_max);
@@ -95,7 +95,7 @@ class Resyncer {
   absl::Status AfterAdding(const absl::Status& added);
   void Reset();
   // Frees all keys. REQUIRES: the whole log is persisted, checkpoints are
-  // paused, and no load is running.
+  // suspended, and no load is running.
   void Unload();
   // Loads an unloaded data set again, in the background if the options allow.
   void Reload(Storage& storage);
@@ -109,7 +109,8 @@ class Resyncer {
   SnapshotCache& snapshots_;
   TaskRegistry& tasks_;
 
-  std::unique_ptr<Resync> resync_;  // null: nothing is staged
+  std::unique_ptr<Resync> resync_;       // null: nothing is staged
+  Checkpointer::Suspension suspension_;  // as long as something is
   bool full_sync_ = false;
   std::optional<TaskRegistry::Task> task_;
   std::atomic<size_t> bytes_{0};

@@ -89,23 +89,18 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
 }
 
 // Reads the checkpoint and the last index of the data in `dir`. Returns the
-// generation of its state.
+// generation of its snapshot.
 absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
                                       BackupManifest& manifest) {
   const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
-  const auto generation = ReadNumber(**db, schema::kGeneration);
-  if (!generation.ok()) return generation.status();
-  const auto log_generation = ReadNumber(**db, schema::kLogGeneration);
-  if (!log_generation.ok()) return log_generation.status();
-  const auto checkpoint = ReadNumber(**db, schema::kCheckpoint);
-  if (!checkpoint.ok()) return checkpoint.status();
-  BlobCursor newest(**db, *generation, *log_generation);
-  newest.SeekToLast();
-  if (!newest.status().ok()) return newest.status();
-  manifest.checkpoint = *checkpoint;
-  manifest.last_index = newest.Valid() ? newest.blob().last : *checkpoint;
-  return *generation;
+  const auto superblock = ReadSuperblock(**db);
+  if (!superblock.ok()) return superblock.status();
+  const auto last_index = LastIndexOf(**db, *superblock);
+  if (!last_index.ok()) return last_index.status();
+  manifest.checkpoint = superblock->snapshot.begin_index;
+  manifest.last_index = *last_index;
+  return superblock->snapshot_generation;
 }
 
 // A checksum of ours would only confirm damage that a table has already.
@@ -179,17 +174,13 @@ absl::Status DropMeta(const std::string& dir,
                       const std::vector<std::string>& names) {
   const auto db = OpenRocksDb(dir, RocksDbOptions());
   if (!db.ok()) return db.status();
+  auto superblock = ReadSuperblock(**db);
+  if (!superblock.ok()) return superblock.status();
+  for (const std::string& name : names) superblock->meta.erase(name);
+  ++superblock->serial;
   rocksdb::WriteBatch batch;
-  for (const std::string& name : names)
-    batch.Delete((*db)->main(), schema::kMetaPrefix + name);
-  rocksdb::WriteOptions durable;
-  durable.sync = true;
-  (*db)->jobs().Begin();
-  if (absl::Status s = schema::ToStatus((**db)->Write(durable, &batch));
-      !s.ok()) {
-    return s;
-  }
-  return (*db)->wal_files().failure();
+  PutSuperblock(**db, *superblock, batch);
+  return schema::ToStatus((*db)->WriteDurably(batch));
 }
 
 absl::Status CopyAll(const BackupManifest& manifest,
@@ -218,8 +209,8 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
                                             const Limit& limit) {
   const std::string dir = WithoutSlash(backup_dir);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
-  const auto generation = ReadNumber(db, schema::kGeneration);
-  if (!generation.ok()) return generation.status();
+  const auto before = ReadSuperblock(db);
+  if (!before.ok()) return before.status();
   if (absl::Status s = CopyDatabase(db, dir); !s.ok()) return s;
 
   auto remove = absl::MakeCleanup([&] { RemoveTree(dir).IgnoreError(); });
@@ -227,8 +218,8 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
   manifest.labels = labels;
   const auto copied_generation = ReadPosition(dir, manifest);
   if (!copied_generation.ok()) return copied_generation.status();
-  if (*copied_generation != *generation) {
-    // A full sync has ended meanwhile. Its tables are not in the write-ahead
+  if (*copied_generation != before->snapshot_generation) {
+    // A snapshot was committed meanwhile. Its tables are not in the write-ahead
     // log, so the copy may lack some of them.
     std::move(remove).Invoke();
     return CreateBackup(db, backup_dir, labels, tasks, limit);

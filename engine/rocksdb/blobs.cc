@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/rocksdb/files/schema.h"
@@ -30,19 +31,12 @@ void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch) {
             rocksdb::SliceParts(value_parts, 2));
 }
 
-BlobCursor::BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest)
+BlobCursor::BlobCursor(std::unique_ptr<rocksdb::Iterator> rows,
+                       std::string begin, uint64_t newest)
     : newest_(newest),
-      begin_(EncodeU64(oldest)),
+      begin_(std::move(begin)),
       end_(EncodeU64(newest + 1)),
-      it_(db.Iterate(db.log())) {
-  // After the iterator is made: the tables before this key are deleted in any
-  // order, and it must not see the gaps between them.
-  std::string trimmed;
-  const rocksdb::Status got =
-      db->Get(rocksdb::ReadOptions(), db.main(), schema::kLogBegin, &trimmed);
-  if (!got.IsNotFound()) begin_status_ = schema::ToStatus(got);
-  begin_ = std::max(begin_, trimmed);
-}
+      it_(std::move(rows)) {}
 
 void BlobCursor::SeekToFirst() {
   it_->Seek(begin_);
@@ -98,7 +92,6 @@ void BlobCursor::Next() {
 
 void BlobCursor::Settle() {
   status_ = schema::ToStatus(it_->status());
-  status_.Update(begin_status_);
   valid_ = status_.ok() && it_->Valid() && it_->key().compare(begin_) >= 0 &&
            it_->key().compare(end_) < 0;
   if (!valid_) return;
@@ -106,6 +99,14 @@ void BlobCursor::Settle() {
   status_ = blob.status();
   valid_ = blob.ok();
   if (valid_) blob_ = *blob;
+}
+
+absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db,
+                                     const Superblock& superblock) {
+  BlobCursor newest(db, superblock);
+  newest.SeekToLast();
+  if (!newest.status().ok()) return newest.status();
+  return newest.Valid() ? newest.blob().last : superblock.snapshot.begin_index;
 }
 
 absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint,

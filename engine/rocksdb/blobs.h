@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/rows.h"
+#include "engine/rocksdb/superblock.h"
 #include "rocksdb/iterator.h"
 #include "rocksdb/write_batch.h"
 
@@ -19,11 +20,16 @@ namespace vigil::engine {
 
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 
-// Iterates over the blobs that the log has when the cursor is made: those of the
-// generations `oldest` to `newest`, from where the log was trimmed.
+// Iterates over the blobs that the log had when `rows` was made: from the key `begin` up to the
+// generation `newest`.
 class BlobCursor {
  public:
-  BlobCursor(const RocksDb& db, uint64_t oldest, uint64_t newest);
+  BlobCursor(std::unique_ptr<rocksdb::Iterator> rows, std::string begin,
+             uint64_t newest);
+  // For a database that nobody writes to.
+  BlobCursor(const RocksDb& db, const Superblock& superblock)
+      : BlobCursor(db.Iterate(db.log()), superblock.log_begin,
+                   superblock.log_generation) {}
 
   // They move to: the oldest blob; the newest; the newest that begins at or
   // before `index`; the one that holds `index` or, if none does, the next one.
@@ -49,14 +55,17 @@ class BlobCursor {
   void Settle();
 
   const uint64_t newest_;
-  std::string begin_;  // of the rows of these blobs
+  const std::string begin_;  // of the rows of these blobs
   const std::string end_;
   const std::unique_ptr<rocksdb::Iterator> it_;
-  absl::Status begin_status_;  // of reading where the log was trimmed
   Blob blob_;
   bool valid_ = false;
   absl::Status status_;
 };
+
+// Where the log ends. For a database that nobody writes to.
+absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db,
+                                     const Superblock& superblock);
 
 // Returns the first index of the oldest blob that must be kept, and moves the
 // cursor to it; 0: all blobs must. The newest `bytes_kept` of the log's `bytes`

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/direct_tables.h"
@@ -14,12 +15,14 @@
 #include "engine/rocksdb/files/retrying_files.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
+#include "engine/rocksdb/format6.h"
+#include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
+#include "rocksdb/convenience.h"
 #include "rocksdb/env.h"
 #include "rocksdb/options.h"
-#include "rocksdb/slice_transform.h"
 #include "rocksdb/write_batch.h"
 
 namespace vigil::engine {
@@ -80,20 +83,10 @@ rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log,
   return log;
 }
 
-rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state,
-                                         uint64_t unit) {
-  // Rows come in the order of their sort keys, so each is inserted near the one
-  // before, which has the same first byte of the sort key. Deleted ranges must
-  // begin with keys shorter than this prefix: before 9.2, RocksDB mixes up
-  // their hints.
-  state.memtable_insert_with_hint_prefix_extractor.reset(
-      rocksdb::NewFixedPrefixTransform(sizeof(uint64_t) + 1));
-  // Nine tenths are in the last level, whatever the size.
-  state.level_compaction_dynamic_level_bytes = true;
-  state.max_bytes_for_level_base = 4 * unit;
-  // These would also stall the log. Checkpoints wait for compactions sooner.
-  state.level0_slowdown_writes_trigger *= 4;
-  state.level0_stop_writes_trigger *= 4;
+// Its tables are ingested, and deleted whole (snapshot_tables.h).
+rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state) {
+  state.disable_auto_compactions = true;
+  state.target_file_size_base = 4 * state.write_buffer_size;
   return state;
 }
 
@@ -109,7 +102,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(
   all.max_compaction_bytes = 4 * unit;
   return {{rocksdb::kDefaultColumnFamilyName, all},
           {schema::kLogFamily, LogFamily(all, options.log_pieces_max)},
-          {schema::kStateFamily, StateFamily(all, unit)}};
+          {schema::kStateFamily, StateFamily(all)}};
 }
 
 std::shared_ptr<rocksdb::FileSystem> FileSystemOf(
@@ -134,7 +127,7 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
   rocksdb::DBOptions how = DatabaseOptions(mode, env.get());
   how.listeners.push_back(tables->listener());
   // What the database has on disk beside its live rows is bounded in units of the
-  // volume, here and in Families(). TableCompactor and DiskBudget do the rest.
+  // volume, here and in Families(). DiskBudget does the rest.
   const uint64_t unit = VolumeUnitBytes(dir);
   // Also bounds the time of opening, which reads it again.
   how.max_total_wal_size = unit + unit / 2;
@@ -270,7 +263,8 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
 absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
                          uint64_t stamped = 0) {
   const uint64_t there = db->GetLatestSequenceNumber();
-  const uint64_t synced = std::max(SyncedMark::Read(dir).value_or(0), stamped);
+  const uint64_t synced = std::max(
+      SyncedMark::Read(dir).value_or(SyncedMark::Value{}).sequence, stamped);
   if (there >= synced) return absl::OkStatus();
   return DirectoryDamaged(dir, absl::StrCat("only ", there, " of ", synced,
                                             " synced changes are readable"));
@@ -295,36 +289,74 @@ absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
   return CheckSynced(dir, *cut.db, *stamped);
 }
 
+absl::Status ConvertFormat6(const std::string& dir, RocksDb& db) {
+  const absl::Status s = format6::Convert(dir, db);
+  if (s.ok()) return s;
+  if (absl::IsDataLoss(s))
+    return DirectoryDamaged(dir, std::string(s.message()));
+  return absl::Status(
+      s.code(),
+      absl::StrCat(
+          "data_dir '", dir,
+          "' is of version 0.3, and cannot be converted now: ", s.message(),
+          ". Its data are intact. Converting needs as much free space as the "
+          "data take"));
+}
+
 // Writes the format into a new database, or checks that of an old one.
-absl::Status CheckFormat(const std::string& dir, const RocksDb& db) {
-  rocksdb::WriteOptions durable;
-  durable.sync = true;
+absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   std::string format;
   const rocksdb::Status got =
       db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) {
     if (format == schema::kFormatNow) return absl::OkStatus();
+    if (format == format6::kFormat) return ConvertFormat6(dir, db);
     return absl::FailedPreconditionError(absl::StrCat(
         "data_dir '", dir, "' is of format ", format,
-        ", but this version reads format ", schema::kFormatNow,
+        ", but this version reads formats ", format6::kFormat, " and ",
+        schema::kFormatNow,
         " only: open it with the version that wrote it, or give this node an "
         "empty data_dir and let it synchronise from its group"));
   }
   if (!got.IsNotFound()) return Damaged(dir, got);
+  // A new database has never been synced, and has no rows.
+  if (SyncedMark::Read(dir) != SyncedMark::Value{} ||
+      !IsEmpty(db.get(), db.log()) || ReadSuperblock(db).ok())
+    return DirectoryDamaged(dir, "the row that names its format is missing");
   if (!IsEmpty(db.get(), db.main()))
     return Foreign(dir, "another RocksDB database");
   rocksdb::WriteBatch batch;
   batch.Put(db.main(), schema::kFormat, schema::kFormatNow);
-  batch.Put(db.main(), schema::kHashSeed,
-            schema::EncodeU64(RandomFromSystem()));
-  batch.Put(db.main(), schema::kGeneration, schema::EncodeU64(1));
-  batch.Put(db.main(), schema::kLogGeneration, schema::EncodeU64(1));
-  batch.Put(db.main(), schema::kNextGeneration, schema::EncodeU64(2));
-  batch.Put(db.main(), schema::kCheckpoint, schema::EncodeU64(0));
-  return schema::ToStatus(db->Write(durable, &batch));
+  PutSuperblock(
+      db,
+      {.snapshot = {.hash_seed = RandomFromSystem(), .stored_at = absl::Now()}},
+      batch);
+  return schema::ToStatus(db.WriteDurably(batch));
 }
 
 }  // namespace
+
+rocksdb::Status RocksDb::WriteDurably(rocksdb::WriteBatch& batch) {
+  rocksdb::WriteOptions durable;
+  durable.sync = true;
+  jobs().Begin();
+  const rocksdb::Status written = db_->Write(durable, &batch);
+  const absl::Status hidden = wal_files().failure();
+  return hidden.ok() ? written
+                     : rocksdb::Status::IOError(std::string(hidden.message()));
+}
+
+rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family,
+                                      const std::string& begin,
+                                      const std::string& end) {
+  const rocksdb::Slice from(begin), to(end);
+  const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(
+      get(), family, &from, &to, /*include_end=*/false);
+  // RocksDB does this after every other failure of its manifest, and asserts it
+  // when it recovers from a full disk.
+  if (!deleted.ok()) db_->DisableFileDeletions().PermitUncheckedError();
+  return deleted;
+}
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
@@ -373,17 +405,6 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
                            /*read_only=*/true);
   if (!opened.status.ok()) return schema::ToStatus(opened.status);
   return std::move(opened.db);
-}
-
-absl::StatusOr<uint64_t> ReadNumber(const RocksDb& db, const char* name) {
-  std::string value;
-  const rocksdb::Status got =
-      db->Get(rocksdb::ReadOptions(), db.main(), name, &value);
-  if (!got.ok() && !got.IsNotFound()) return schema::ToStatus(got);
-  rocksdb::Slice bytes(value);
-  const auto number = schema::TakeU64(bytes);
-  if (!number) return absl::DataLossError(absl::StrCat("no number for ", name));
-  return *number;
 }
 
 }  // namespace vigil::engine

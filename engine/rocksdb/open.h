@@ -71,6 +71,13 @@ class RocksDb {
         db_->NewIterator(options, family));
   }
 
+  // For a database that has no RocksDbWriter yet.
+  rocksdb::Status WriteDurably(rocksdb::WriteBatch& batch);
+  // Deletes the tables that lie wholly in a range of keys, unless they are in level 0.
+  rocksdb::Status DeleteTables(rocksdb::ColumnFamilyHandle* family,
+                               const std::string& begin,
+                               const std::string& end);
+
  private:
   const std::shared_ptr<WalFiles> wal_files_;
   const std::unique_ptr<RocksDbJobs> env_;  // outlives db_
@@ -78,7 +85,8 @@ class RocksDb {
   const std::vector<rocksdb::ColumnFamilyHandle*> families_;
 };
 
-// Errors as OpenRocksDbStorage(). Writes the format into a new database.
+// Errors as OpenRocksDbStorage(). Writes the format into a new database, and converts
+// one of format 6.
 // REQUIRES: the caller holds the DirectoryLock of `dir`.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options);
@@ -87,9 +95,6 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
 // For a directory that no node has open.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
     const std::string& dir);
-
-// Reads a number of the default column family. kDataLoss: it is not there.
-absl::StatusOr<uint64_t> ReadNumber(const RocksDb& db, const char* name);
 
 }  // namespace vigil::engine
 

@@ -1,4 +1,4 @@
-// Encodes and decodes the rows of the log and of the state. Whatever the
+// Encodes and decodes the rows of the log. Whatever the
 // database holds, decoding returns a row that was written, or an error.
 #ifndef VIGIL_ENGINE_ROCKSDB_ROWS_H_
 #define VIGIL_ENGINE_ROCKSDB_ROWS_H_
@@ -9,8 +9,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
-#include "engine/record/record.h"
 #include "engine/rocksdb/files/schema.h"
 #include "rocksdb/slice.h"
 
@@ -43,24 +41,6 @@ inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key,
     return absl::DataLossError("the log holds a row that is not a blob");
   }
   return Blob{*generation, *first, *last, *offset, value.ToStringView()};
-}
-
-// Returns the entry in a row of the state. kDataLoss: it is damaged, or
-// another key's.
-inline absl::StatusOr<RecordView> DecodeStateRow(const rocksdb::Slice& key,
-                                                 const rocksdb::Slice& value) {
-  std::string_view bytes = value.ToStringView();
-  const auto record = DecodeRecord(bytes);
-  if (!record.ok() || !bytes.empty() || record->type != RecordType::kSet ||
-      key.size() != schema::kStateKeyHeadBytes + record->key.size() ||
-      static_cast<uint8_t>(key[schema::kStateKeyHeadBytes - 1]) !=
-          record->database ||
-      key.ToStringView().substr(schema::kStateKeyHeadBytes) != record->key) {
-    return absl::DataLossError(absl::StrCat("the state's row ",
-                                            key.ToString(/*hex=*/true),
-                                            " is not what was written"));
-  }
-  return *record;
 }
 
 }  // namespace vigil::engine

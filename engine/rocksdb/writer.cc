@@ -1,11 +1,22 @@
 #include "engine/rocksdb/writer.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "engine/rocksdb/files/schema.h"
-
 namespace vigil::engine {
+
+RocksDbWriter::RocksDbWriter(const std::string& dir, RocksDb& db,
+                             Superblock superblock, uint64_t last_index)
+    : db_(db),
+      ballast_(dir),
+      synced_(dir),
+      stamps_(*db.get()),
+      superblock_(std::make_shared<Superblock>(std::move(superblock))),
+      last_index_(last_index) {}
+
+std::shared_ptr<const Superblock> RocksDbWriter::superblock() const {
+  MutexLock lock(mu_);
+  return superblock_;
+}
 
 absl::Status RocksDbWriter::Keep(const rocksdb::Status& s) {
   absl::Status hidden = db_.wal_files().failure();
@@ -21,61 +32,47 @@ absl::Status RocksDbWriter::failure() const {
   return failure_;
 }
 
-absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, bool sync) {
+absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch,
+                                  std::optional<uint64_t> last_index) {
   if (absl::Status failed = failure(); !failed.ok()) return failed;
   db_.jobs().Begin();
-  batch.PutLogData(stamps_.Encode(synced_.number()));
-  const absl::Status written = Keep(db_->Write({}, &batch));
+  ballast_.Cover(batch.GetDataSize());
+  batch.PutLogData(stamps_.Encode(synced_.sequence()));
   // Not WriteOptions::sync, which does not tell up to which number it has synced.
-  return written.ok() && sync ? Sync() : written;
+  if (absl::Status s = Keep(db_->Write({}, &batch)); !s.ok()) return s;
+  MutexLock lock(mu_);
+  last_index_ = last_index.value_or(last_index_);
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbWriter::Commit(absl::FunctionRef<void(Superblock&)> change,
+                                   rocksdb::WriteBatch batch,
+                                   std::optional<uint64_t> last_index) {
+  {
+    MutexLock turn(commit_mu_);
+    auto next = std::make_shared<Superblock>(*superblock());
+    change(*next);
+    ++next->serial;
+    PutSuperblock(db_, *next, batch);
+    if (absl::Status s = Write(batch); !s.ok()) return s;
+    // Together, because a sync records both.
+    MutexLock lock(mu_);
+    superblock_ = std::move(next);
+    last_index_ = last_index.value_or(last_index_);
+  }
+  return Sync();
 }
 
 absl::Status RocksDbWriter::Sync() {
-  if (absl::Status failed = failure(); !failed.ok()) return failed;
-  const uint64_t before = db_->GetLatestSequenceNumber();
+  SyncedMark::Value before{.sequence = db_->GetLatestSequenceNumber()};
+  {
+    MutexLock lock(mu_);
+    if (!failure_.ok()) return failure_;
+    before.content = {superblock_->serial, last_index_};
+  }
   absl::Status s = Keep(db_->SyncWAL());
   if (s.ok()) synced_.Advance(before);
   return s;
-}
-
-StateRow StateRowOf(uint64_t generation, uint64_t hash, uint8_t database,
-                    std::string_view key, std::string_view record) {
-  return {schema::StateKey(generation, SortKeyOf(hash), database, key), record};
-}
-
-void SortRows(std::vector<StateRow>& rows) {
-  // Stable and reversed: of several changes of one key the last comes first.
-  std::reverse(rows.begin(), rows.end());
-  std::stable_sort(
-      rows.begin(), rows.end(),
-      [](const StateRow& a, const StateRow& b) { return a.key < b.key; });
-  const auto end = std::unique(
-      rows.begin(), rows.end(),
-      [](const StateRow& a, const StateRow& b) { return a.key == b.key; });
-  rows.erase(end, rows.end());
-}
-
-void PutRow(const RocksDb& db, const StateRow& row,
-            rocksdb::WriteBatch& batch) {
-  if (row.record.empty()) {
-    batch.Delete(db.state(), row.key);
-  } else {
-    batch.Put(db.state(), row.key, row.record);
-  }
-}
-
-// Sorted, because RocksDB inserts a run of neighbours twice as fast.
-void PutState(const RocksDb& db, uint64_t generation,
-              const std::vector<StateChange>& changes,
-              rocksdb::WriteBatch& batch) {
-  std::vector<StateRow> rows;
-  rows.reserve(changes.size());
-  for (const StateChange& change : changes) {
-    rows.push_back(StateRowOf(generation, change.hash, change.database,
-                              change.key, change.record));
-  }
-  SortRows(rows);
-  for (const StateRow& row : rows) PutRow(db, row, batch);
 }
 
 }  // namespace vigil::engine

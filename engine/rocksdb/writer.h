@@ -1,4 +1,4 @@
-// RocksDbWriter: writes and syncs the batches of a storage.
+// RocksDbWriter: writes and syncs the batches of a storage, and keeps its superblock.
 //
 // After the first failure nothing more is written, because RocksDB's answer to
 // a write after a failed one cannot be trusted. How far the database was
@@ -6,34 +6,46 @@
 // each batch (wal_stamps.h).
 //
 // Thread-safety: thread-safe. Lifetime: `db` outlives it.
+// Errors: kInternal: this write or an earlier one failed.
 #ifndef VIGIL_ENGINE_ROCKSDB_WRITER_H_
 #define VIGIL_ENGINE_ROCKSDB_WRITER_H_
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/concurrency/mutex.h"
+#include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/open.h"
+#include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
-#include "engine/storage/storage.h"
 #include "rocksdb/write_batch.h"
 
 namespace vigil::engine {
 
 class RocksDbWriter {
  public:
-  RocksDbWriter(const std::string& dir, RocksDb& db)
-      : db_(db), synced_(dir), stamps_(*db.get()) {}
+  // `db` has this superblock, and its log ends at `last_index`.
+  RocksDbWriter(const std::string& dir, RocksDb& db, Superblock superblock,
+                uint64_t last_index);
 
-  // kInternal: this write or an earlier one failed.
-  absl::Status Write(rocksdb::WriteBatch& batch, bool sync);
+  // Does not wait for the disk, even if that hangs.
+  std::shared_ptr<const Superblock> superblock() const;
+
+  // Does not sync. `last_index`: where the log ends afterwards, if `batch` changes that.
+  absl::Status Write(rocksdb::WriteBatch& batch,
+                     std::optional<uint64_t> last_index = {});
+  // Writes a changed superblock in one step with `batch`, and syncs.
+  absl::Status Commit(absl::FunctionRef<void(Superblock&)> change,
+                      rocksdb::WriteBatch batch = rocksdb::WriteBatch(),
+                      std::optional<uint64_t> last_index = {});
   // Makes everything durable that was written before the call.
   absl::Status Sync();
-  // Takes the result of a write that was made without Write(). Returns the first
+  // Takes the result of a write that was made without this class. Returns the first
   // failure, and remembers it.
   absl::Status Keep(const rocksdb::Status& s);
   // OK, or the first failure.
@@ -41,29 +53,17 @@ class RocksDbWriter {
 
  private:
   RocksDb& db_;
-  SyncedMark synced_;  // holds RocksDB sequence numbers
+  Ballast ballast_;
+  SyncedMark synced_;
   const WalStamps stamps_;
+  // Held while a superblock is written, so that they reach the disk in their order.
+  Mutex commit_mu_ ABSL_ACQUIRED_BEFORE(mu_);
   mutable Mutex mu_;
+  // These two as written.
+  std::shared_ptr<const Superblock> superblock_ ABSL_GUARDED_BY(mu_);
+  uint64_t last_index_ ABSL_GUARDED_BY(mu_);
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };
-
-// A row of the state: the encoded entry of a key, or nothing if the key is
-// deleted. The caller keeps the entry's bytes.
-struct StateRow {
-  std::string key;
-  std::string_view record;
-};
-StateRow StateRowOf(uint64_t generation, uint64_t hash, uint8_t database,
-                    std::string_view key, std::string_view record);
-// Sorts by key. Of several rows with the same key only the last one stays.
-void SortRows(std::vector<StateRow>& rows);
-
-// Adds a change of one row to `batch`.
-void PutRow(const RocksDb& db, const StateRow& row, rocksdb::WriteBatch& batch);
-// Adds `changes` to the state of `generation`, as a part of `batch`.
-void PutState(const RocksDb& db, uint64_t generation,
-              const std::vector<StateChange>& changes,
-              rocksdb::WriteBatch& batch);
 
 }  // namespace vigil::engine
 

@@ -1,176 +1,162 @@
 #include "engine/snapshot/disk_budget.h"
 
 #include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/storage/shortage.h"
 
 namespace vigil::engine {
 namespace {
 
-// About what the row of a short key takes beyond its cell.
-constexpr uint64_t kRowOverheadBytes = 40;
-// The share of the room that writers get when a pass begins: its pace is not even.
+// Few data get a snapshot no more often than this: so much log is replayed in a fraction of a
+// second. (Redis: auto-aof-rewrite-min-size.)
+constexpr int64_t kSnapshotAtMin = 64 << 20;
+// The most that the record of an entry takes beyond its cell, while indexes are below 2^42.
+constexpr size_t kRecordOverheadBytes = 3;
+// The share of the room that writers get when a snapshot begins: its pace is not even.
 constexpr double kGrantedAtOnce = 0.125;
+
+// The records that files of `bytes` hold. The files of a short log are mostly dropped records,
+// and say nothing about the ratio.
+int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
+  if (room.log_file_bytes <= room.log_bytes ||
+      room.log_bytes <= 4 * room.unit_bytes)
+    return bytes;
+  return static_cast<int64_t>(static_cast<double>(bytes) *
+                              static_cast<double>(room.log_bytes) /
+                              static_cast<double>(room.log_file_bytes));
+}
 
 }  // namespace
 
-LogBudget LogBudget::Of(uint64_t log_disk_bytes, const StorageRoom& room) {
-  // However full the volume is, a rewind should find the end of the log.
-  const int64_t fits =
-      std::max(room.unit_bytes, (room.free_bytes + room.log_bytes) / 2);
-  auto wanted = static_cast<int64_t>(
-      std::min(log_disk_bytes, static_cast<uint64_t>(fits)));
-  // The option counts files, the quota counts records. The files of a short log
-  // are mostly dropped records, and say nothing about the ratio.
-  const int64_t files = room.log_file_bytes;
-  if (files > room.log_bytes && room.log_bytes > 4 * room.unit_bytes) {
-    wanted = static_cast<int64_t>(static_cast<double>(wanted) *
-                                  static_cast<double>(room.log_bytes) /
-                                  static_cast<double>(files));
-  }
-  const int64_t limit = wanted + room.unit_bytes;
-  // A long log is trimmed in large steps, because each costs a sync. The rest of
-  // the headroom lets writers go on while a trim waits behind a compaction.
-  return {.limit = limit,
-          .headroom = std::max(room.unit_bytes, limit / 4),
-          .trim_step = std::max(room.unit_bytes / 2, limit / 16)};
+DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes,
+                      const StorageRoom& room) {
+  const int64_t unit = room.unit_bytes;
+  // What the log may take beside the present snapshot and the next one. With less than
+  // `spare_min` the node would do little but write snapshots.
+  const int64_t spare = room.free_bytes + room.log_bytes - data_bytes;
+  const int64_t spare_min = std::max(2 * unit, data_bytes / 4);
+  // The other half is for what is written during a snapshot: once as log, and once as data.
+  const int64_t half = std::max(spare, spare_min) / 2;
+
+  const int64_t for_replicas =
+      unit + RecordsInFiles(static_cast<int64_t>(std::min(
+                                log_disk_bytes, static_cast<uint64_t>(half))),
+                            room);
+  const int64_t rare = std::max(RecordsInFiles(data_bytes, room),
+                                std::min(kSnapshotAtMin, for_replicas / 2));
+  DiskPlan plan{.kept = for_replicas - std::max(unit, for_replicas / 4),
+                .snapshot_at = std::min(rare, half)};
+  plan.limit = std::max(for_replicas, plan.snapshot_at + plan.snapshot_at / 2);
+  // A long log is trimmed in large steps, because each costs a sync.
+  plan.trim_step = std::max(unit / 2, plan.limit / 16);
+  plan.headroom = std::max(unit, plan.limit / 4);
+  plan.room_min = unit / 2;
+
+  const int64_t shrunk = room.snapshot_bytes - data_bytes;
+  plan.due =
+      room.replay_bytes + std::max<int64_t>(shrunk, 0) >= plan.snapshot_at;
+  // A unit for the tables' own bytes.
+  const int64_t beyond_floor =
+      data_bytes + unit - (room.free_bytes + room.reserve_bytes);
+  plan.fits = beyond_floor <= 0;
+  if (!plan.fits) plan.kept = 0;
+  // If the data have grown, so will the present snapshot.
+  plan.missing = std::max({spare_min - spare - std::min<int64_t>(shrunk, 0),
+                           beyond_floor, int64_t{0}});
+  return plan;
 }
 
 void DiskBudget::Enforce() {
   enforced_ = true;
-  trimmed_ = log_.quota().taken();
-  // For all that is known, the whole log is newer than the checkpoint.
-  passed_ = checkpointed_ = trimmed_ - Measure().log_bytes;
-  // The state still has the keys which that log has deleted.
-  data_bytes_ = storage_.size().state_bytes;
+  Measure();
   Grant();
 }
 
-DiskBudget::Mark DiskBudget::Now() const {
-  // Before the index, so that it counts no later record.
-  const int64_t position = log_.quota().taken();
-  return {.index = log_.last_index(), .position = position};
-}
-
-void DiskBudget::BeginPass() {
-  data_bytes_begun_ = DataBytes();
-  pass_.begun = log_.quota().taken();
-  // By its end the checkpoint has moved to where the last pass ended. An eighth
-  // is left for the steps in which it gets there.
-  const int64_t reached = std::max(checkpointed_, passed_ - budget_.limit / 8);
-  pass_.room = reached + budget_.limit - pass_.begun;
-  OnProgress(0);
-}
-
-void DiskBudget::OnProgress(double share) {
-  pass_.progress = share;
-  if (enforced_) Grant();
-}
-
-void DiskBudget::OnShardWritten(size_t shard_id, const Mark& begun) {
-  visits_[shard_id] = begun;
-}
-
-absl::Status DiskBudget::FinishPass() {
-  pass_.progress = 1;
-  passed_ = log_.quota().taken();
-  data_bytes_ = data_bytes_begun_;
-  return Trim();
-}
-
-void DiskBudget::ForgetVisits() {
-  visits_.assign(visits_.size(), std::nullopt);
-}
-
-std::optional<DiskBudget::Mark> DiskBudget::OldestVisit() const {
-  std::optional<Mark> oldest;
-  for (const std::optional<Mark>& visit : visits_) {
-    if (!visit) return std::nullopt;
-    if (!oldest || visit->index < oldest->index) oldest = visit;
-  }
-  return oldest;
-}
-
-bool DiskBudget::IsTrimDue() const {
-  if (log_.quota().taken() >= trimmed_ + budget_.trim_step) return true;
-  // Writers may be waiting for no more than the record of the checkpoint.
-  if (log_.quota().taken() < checkpointed_ + budget_.limit) return false;
-  const std::optional<Mark> complete = OldestVisit();
-  return complete && complete->position > checkpointed_;
-}
-
-absl::StatusOr<bool> DiskBudget::Reclaim() {
-  if (!enforced_ || data_.unloaded()) return false;
-  if (IsTrimDue()) {
-    if (absl::Status s = Trim(); !s.ok()) return s;
-  }
-  const uint64_t now = DataBytes();
-  data_bytes_begun_ = std::max(data_bytes_begun_, now);
-  data_bytes_ = std::max(data_bytes_, data_bytes_begun_);
-  const absl::StatusOr<bool> more = storage_.CompactState(data_bytes_);
-  if (!more.ok()) log_.Fail(more.status());
-  return more;
-}
-
-absl::Status DiskBudget::Trim() {
-  const std::optional<Mark> complete = OldestVisit();
-  const uint64_t checkpoint =
-      complete ? complete->index : storage_.checkpoint();
-  trimmed_ = log_.quota().taken();
-  const int64_t log_bytes = Measure().log_bytes;
-  if (checkpoint != storage_.checkpoint() ||
-      log_bytes > budget_.kept() + budget_.trim_step / 2) {
-    // The whole log, not only up to `checkpoint`. A key that was changed before
-    // that and deleted during the pass was no longer there to be written. Its
-    // row is older than the checkpoint then, and only the record of the
-    // deletion makes up for it.
-    absl::Status s = log_.AwaitPersisted(log_.last_index());
-    if (!s.ok()) return s;
-    s = storage_.FinishCheckpoint(checkpoint,
-                                  static_cast<uint64_t>(budget_.kept()));
-    if (!s.ok()) {
-      log_.Fail(s);
+absl::Status DiskBudget::Renew() {
+  const StorageRoom room = Measure();
+  const bool is_new = std::exchange(checkpoint_, storage_.checkpoint()) !=
+                      storage_.checkpoint();
+  if (is_new || room.log_bytes > std::max(plan_.kept, room.replay_bytes) +
+                                     room.unit_bytes / 4) {
+    if (absl::Status s = storage_.TrimLog(static_cast<uint64_t>(plan_.kept));
+        !s.ok())
       return s;
-    }
+    Measure();
   }
-  if (complete) checkpointed_ = complete->position;
-  if (enforced_) Grant();
+  Grant();
+  return absl::OkStatus();
+}
+
+void DiskBudget::BeginSnapshot() {
+  const int64_t now = log_.quota().taken();
+  // No more than half, or the log would be at its limit when the next one is due.
+  const int64_t room =
+      std::max(std::min(checkpoint_at_ + plan_.limit - now, plan_.limit / 2),
+               plan_.room_min);
+  snapshot_ = {.begun_at = now,
+               .room = room,
+               .expected_bytes = std::max<int64_t>(data_bytes_, 1)};
+  Grant();
+}
+
+absl::Status DiskBudget::OnSnapshotGrew(size_t bytes) {
+  snapshot_->bytes += static_cast<int64_t>(bytes);
+  if (log_.quota().taken() >= measured_at_ + plan_.trim_step) return Renew();
+  Grant();
   return absl::OkStatus();
 }
 
 StorageRoom DiskBudget::Measure() {
-  const StorageRoom room = storage_.MeasureRoom();
-  budget_ = LogBudget::Of(log_disk_bytes_, room);
-  // The thread may be asleep for a whole period, if this is another one.
-  const bool low = room.free_bytes < 0;
-  if (low_.exchange(low) != low) log_.quota().Want();
+  data_bytes_ = DataBytes();
+  measured_at_ = log_.quota().taken();
+  const auto unpersisted =
+      static_cast<int64_t>(log_.back_pressure().backlog_bytes);
+  StorageRoom room = storage_.MeasureRoom();
+  room.replay_bytes += unpersisted;
+  checkpoint_at_ = measured_at_ - room.replay_bytes;
+  plan_ = DiskPlan::Of(log_disk_bytes_, data_bytes_, room);
   return room;
 }
 
 void DiskBudget::Grant() {
-  // When the log that is kept anyway no longer suffices; but so that writers have
-  // room during the pass, also if there were none during the last.
-  const int64_t half = budget_.limit / 2;
-  checkpoint_due_at_ =
-      std::min(checkpointed_ + std::max(budget_.kept(), half), passed_ + half);
-  int64_t end =
-      std::min(checkpointed_ + budget_.limit, trimmed_ + budget_.headroom);
-  if (pass_.progress < 1) {
-    const double share = kGrantedAtOnce + (1 - kGrantedAtOnce) * pass_.progress;
-    end = std::min(
-        end, pass_.begun +
-                 static_cast<int64_t>(share * static_cast<double>(pass_.room)));
+  if (!enforced_) return;
+  if (Shortage* const shortage = storage_.shortage()) {
+    shortage->SetLow(
+        plan_.missing == 0
+            ? ""
+            : absl::StrCat("the volume of data_dir is full: its log and its "
+                           "next snapshot need ",
+                           (plan_.missing >> 10) + 1,
+                           " KiB more; free some space, or delete keys"));
   }
-  log_.GrantQuota(
-      std::min(checkpoint_due_at_.load(), trimmed_ + budget_.trim_step), end);
+  int64_t warning = measured_at_ + plan_.trim_step;
+  int64_t end = measured_at_ + plan_.headroom;
+  if (snapshot_) {
+    const double progress =
+        std::min(1.0, static_cast<double>(snapshot_->bytes) /
+                          static_cast<double>(snapshot_->expected_bytes));
+    const double share = kGrantedAtOnce + (1 - kGrantedAtOnce) * progress;
+    end = std::min(end, snapshot_->begun_at +
+                            static_cast<int64_t>(
+                                share * static_cast<double>(snapshot_->room)));
+  } else if (plan_.fits) {
+    warning = std::min(warning, checkpoint_at_ + plan_.snapshot_at);
+    end = std::min(end, checkpoint_at_ + plan_.limit);
+  }
+  log_.GrantQuota(warning, end);
 }
 
-uint64_t DiskBudget::DataBytes() const {
-  uint64_t bytes = 0;
+int64_t DiskBudget::DataBytes() const {
+  size_t bytes = 0;
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     bytes += data_.Read(shard_id, [](const Shard& shard) {
-      return shard.bytes().cells + shard.cells() * kRowOverheadBytes;
+      return shard.bytes().cells + shard.cells() * kRecordOverheadBytes;
     });
   }
-  return bytes;
+  return static_cast<int64_t>(bytes);
 }
 
 }  // namespace vigil::engine

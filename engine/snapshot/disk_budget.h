@@ -1,130 +1,98 @@
-// DiskBudget: bounds what a node has on its disk, at any rate of writes. It says
-// when a checkpoint is due, trims the log, has the state compacted, and grants
-// writers as much log as it has dropped (LogQuota).
+// DiskBudget: bounds what a node has on its disk, at any rate of writes. It says when a snapshot is
+// due, trims the log, and grants writers as much log as there is room for (LogQuota).
 //
-//     | the log on disk .............................. | headroom |
-//       kept for replicas, or not yet in a checkpoint              limit
+//     | snapshot | log before it, for replicas | log since it ........ | next snapshot |
+//                                                          due ──┘     └── limit
 //
-// The limit is log_disk_bytes and one unit of the storage; on a small volume it
-// is less, so that the log leaves as much free as it takes. The log is trimmed
-// whenever a part of the headroom is used.
+// A snapshot is due when the log since the last one is as large as the data, or when it would free
+// that much. So its cost for each byte that is written does not grow with the data. (Redis rewrites
+// its append-only file by the same rule.) Room for the next snapshot is always kept: without it
+// no space could ever be freed. If the volume has not that room, it is *low* (shortage.h).
 //
-// The checkpoint is fuzzy: the state is complete up to the oldest of the last
-// visits of the shards. So it moves on during a pass, and the log has to reach
-// back over one period of the passes, not over two.
+// During a snapshot the log is granted in step with its progress. Writers that would outrun it are
+// slowed to its pace by many short waits, and not stopped until it ends. They never wait for good:
+// a snapshot makes room, and if none fits, deletions are granted all the same.
 //
-// During a pass the log is granted in step with its progress. Writers that would
-// outrun it are slowed to its pace by many short waits, and not stopped until it
-// ends. They never wait for good: a pass and a trim grant the whole headroom,
-// whatever is on the disk.
-//
-// Thread-safety: checkpoint_due() and low() from any thread; the rest has one
-// caller at a time.
+// Thread-safety: one caller at a time.
 // Lifetime: what the constructor gets outlives it.
-// Errors: those of the storage go to Log::Fail().
 #ifndef VIGIL_ENGINE_SNAPSHOT_DISK_BUDGET_H_
 #define VIGIL_ENGINE_SNAPSHOT_DISK_BUDGET_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
-struct LogBudget {
-  static LogBudget Of(uint64_t log_disk_bytes, const StorageRoom& room);
+// In bytes of records. Pure.
+struct DiskPlan {
+  // `data_bytes`: what the next snapshot will take.
+  static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes,
+                     const StorageRoom& room);
 
-  int64_t kept() const { return limit - headroom; }
-
+  int64_t kept = 0;         // of the log, after a trim
+  int64_t snapshot_at = 0;  // these two of the log since the snapshot
   int64_t limit = 0;
-  int64_t headroom = 0;
-  int64_t trim_step = 0;  // a trim is due when so much has been written
+  int64_t trim_step = 0;  // the plan is renewed when so much has been written
+  int64_t headroom = 0;   // and writers wait for that after so much
+  int64_t room_min = 0;   // for writers during a snapshot, even at the limit
+  bool due = false;       // a snapshot
+  bool fits = true;       // likewise
+  int64_t missing = 0;    // on the volume; more than 0: it is low
 };
 
 class DiskBudget {
  public:
-  DiskBudget(DataSet& data, Log& log, Storage& storage, uint64_t log_disk_bytes)
+  DiskBudget(const DataSet& data, Log& log, Storage& storage,
+             uint64_t log_disk_bytes)
       : data_(data),
         log_(log),
         storage_(storage),
         log_disk_bytes_(log_disk_bytes) {}
 
   // From now on writers are held to the budget. REQUIRES: a thread follows
-  // LogQuota::OnWanted(), and makes the calls below.
+  // LogQuota::OnWanted(), and calls Renew().
   void Enforce();
 
-  bool checkpoint_due() const {
-    return log_.quota().taken() >= checkpoint_due_at_;
-  }
-  // Whether the volume had no room at the last look.
-  bool low() const { return low_; }
+  // Measures the data and the disk, trims the log, and grants more. Errors are the storage's.
+  absl::Status Renew();
+  const DiskPlan& plan() const { return plan_; }
 
-  // The end of the log at some moment, as an index and as a position of the
-  // LogQuota.
-  struct Mark {
-    uint64_t index = 0;
-    int64_t position = 0;
-  };
-  Mark Now() const;
-
-  void BeginPass();
-  // The pass has written this share of the keys, from 0 to 1.
-  void OnProgress(double share);
-  // REQUIRES: the state has what changed in this shard up to `begun`.
-  void OnShardWritten(size_t shard_id, const Mark& begun);
-  // REQUIRES: all shards were written since BeginPass().
-  absl::Status FinishPass();
-  // Call it when the data or the log may be replaced: earlier visits of the
-  // shards then say nothing about the state.
-  void ForgetVisits();
-
-  // Trims the log if that is due, and compacts a part of the state if it is too
-  // large. Call it after each write to the state. True: call it again.
-  absl::StatusOr<bool> Reclaim();
+  // Call Renew() before the first, and after the last.
+  void BeginSnapshot();
+  absl::Status OnSnapshotGrew(size_t bytes);
+  void EndSnapshot() { snapshot_.reset(); }
 
  private:
-  // nullopt: some shard has not been written.
-  std::optional<Mark> OldestVisit() const;
-  bool IsTrimDue() const;
-  absl::Status Trim();
+  // Positions are those of the LogQuota.
+  struct RunningSnapshot {
+    int64_t begun_at = 0;  // a position
+    int64_t room = 0;      // what writers get while it runs
+    int64_t expected_bytes = 0;
+    int64_t bytes = 0;
+  };
+
   StorageRoom Measure();
   void Grant();
-  uint64_t DataBytes() const;
+  int64_t DataBytes() const;
 
-  DataSet& data_;
+  const DataSet& data_;
   Log& log_;
   Storage& storage_;
   const uint64_t log_disk_bytes_;
   bool enforced_ = false;
-  LogBudget budget_;
-  std::atomic<bool> low_{false};
-
-  std::vector<std::optional<Mark>> visits_{data_.shards()};  // by shard
-  struct {
-    int64_t begun = 0;  // a position
-    int64_t room = 0;   // what writers get while it runs
-    double progress = 1;
-  } pass_;
-
-  // Positions of the LogQuota: of the checkpoint that the storage has, of the end
-  // of the last pass, and of the last trim.
-  int64_t checkpointed_ = 0;
-  int64_t passed_ = 0;
-  int64_t trimmed_ = 0;
-  std::atomic<int64_t> checkpoint_due_at_{INT64_MAX};
-
-  // The most data since the running pass began, and since the last
-  // complete one did. The state may have live rows for the latter.
-  uint64_t data_bytes_begun_ = 0;
-  uint64_t data_bytes_ = 0;
+  uint64_t checkpoint_ = storage_.checkpoint();  // at the last Renew()
+  // As of the last Measure().
+  DiskPlan plan_;
+  int64_t data_bytes_ = 0;
+  int64_t measured_at_ = 0;    // a position
+  int64_t checkpoint_at_ = 0;  // likewise
+  std::optional<RunningSnapshot> snapshot_;
 };
 
 }  // namespace vigil::engine

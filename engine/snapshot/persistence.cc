@@ -11,13 +11,10 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
       opened_syncing_each_(options.fsync == Fsync::kAlways),
       syncs_each_write_(opened_syncing_each_) {
   if (storage == nullptr) return;
-  // Tombstones may take a share of max_memory that no cache will miss.
-  const size_t tombstone_bytes_max =
-      options.max_memory == 0 ? SIZE_MAX : options.max_memory / 32;
   blobs_.emplace(log, *storage);
   syncer_.emplace(log, *blobs_, *storage, options.fsync);
   checkpointer_.emplace(data, log, *storage, options.checkpoint_period,
-                        options.log_disk_bytes, tombstone_bytes_max);
+                        options.log_disk_bytes);
 }
 
 void Persistence::SetFsync(Fsync policy) {
@@ -107,8 +104,7 @@ void Persistence::RequestSync(uint64_t index) {
 
 absl::Status Persistence::Checkpoint() {
   if (storage_ == nullptr) return absl::OkStatus();
-  // A pass waits until the log is persisted; without a log writer it would wait
-  // for ever.
+  // It waits until the log is persisted; without a log writer it would wait for ever.
   if (absl::Status s = Persist(); !s.ok()) return s;
   return checkpointer_->RunOnce();
 }

@@ -1,6 +1,6 @@
 // Persistence: the threads that take the log and the data set to the storage.
 //
-//   LogWriter ─▶ persisted     Syncer ─▶ durable     Checkpointer ─▶ state
+//   LogWriter ─▶ persisted     Syncer ─▶ durable     Checkpointer ─▶ snapshot
 //
 // Without a storage there are none, and every call succeeds at once. Before
 // Start(), their work is done only by the calls below, on the caller's thread.
@@ -60,12 +60,10 @@ class Persistence {
   absl::Status Sync();
   // Has the log up to `index` synced as soon as the disk can. Does not wait.
   void RequestSync(uint64_t index);
-  // The state on disk gets all records up to now. Does nothing while the data
-  // set is unloaded.
+  // These two as RunOnce() and Suspend() of Checkpointer.
   absl::Status Checkpoint();
-  // No checkpoint runs while the result exists.
-  [[nodiscard]] std::unique_ptr<MutexLock> PauseCheckpoints() {
-    return checkpointer_ ? checkpointer_->Pause() : nullptr;
+  [[nodiscard]] Checkpointer::Suspension SuspendCheckpoints() {
+    return checkpointer_ ? checkpointer_->Suspend() : nullptr;
   }
 
   // Returns about `bytes_max` of records from `from` on, from memory or else

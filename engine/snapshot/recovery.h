@@ -1,14 +1,12 @@
 // Recovery: loads the data set of a storage into memory.
 //
-// It loads the state, and then applies the log after the checkpoint with
-// the same Shard::Apply that live writes use. The result is exactly the
-// data set after some record of the log. Keys that the log changed are
-// marked for the next checkpoint. The newest part of the log is in the ring
-// again, for replicas that were disconnected for a moment. All of it is
-// durable afterwards.
+// It loads the snapshot, and then applies the log after the checkpoint with the same Shard::Apply
+// that live writes use, both on several threads. The result is exactly the data set after some
+// record of the log. The newest part of the log is in the ring again, for replicas that were
+// disconnected for a moment. All of it is durable afterwards.
 //
-// Several threads load the state, each its own slices, and no two of them use
-// the same shard.
+// The snapshot must have its sums, and the log must follow it without a gap. So whichever file is
+// lost, recovery notices it.
 #ifndef VIGIL_ENGINE_SNAPSHOT_RECOVERY_H_
 #define VIGIL_ENGINE_SNAPSHOT_RECOVERY_H_
 
@@ -28,8 +26,7 @@ struct Recovered {
   LogRing ring;
 };
 
-// `shard_set` must be empty. With another hash seed than that of the storage, a
-// single thread loads the state.
+// `shard_set` must be empty. It is loaded sooner with the hash seed of the storage's snapshot.
 // kDataLoss: the storage is damaged, or its parts contradict each other.
 // kInternal: it cannot be synced.
 // kDeadlineExceeded, kCancelled: as `limit` says.

@@ -9,15 +9,11 @@ namespace {
 
 // What a key takes beside its bytes and its value, about.
 constexpr size_t kKeyOverhead = 160;
-// The switch writes the keys of the tail to the disk in one go. For that they are
-// in memory four times: here, in a list of changes, in the batch for the disk,
-// and in the disk's own memory.
-constexpr size_t kTailCopies = 4;
 
 }  // namespace
 
-size_t Rewind::CostOf(size_t key_bytes, size_t value_bytes, bool of_tail) {
-  return kKeyOverhead + (key_bytes + value_bytes) * (of_tail ? kTailCopies : 1);
+size_t Rewind::CostOf(size_t key_bytes, size_t value_bytes) {
+  return kKeyOverhead + key_bytes + value_bytes;
 }
 
 absl::Status Rewind::Resize(size_t before, size_t after) {
@@ -51,7 +47,7 @@ absl::Status Rewind::AddTailKey(const RecordView& effect) {
   }
   Key key(effect.database, std::string(effect.key));
   if (effects_.contains(key)) return absl::OkStatus();
-  absl::Status s = Resize(0, CostOf(effect.key.size(), 0, /*of_tail=*/true));
+  absl::Status s = Resize(0, CostOf(effect.key.size(), 0));
   if (!s.ok()) return s;
   effects_[std::move(key)].of_tail = true;
   ++tail_keys_;
@@ -83,9 +79,9 @@ absl::Status Rewind::Put(const RecordView& effect) {
   const size_t before =
       known == effects_.end()
           ? 0
-          : CostOf(key.second.size(), known->second.value.size(), of_tail);
+          : CostOf(key.second.size(), known->second.value.size());
   absl::Status s =
-      Resize(before, CostOf(key.second.size(), effect.value.size(), of_tail));
+      Resize(before, CostOf(key.second.size(), effect.value.size()));
   if (!s.ok()) return s;
   effects_[std::move(key)] = {.index = effect.index,
                               .expires_at = effect.expires_at,
@@ -106,8 +102,8 @@ absl::Status Rewind::Fold(const RecordView& patch, Effect& into) {
   const size_t before = into.value.size();
   const size_t after =
       whole ? edits.SizeAfter(before) : before + edits.edits().size();
-  absl::Status s = Resize(CostOf(patch.key.size(), before, into.of_tail),
-                          CostOf(patch.key.size(), after, into.of_tail));
+  absl::Status s =
+      Resize(CostOf(patch.key.size(), before), CostOf(patch.key.size(), after));
   if (!s.ok()) return s;
   if (whole) {
     edits.ApplyTo(into.value);

@@ -92,7 +92,7 @@ class Rewind {
     bool of_tail = false;
   };
 
-  static size_t CostOf(size_t key_bytes, size_t value_bytes, bool of_tail);
+  static size_t CostOf(size_t key_bytes, size_t value_bytes);
   // What takes `before` bytes now will take `after`.
   absl::Status Resize(size_t before, size_t after);
   absl::Status AddTailKey(const RecordView& effect);

@@ -110,11 +110,6 @@ void SnapshotIterator::EncodeSegment(std::string& out) {
     });
     if (previous != nullptr) Encode(*previous, out);
   });
-  // In reverse order: NextLarge() takes them from the back.
-  std::sort(large_.begin(), large_.end(),
-            [](const LargeKey& a, const LargeKey& b) {
-              return SortKeyOf(a.hash) > SortKeyOf(b.hash);
-            });
 }
 
 // Encodes the present entry of a large key. If the key was deleted meanwhile,

@@ -38,8 +38,7 @@ class SnapshotIterator {
   ~SnapshotIterator() { cache_.Unregister(); }
 
   uint64_t begin_index() const { return begin_index_; }
-  // Entries come in the order of SortKeyOf() the keys' hashes with this seed,
-  // apart from large values.
+  // With this seed, entries come in the order of their shards and segments.
   uint64_t hash_seed() const;
   SnapshotCursor begin() const { return begin_; }
   // The iterator has returned everything between begin() and this point.

@@ -10,9 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
-#include "engine/record/hash.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/resync.h"
 #include "engine/snapshot/rewind.h"
@@ -44,18 +42,7 @@ class StagedRewind final : public Resync {
   size_t bytes() const override { return rewind_.bytes(); }
 
   absl::Status CommitToStorage(const MetaMap& meta) override {
-    if (storage_ == nullptr) return absl::OkStatus();
-    // The present entries of the keys that the tail touched.
-    std::vector<StateChange> changes;
-    rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
-      if (!of_tail) return;
-      StateChange& change = changes.emplace_back();
-      change.hash = HashKey(effect.database, effect.key, storage_->hash_seed());
-      change.database = effect.database;
-      change.key = effect.key;
-      if (effect.type == RecordType::kSet) EncodeRecord(effect, change.record);
-    });
-    return storage_->ReplaceTail(changes, meta);
+    return storage_ == nullptr ? absl::OkStatus() : storage_->CommitTail(meta);
   }
 
   LogRing CommitToMemory(DataSet& data) override {

@@ -3,34 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
 
 absl::StatusOr<size_t> Staging::AddEntries(std::string records,
                                            uint64_t floor) {
-  const auto decoded = DecodeRecords(records);
-  if (!decoded.ok()) return decoded.status();
-  const bool entries_only =
-      absl::c_all_of(*decoded, [](const EncodedRecord& each) {
-        return each.record.type == RecordType::kSet;
-      });
-  if (!entries_only)
-    return absl::DataLossError("the snapshot has a record that is no entry");
-  constexpr size_t kAhead = 8;
-  for (size_t i = 0; i < decoded->size(); ++i) {
-    if (i + kAhead < decoded->size())
-      shard_set_.PrefetchLoad((*decoded)[i + kAhead].record);
-    AddEntry((*decoded)[i].record);
-  }
-  if (storage_ != nullptr && !records.empty()) {
-    // The storage gets the bytes themselves, not a copy of them.
-    if (absl::Status s = storage_->StageState(std::move(records)); !s.ok())
-      return s;
+  const absl::StatusOr<size_t> added = loader_.Add(records);
+  if (!added.ok()) return added;
+  if (storage_ != nullptr) {
+    if (absl::Status s = storage_->StageEntries(records); !s.ok()) return s;
   }
   RaiseFloor(floor);
-  return decoded->size();
+  return added;
 }
 
 void Staging::RaiseFloor(uint64_t floor) {
@@ -42,13 +27,6 @@ void Staging::RaiseFloor(uint64_t floor) {
     held_bytes_ -= sizeof(std::string) + bytes.size();
     shard_set_.Apply(*DecodeRecord(bytes));
   }
-}
-
-void Staging::AddEntry(const RecordView& entry) {
-  shard_set_.Load(entry);
-  if (entry.database != kOwnDatabase) return;
-  if (const auto flushed = FlushedBy(entry.key))
-    shard_set_.Flush(*flushed, entry.index);
 }
 
 absl::Status Staging::AddLog(std::string_view records) {

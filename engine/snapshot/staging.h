@@ -7,8 +7,7 @@
 // its base, and no entry brings back a key that a record has deleted.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
-// Invariants: the storage's second generation has everything that is
-// in memory here.
+// Invariants: the storage has staged everything that is in memory here.
 #ifndef VIGIL_ENGINE_SNAPSHOT_STAGING_H_
 #define VIGIL_ENGINE_SNAPSHOT_STAGING_H_
 
@@ -25,6 +24,7 @@
 #include "engine/log/log_ring.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/resync.h"
+#include "engine/snapshot/snapshot_loader.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
@@ -64,12 +64,12 @@ class Staging final : public Resync {
   }
 
  private:
-  void AddEntry(const RecordView& entry);
   void RaiseFloor(uint64_t floor);
 
   Storage* const storage_;
   const size_t log_memory_bytes_;
   ShardSet shard_set_;
+  SnapshotLoader loader_{shard_set_};
   LogRing ring_;
   uint64_t floor_ = 0;            // of the last entries
   std::deque<std::string> held_;  // the records above the floor, one in each

@@ -8,11 +8,10 @@ namespace vigil::engine {
 
 struct ShardBytes {
   size_t cells = 0;
-  size_t table = 0;       // slots
-  size_t directory = 0;   // of the table's segments
-  size_t policy = 0;      // of the eviction policy
-  size_t tombstones = 0;  // names of deleted keys (Tombstones): not in used()
-  size_t pages = 0;       // taken from the system for small cells and the table
+  size_t table = 0;      // slots
+  size_t directory = 0;  // of the table's segments
+  size_t policy = 0;     // of the eviction policy
+  size_t pages = 0;      // taken from the system for small cells and the table
   size_t small_cells = 0;  // the part of `pages` that small cells use
 
   ShardBytes& operator+=(const ShardBytes& more) {
@@ -20,15 +19,12 @@ struct ShardBytes {
     table += more.table;
     directory += more.directory;
     policy += more.policy;
-    tombstones += more.tombstones;
     pages += more.pages;
     small_cells += more.small_cells;
     return *this;
   }
   size_t empty_pages() const { return pages - small_cells - table; }
-  // What max_memory limits. The names of deleted keys do not count: otherwise
-  // an eviction could add more than it frees, and a write would empty the
-  // store.
+  // What max_memory limits.
   size_t used() const { return cells + table + directory + policy; }
 };
 

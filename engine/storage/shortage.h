@@ -1,7 +1,7 @@
 // Shortage: what a storage lacks for the time being: space, descriptors or the
 // kernel's memory. Unlike a failure it ends by itself.
 //
-//   low      the volume is down to the storage's reserve. Only writes that free
+//   low      the volume has no room for the next snapshot. Only writes that free
 //            space are admitted
 //   blocked  an operation on a file was refused, and is repeated until it
 //            succeeds. No write is admitted

@@ -1,26 +1,18 @@
 // Storage: the port to the disk, and so to everything that outlives the
 // process.
 //
-// A storage holds one *generation* of a data set, and perhaps a second one that
-// a full sync is building beside it:
+// A storage holds one data set, and perhaps a part of another one that is being *staged*:
 //
 //   meta         a few named values (identity, promise, vote): always synced
+//   snapshot     blobs of entries, each as of some index >= checkpoint ("fuzzy")
 //   log          blobs of encoded records, first index ascending, no gap
-//   state        entries, each as of some index >= checkpoint ("fuzzy").
-//                Loading them and replaying the log after the checkpoint is
-//                exact, because entries carry versions
 //
-// The state is sorted by the hashes of the keys (SortKeyOf), which the caller
-// computes with hash_seed(). A data set with the same seed can be loaded by
-// several threads, each of which fills a part that no other one touches. And a
-// snapshot of it visits the keys in the order of the state, also on another
-// node: so a full sync brings the seed with it.
+// Loading the snapshot and replaying the log after the checkpoint is exact, because entries carry
+// versions.
 //
-// Thread-safety: ReadLog, SyncLog, WriteMeta, LoadState, LoadLog and const
-// methods may be called from any thread. Each of these groups has one caller at
-// a time: AppendLog; WriteState, FinishCheckpoint, CompactState and MeasureRoom;
-// the staging methods and ReplaceTail. While CommitStaging or ReplaceTail runs, no method of the first
-// two groups does, nor a load.
+// Thread-safety: AppendLog has one caller at a time. So have TrimLog and the staging
+// methods together. The rest may be called from any thread. While CommitStaging or CommitTail
+// runs, AppendLog does not, nor a load.
 // Errors: after a write or sync has failed, every later write fails, too (a
 // failed fsync cannot be retried: the kernel may have dropped the pages). A lack
 // of space or descriptors is no failure: the call waits (shortage.h).
@@ -31,14 +23,13 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/shared_bytes.h"
-#include "engine/record/hash.h"
 #include "engine/record/record.h"
+#include "engine/storage/stored_snapshot.h"
 
 namespace vigil {
 struct Limit;  // engine/concurrency/limit.h
@@ -56,42 +47,33 @@ struct LogSlice {
   SharedBytes records;
 };
 
-// Slices are numbered from 0 to kStateSlices - 1.
-inline constexpr int kStateSlices = 1 << kSliceBits;
+// About the size of a snapshot's blobs: the storage's cost for each is small against that of its
+// entries, and it fits into a core's cache.
+inline constexpr size_t kSnapshotBlobBytes = 256 << 10;
 
-// A change of one key in the state. `hash` is that of the key. `record` is the
-// encoded kSet of its present entry, which names the same database; it is empty
-// if the key is deleted.
-struct StateChange {
-  uint64_t hash = 0;
-  uint8_t database = 0;
-  std::string key;
-  std::string record;
-};
-
-// Estimated sizes, for people and progress bars.
 struct StorageSize {
-  uint64_t state_keys = 0;
-  uint64_t state_bytes = 0;
   uint64_t log_bytes = 0;
   uint64_t memory_bytes = 0;  // that the storage itself takes
 };
 
-// How much a storage may still grow.
+// What a storage takes, and how much it may still grow.
 struct StorageRoom {
   static constexpr int64_t kUnlimited = int64_t{1} << 60;
   static constexpr int64_t kUnitBytesMax = 16 << 20;
 
-  // On its volume, beyond its reserve. Negative: so much of that is missing.
+  // On its volume, beyond its reserve; a staged snapshot counts as free. Negative: so much of the
+  // reserve is missing.
   int64_t free_bytes = kUnlimited;
-  int64_t log_bytes = 0;
+  int64_t reserve_bytes =
+      0;  // the part of the reserve that a snapshot may take
   // Space is freed in steps of about this size. Less on a small volume.
   int64_t unit_bytes = kUnitBytesMax;
+  int64_t snapshot_bytes = 0;
+  int64_t log_bytes = 0;
+  int64_t replay_bytes = 0;  // the part of them after the checkpoint
   // What the log's files take, with their keys and indexes, and with records
   // that are dropped but not yet deleted.
   int64_t log_file_bytes = 0;
-  // All that is still free is needed to open the storage again.
-  bool at_floor = false;
 };
 
 using MetaMap = std::map<std::string, std::string>;
@@ -107,27 +89,23 @@ class Storage {
   virtual absl::Status WriteMeta(std::string_view name,
                                  std::string_view value) = 0;
 
-  // A random number, drawn when the storage was created, or that of the last
-  // generation staged.
-  virtual uint64_t hash_seed() const = 0;
+  // A new storage has an empty one, with a random hash seed.
+  virtual StoredSnapshot snapshot() const = 0;
+  // The index up to which the snapshot alone is complete.
+  uint64_t checkpoint() const { return snapshot().begin_index; }
 
   virtual StorageSize size() const = 0;
 
-  // Calls `on_entry` for each record of the state in the slices [slice_begin,
-  // slice_end), in any order. The record's views are good during the call. An
-  // error of the callback ends the load and is returned. kDataLoss says what is
-  // damaged, and where.
-  virtual absl::Status LoadState(
-      int slice_begin, int slice_end,
-      absl::FunctionRef<absl::Status(const RecordView&)> on_entry) = 0;
+  // Calls `on_blob` for the snapshot's blobs from number `begin` to before `end`. An error of the
+  // callback ends the load and is returned. kDataLoss says what is damaged, and where.
+  virtual absl::Status LoadSnapshot(
+      uint64_t begin, uint64_t end,
+      absl::FunctionRef<absl::Status(std::string_view)> on_blob) = 0;
   // Calls `on_log` for each blob of the log in order, beginning with the one
   // that holds the record after the checkpoint. Older records in it do no harm,
   // because entries carry versions. Errors as above.
   virtual absl::Status LoadLog(
       absl::FunctionRef<absl::Status(const LogSlice&)> on_log) = 0;
-
-  // The index up to which the state alone is complete.
-  virtual uint64_t checkpoint() const = 0;
 
   // Appends records [first, last] in one atomic write. On return the operating
   // system has them and, if `sync`, the disk.
@@ -141,21 +119,12 @@ class Storage {
   // kOutOfRange: the log does not hold `from` any more, or not yet.
   virtual absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) = 0;
 
-  // REQUIRES: the log holds every record that these changes reflect.
-  virtual absl::Status WriteState(const std::vector<StateChange>& changes) = 0;
-  // Declares the state complete up to `index`. Drops records of the log that
-  // are neither above `index` nor among the newest `log_bytes_kept` bytes.
-  virtual absl::Status FinishCheckpoint(uint64_t index,
-                                        uint64_t log_bytes_kept) = 0;
+  // Drops records of the log that are neither above the checkpoint nor among the newest
+  // `bytes_kept` bytes.
+  virtual absl::Status TrimLog(uint64_t bytes_kept) = 0;
 
-  // The next four are for a storage whose space can run out.
-  // Frees a part of the space of deleted and overwritten rows, if that is much
-  // for live rows of about `data_bytes`. True: call it again.
-  virtual absl::StatusOr<bool> CompactState(uint64_t /*data_bytes*/) {
-    return false;
-  }
-  // Also tells shortage() whether the volume is low.
-  virtual StorageRoom MeasureRoom() { return {}; }
+  virtual StorageRoom MeasureRoom() = 0;
+  // These two are for a storage whose space can run out.
   // Asks the system whether space or descriptors are low now.
   virtual bool IsLow() const { return false; }
   virtual Shortage* shortage() { return nullptr; }
@@ -173,34 +142,29 @@ class Storage {
   // follow. For a process that exits, and does not destroy the storage.
   virtual void Halt() {}
 
-  // The staging methods build a second generation. The present one stays whole
-  // until CommitStaging replaces it in one atomic, synced write. BeginStaging
-  // drops an unfinished one. `begin_index` is where the log ended when the
-  // snapshot of the state began: it is the checkpoint of the new generation,
-  // whose log starts right after it. `hash_seed` is that of its state.
+  // The staging methods. What is present stays whole until one atomic write commits what is staged.
+  // A Begin drops what was staged before. kResourceExhausted: it does not fit on the volume.
+  //
+  //   a checkpoint   BeginStaging   StageEntries             CommitCheckpoint
+  //   a full sync    BeginStaging   StageEntries, StageLog   CommitStaging
+  //   a rewind       BeginTail      StageLog                 CommitTail
+  //
+  // `begin_index` and `hash_seed` are as in StoredSnapshot.
   virtual absl::Status BeginStaging(uint64_t begin_index,
                                     uint64_t hash_seed) = 0;
-  // Adds encoded kSet records, whose hashes the storage computes. Cheapest in
-  // the order of a snapshot.
-  virtual absl::Status StageState(std::string entries) = 0;
+  // Adds a blob of encoded kSet records, unless it is empty.
+  virtual absl::Status StageEntries(std::string_view blob) = 0;
   virtual absl::Status StageLog(uint64_t first, uint64_t last,
                                 std::string_view records) = 0;
+  // Replaces the snapshot. REQUIRES: the log reaches `end_index`.
+  virtual absl::Status CommitCheckpoint(uint64_t end_index) = 0;
+  // Replaces the snapshot and the log, which begins right after `begin_index`; sets `meta`; syncs.
   virtual absl::Status CommitStaging(const MetaMap& meta) = 0;
-  virtual absl::Status DropStaging() = 0;
-
-  // Begins to stage only another end of the log: the records that follow
-  // `common`. The present log stays whole until ReplaceTail. Add the records
-  // with StageLog, and no state. Drops an unfinished staging.
-  // REQUIRES: the log holds the record after `common`.
+  // REQUIRES: the snapshot ends at or before `common`, and the log after it.
   virtual absl::Status BeginTail(uint64_t common) = 0;
-  // Replaces the records above `common` by the staged ones, and lowers the
-  // checkpoint to `common` if it is above. The same atomic, synced write also
-  // makes `changes` to the state and sets `meta`. Its size does not depend on
-  // the staged log.
-  // REQUIRES: `changes` name every key that the replaced records have touched,
-  // each as it is at an index that the staged log reaches.
-  virtual absl::Status ReplaceTail(const std::vector<StateChange>& changes,
-                                   const MetaMap& meta) = 0;
+  // Replaces the records above `common` by the staged ones; sets `meta`; syncs.
+  virtual absl::Status CommitTail(const MetaMap& meta) = 0;
+  virtual absl::Status DropStaging() = 0;
 };
 
 }  // namespace vigil::engine

@@ -237,6 +237,9 @@ TEST_P(EngineCrash, InARewindLeavesTheOldTailOrTheGroupsLog) {
   const std::string theirs =
       SetRecord(11, "k3", "new") + SetRecord(12, "a", "");
   ASSERT_TRUE(engine_->Apply(common).ok());
+  if (random.Uniform(2) == 0) {
+    ASSERT_TRUE(engine_->Checkpoint().ok());
+  }
   const std::function<absl::Status()> steps[] = {
       [&] { return engine_->BeginRewind(10, 100).status(); },
       [&] { return engine_->StageEntries(SetRecords(1, 2)); },
@@ -249,10 +252,6 @@ TEST_P(EngineCrash, InARewindLeavesTheOldTailOrTheGroupsLog) {
   // A power cut after each step; then the rewind begins again.
   for (size_t count = 1; count <= std::size(steps); ++count) {
     for (size_t i = 0; i < count; ++i) {
-      // The state on disk may have the tail, or get it meanwhile.
-      if (random.Uniform(8) == 0) {
-        ASSERT_TRUE(engine_->Checkpoint().ok());
-      }
       ASSERT_TRUE(steps[i]().ok()) << "step " << i;
     }
     const bool committed = count == std::size(steps);

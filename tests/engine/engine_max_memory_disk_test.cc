@@ -1,5 +1,4 @@
-// Tests of max_memory for an engine with a disk. Such an engine keeps the names
-// of deleted keys in memory until their rows on disk are deleted.
+// Tests of max_memory for an engine with a disk.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -28,14 +27,12 @@ class EngineMaxMemoryOnDisk : public EngineTest {
     return "session:" + std::to_string(100'000'000 + i);
   }
   // Writes keys until one does not fit or evicts another. Returns their number.
-  // All of them then have rows on disk.
   int FillAndCheckpoint() {
     int keys = 0;
     while (engine_->status().evicted_keys == 0 && Write(keys).ok()) ++keys;
     EXPECT_TRUE(engine_->Checkpoint().ok());
     return keys;
   }
-  size_t tombstones() const { return engine_->status().bytes.tombstones; }
 };
 
 TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {
@@ -61,28 +58,6 @@ TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   ASSERT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());
   for (int i = 0; i < keys / 4; ++i) ASSERT_TRUE(Write(i).ok()) << i;
-}
-
-TEST_F(EngineMaxMemoryOnDisk, TheRowsOfManyEvictedKeysGoBeforeTheCheckpoint) {
-  Open(Eviction::kAllkeysLru);
-  const int keys = FillAndCheckpoint();
-  for (int i = 0; i < keys / 2; ++i) ASSERT_TRUE(Write(keys + i).ok());
-  EXPECT_TRUE(Soon([&] { return tombstones() <= kMemoryLimit / 32; }));
-  const Content content = ContentOf(*engine_);
-  ASSERT_TRUE(engine_->Checkpoint().ok());
-  OpenOnDisk();
-  EXPECT_EQ(ContentOf(*engine_), content);
-}
-
-TEST_F(EngineMaxMemoryOnDisk, WhenTheDiskHasFailedNothingIsKeptForIt) {
-  options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
-  Open(Eviction::kAllkeysLru);
-  const int keys = FillAndCheckpoint();
-  disk_->FailWrites(absl::InternalError("input/output error"));
-  for (int i = 0; i < keys; ++i) ASSERT_TRUE(Write(keys + i).ok());
-  EXPECT_TRUE(Soon([&] { return tombstones() == 0; }));
-  for (int i = 0; i < keys; ++i) ASSERT_TRUE(Write(i).ok());
-  EXPECT_EQ(tombstones(), 0u);
 }
 
 // The engine is over its limit from the start, as after a restart with a lower

@@ -191,7 +191,8 @@ TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_EQ(ContentOf(*engine_), (Content{{"new", "2@22"}}));
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  EXPECT_EQ(disk_->Read().present.FindState(0, "gone"), nullptr);
+  EXPECT_EQ(disk_->Read().present.blobs,
+            std::vector{SetRecord(22, "new", "2")});
   OpenOnDisk();
   EXPECT_EQ(ContentOf(*engine_), (Content{{"new", "2@22"}}));
 }
@@ -259,18 +260,16 @@ TEST_F(EngineReplicaOfLittleMemory, LoadsThemAgainIfTheSyncIsDropped) {
   ASSERT_TRUE(engine_->Apply(SetRecords(last_ + 1, last_ + 10)).ok());
 }
 
-// What is missing in memory must not count as deleted, nor what has changed
-// since the last checkpoint as written.
-TEST_F(EngineReplicaOfLittleMemory, MeanwhileACheckpointChangesNothing) {
+// What is missing in memory must not count as deleted.
+TEST_F(EngineReplicaOfLittleMemory, MeanwhileNoCheckpointIsWritten) {
   const uint64_t checkpoint = engine_->status().checkpoint_index;
   ASSERT_LT(checkpoint, last_);
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
-  ASSERT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_TRUE(absl::IsUnavailable(engine_->Checkpoint()));
   EXPECT_EQ(engine_->status().checkpoint_index, checkpoint);
   PowerCut();
   ExpectOldData();
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
-  ASSERT_TRUE(engine_->Checkpoint().ok());
   engine_->DropStaging();
   AwaitLoaded();
   ASSERT_TRUE(engine_->Checkpoint().ok());

@@ -125,7 +125,16 @@ TEST_F(EngineRewindOfALittleLog, AHotKeyCostsOnceHoweverLongTheLogIs) {
   }
 }
 
+// It may lack a key that the tail has deleted, so no version would tell.
+TEST_F(EngineRewind, ATailThatTheSnapshotOnDiskHasSeenIsLeftToAFullSync) {
+  ASSERT_TRUE(engine_->Apply(DeleteRecord(11, "k2")).ok());
+  ASSERT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_TRUE(absl::IsOutOfRange(engine_->BeginRewind(10, 100).status()));
+  EXPECT_TRUE(engine_->Checkpoint().ok()) << "checkpoints go on";
+}
+
 TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
+  ASSERT_TRUE(engine_->Checkpoint().ok());
   ASSERT_TRUE(engine_
                   ->Apply(SetRecord(11, "k1", "dropped") +
                           DeleteRecord(12, "k2") + SetRecord(13, "mine", "v") +
@@ -135,8 +144,8 @@ TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
                   ->Apply(SetRecord(11, "k3", "theirs") +
                           DeleteRecord(12, "k4") + SetRecord(13, "new", "v"))
                   .ok());
-  ASSERT_TRUE(engine_->Checkpoint().ok());
   Stage();
+  EXPECT_TRUE(absl::IsUnavailable(engine_->Checkpoint()));
   EXPECT_EQ(Get("k1"), "dropped") << "until the switch";
   ASSERT_TRUE(engine_->CommitStaging({{"member", "m"}}).ok());
   ExpectLikeMaster();

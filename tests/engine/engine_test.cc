@@ -164,8 +164,8 @@ TEST_F(EngineTest, ReplayedKeysAreInTheNextCheckpoint) {
   Set("a", "1");
   OpenOnDisk();
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  EXPECT_NE(disk_->Read().present.FindState(0, "a"), nullptr);
-  EXPECT_EQ(disk_->Read().present.checkpoint, 1u);
+  EXPECT_EQ(disk_->Read().present.blobs, std::vector{SetRecord(1, "a", "1")});
+  EXPECT_EQ(engine_->status().checkpoint_index, 1u);
 }
 
 TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
@@ -175,9 +175,8 @@ TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   DeleteKey(*engine_, "deleted", kForever).IgnoreError();
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  const MemoryGeneration present = disk_->Read().present;
-  ASSERT_EQ(present.state.size(), 1u);
-  EXPECT_EQ(*present.FindState(0, "hot"), SetRecord(1000, "hot", "999"));
+  EXPECT_EQ(disk_->Read().present.blobs,
+            std::vector{SetRecord(1000, "hot", "999")});
 }
 
 TEST_F(EngineTest, SyncMakesEverythingDurable) {
@@ -286,29 +285,6 @@ TEST_F(EngineTest, CheckpointsUnderWritesAreExact) {
   writer.request_stop();
   writer.join();
   ExpectSameAfterReopening();
-}
-
-// A key is deleted, set again before the checkpoint visits it, and deleted
-// again before the checkpoint writes it.
-TEST_F(EngineTest, ADeletionInTheMiddleOfACheckpointIsNotForgotten) {
-  options_.shards = 1;
-  OpenMasterOnDisk();
-  constexpr int kKeys = 3000;
-  const auto key = [](int i) { return "k" + std::to_string(i); };
-  for (int round = 0; round < 5; ++round) {
-    for (int i = 0; i < kKeys; ++i) Set(key(i), "old");
-    ASSERT_TRUE(engine_->Checkpoint().ok());
-    for (int i = 0; i < kKeys; ++i) {
-      ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
-      Set(key(i), "back");
-    }
-    std::thread checkpoint([&] { ASSERT_TRUE(engine_->Checkpoint().ok()); });
-    for (int i = 0; i < kKeys; ++i)
-      ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
-    checkpoint.join();
-    ASSERT_TRUE(engine_->Checkpoint().ok());
-    EXPECT_EQ(disk_->Read().present.state.size(), 0u);
-  }
 }
 
 TEST_F(EngineTest, WithoutBackgroundEverythingIsDoneByTheCaller) {

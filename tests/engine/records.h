@@ -57,20 +57,6 @@ inline std::string Flipped(std::string bytes, size_t bit) {
   return bytes;
 }
 
-// Some keys, in the order of a snapshot.
-inline std::vector<std::string> KeysInOrder(int count, uint64_t hash_seed) {
-  std::vector<std::string> keys;
-  for (int i = 0; i < count; ++i) keys.push_back(std::to_string(i));
-  const auto sort_key = [&](const std::string& key) {
-    return SortKeyOf(HashKey(/*database=*/0, key, hash_seed));
-  };
-  std::sort(keys.begin(), keys.end(),
-            [&](const std::string& a, const std::string& b) {
-              return sort_key(a) < sort_key(b);
-            });
-  return keys;
-}
-
 // The content of a data set: a map from key to "value@version".
 using Content = std::map<std::string, std::string>;
 

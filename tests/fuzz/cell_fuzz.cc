@@ -47,12 +47,11 @@ void TryOne(std::string_view bytes) {
   std::vector<char> memory(Cell::BytesFor(content));
   Cell* const cell = Cell::Make(memory.data(), content);
   RequireHolds(*cell, content);
-  Require(!cell->dirty() && !cell->stored(), "new and clean");
+  Require(!cell->overflow(), "no mark");
 
   const uint32_t access = input.Take<uint32_t>() & 0xffffff;
   cell->set_access(access);
-  cell->set_dirty(true);
-  cell->set_stored(access % 2 != 0);
+  cell->set_overflow(access % 2 != 0);
   RequireHolds(*cell, content);
 
   Cell::Content other = Next(input);
@@ -68,8 +67,7 @@ void TryOne(std::string_view bytes) {
   if (!cell->Fits(other)) return;
   cell->Replace(other);
   RequireHolds(*cell, other);
-  Require(cell->access() == access && cell->dirty() &&
-              cell->stored() == (access % 2 != 0),
+  Require(cell->access() == access && cell->overflow() == (access % 2 != 0),
           "what is known of the key stays");
 }
 

@@ -42,10 +42,9 @@ class HookedStorage final : public engine::MemoryStorage {
   explicit HookedStorage(EngineGroup::Node& node)
       : MemoryStorage(node.disk), node_(node) {}
 
-  absl::Status ReplaceTail(const std::vector<engine::StateChange>& changes,
-                           const engine::MetaMap& meta) override {
+  absl::Status CommitTail(const engine::MetaMap& meta) override {
     node_.in_switch();
-    return MemoryStorage::ReplaceTail(changes, meta);
+    return MemoryStorage::CommitTail(meta);
   }
 
  private:

@@ -83,13 +83,13 @@ set(engine_model models_seeded --gtest_filter=EngineModel.*/OnDisk)
 set(engine_model_complaint "VIGIL_SEED=")
 must_find(engine_model own_writes_unseen undeclared_key_goes_unnoticed watch_ignores_the_version
   given_up_but_committed only_the_last_effect_is_logged flush_spares_earlier_writes
-  message_beside_one_write_is_lost patch_leaves_the_cell_clean rewind_does_not_fold
+  message_beside_one_write_is_lost rewind_does_not_fold
   older_change_is_not_undone)
 
 set(collection_model models_seeded --gtest_filter=CollectionModel.Agrees*)
 set(collection_model_complaint "VIGIL_SEED=")
 must_find(collection_model expired_head_leaks_its_pages flush_spares_pages replay_has_its_own_time
-  patch_leaves_the_cell_clean log_ahead_of_the_floor rewind_does_not_fold
+  log_ahead_of_the_floor rewind_does_not_fold
   overwritten_head_leaks_its_pages)
 
 set(external_replica_model models_seeded --gtest_filter=ExternalReplicaModel.*)

@@ -179,7 +179,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("log_disk_bytes", o.log_disk_bytes)
       .Where(o.log_disk_bytes >= kMiB, Format(kMiB) + " or more"));
   visit(OptionRow("compress_replication", o.compress_replication));
-  visit(OptionRow("checkpoint_period", o.checkpoint_period).In(Milliseconds(100), Hours(1)));
+  visit(OptionRow("checkpoint_period", o.checkpoint_period).In(Milliseconds(100), Hours(168)));
   visit(OptionRow("close_timeout", o.close_timeout).In(Milliseconds(100), Hours(1)));
   visit(OptionRow("async_operations_max", o.async_operations_max).In(1, 10'000'000));
   // clang-format on

@@ -35,18 +35,17 @@ class DetachableStorage final : public Storage {
                          std::string_view value) override {
     return Pass(&Storage::WriteMeta, name, value);
   }
-  uint64_t hash_seed() const override { return Pass(&Storage::hash_seed); }
+  StoredSnapshot snapshot() const override { return Pass(&Storage::snapshot); }
   StorageSize size() const override { return Pass(&Storage::size); }
-  absl::Status LoadState(
-      int begin, int end,
-      absl::FunctionRef<absl::Status(const RecordView&)> visit) override {
-    return Pass(&Storage::LoadState, begin, end, visit);
+  absl::Status LoadSnapshot(
+      uint64_t begin, uint64_t end,
+      absl::FunctionRef<absl::Status(std::string_view)> visit) override {
+    return Pass(&Storage::LoadSnapshot, begin, end, visit);
   }
   absl::Status LoadLog(
       absl::FunctionRef<absl::Status(const LogSlice&)> visit) override {
     return Pass(&Storage::LoadLog, visit);
   }
-  uint64_t checkpoint() const override { return Pass(&Storage::checkpoint); }
   absl::Status AppendLog(uint64_t first, uint64_t last,
                          std::string_view records, bool sync) override {
     return Pass(&Storage::AppendLog, first, last, records, sync);
@@ -55,14 +54,8 @@ class DetachableStorage final : public Storage {
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     return Pass(&Storage::ReadLog, from, bytes_max);
   }
-  absl::Status WriteState(const std::vector<StateChange>& changes) override {
-    return Pass(&Storage::WriteState, changes);
-  }
-  absl::Status FinishCheckpoint(uint64_t index, uint64_t bytes_kept) override {
-    return Pass(&Storage::FinishCheckpoint, index, bytes_kept);
-  }
-  absl::StatusOr<bool> CompactState(uint64_t data_bytes) override {
-    return Pass(&Storage::CompactState, data_bytes);
+  absl::Status TrimLog(uint64_t bytes_kept) override {
+    return Pass(&Storage::TrimLog, bytes_kept);
   }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
@@ -73,12 +66,15 @@ class DetachableStorage final : public Storage {
   absl::Status BeginStaging(uint64_t begin_index, uint64_t seed) override {
     return Pass(&Storage::BeginStaging, begin_index, seed);
   }
-  absl::Status StageState(std::string entries) override {
-    return Pass(&Storage::StageState, entries);
+  absl::Status StageEntries(std::string_view blob) override {
+    return Pass(&Storage::StageEntries, blob);
   }
   absl::Status StageLog(uint64_t first, uint64_t last,
                         std::string_view records) override {
     return Pass(&Storage::StageLog, first, last, records);
+  }
+  absl::Status CommitCheckpoint(uint64_t end_index) override {
+    return Pass(&Storage::CommitCheckpoint, end_index);
   }
   absl::Status CommitStaging(const MetaMap& meta) override {
     return Pass(&Storage::CommitStaging, meta);
@@ -87,9 +83,8 @@ class DetachableStorage final : public Storage {
   absl::Status BeginTail(uint64_t common) override {
     return Pass(&Storage::BeginTail, common);
   }
-  absl::Status ReplaceTail(const std::vector<StateChange>& changes,
-                           const MetaMap& meta) override {
-    return Pass(&Storage::ReplaceTail, changes, meta);
+  absl::Status CommitTail(const MetaMap& meta) override {
+    return Pass(&Storage::CommitTail, meta);
   }
 
  private:

@@ -4,8 +4,7 @@
 // Every byte of the log is written to a table, which is read again only for a
 // replica that is far behind, or after a restart. Through the cache, writing it
 // takes twice the CPU time, most of it for getting and copying pages, and evicts
-// what the application wants there. The state stays in the cache: compactions
-// and a restart read all of it.
+// what the application wants there.
 //
 // Where the file system refuses O_DIRECT, files are written as usual, also those
 // for which the caller has asked for direct writes.
@@ -50,6 +49,16 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
     if (s.ok() || !how.use_direct_writes) return s;
     how.use_direct_writes = false;
     return target()->NewWritableFile(path, how, file, debug);
+  }
+
+  // RocksDB moves a table in by a link, and deletes the old name. Not every file system has links.
+  rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
+                             const rocksdb::IOOptions& options,
+                             rocksdb::IODebugContext* debug) override {
+    const bool staged =
+        from.substr(from.rfind('/') + 1).starts_with(schema::kStagedPrefix);
+    return staged ? target()->RenameFile(from, to, options, debug)
+                  : target()->LinkFile(from, to, options, debug);
   }
 
  private:

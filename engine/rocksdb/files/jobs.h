@@ -6,7 +6,7 @@
 // would hold up the tables of other databases.
 //
 // Compactions wait until Begin(). A database that is opened often has tables to
-// compact, because it was just written to. They would take half of the machine
+// compact, because it was just written to. They would take time
 // from loading the data, for which somebody waits.
 //
 // Thread-safety: thread-safe.

@@ -1,23 +1,15 @@
-// The schema of the database: which key holds what.
+// The schema of the database: which key holds what. docs/directory.md has the details.
 //
-//   default   format              "6"
-//             hash_seed           u64: of the present state
-//             generation          u64: of the state, and the oldest of the log
-//             log_generation      u64: the newest of the log
-//             next_generation     u64: above all that were ever used
-//             checkpoint          u64: of the present state
-//             log_begin           a key of the log: rows before it are dead.
-//                                 Missing until the log is trimmed
-//             meta/<name>         a named value
-//   log       generation u64, first u64  ─▶  last u64, offset u64, records
-//   state     generation u64, order u64, database u8, key  ─▶  encoded kSet record
+//   default   format                      ─▶  "7"
+//             superblock                  ─▶  superblock.h
+//   log       generation u64, first u64   ─▶  last u64, offset u64, records
+//   state     generation u64, number u64  ─▶  a blob of the snapshot
 //
-// All u64 are big-endian, so that keys sort by number. `order` is SortKeyOf()
-// the key's hash. A full sync begins a new generation of both. A rewind begins
-// one of the log, whose records follow those that are left of the older ones:
-// so the blobs of all generations together are in the order of their records.
-// `offset` is the number of bytes in all blobs of the log before this one. So
-// the size of any part of the log is known without reading it.
+// All u64 are big-endian, so that keys sort by number. Whatever is staged gets a new generation.
+// The records of a rewind follow those that are left of the older generations: so the blobs of
+// all generations together are in the order of their records. `offset` is the number of bytes in
+// all blobs of the log before this one. So the size of any part of the log is known without
+// reading it.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 
@@ -28,8 +20,6 @@
 
 #include "absl/status/status.h"
 #include "engine/base/coding.h"
-#include "engine/record/hash.h"
-#include "engine/storage/storage.h"
 #include "rocksdb/slice.h"
 #include "rocksdb/status.h"
 
@@ -41,15 +31,12 @@ inline constexpr char kStateFamily[] = "state";
 // A file that exists only in backups.
 inline constexpr char kBackupFile[] = "BACKUP";
 
+// How the names of a snapshot's files begin, until they are tables of the database.
+inline constexpr char kStagedPrefix[] = "staged-";
+
 inline constexpr char kFormat[] = "format";
-inline constexpr char kFormatNow[] = "6";
-inline constexpr char kHashSeed[] = "hash_seed";
-inline constexpr char kGeneration[] = "generation";
-inline constexpr char kLogGeneration[] = "log_generation";
-inline constexpr char kNextGeneration[] = "next_generation";
-inline constexpr char kCheckpoint[] = "checkpoint";
-inline constexpr char kLogBegin[] = "log_begin";
-inline constexpr char kMetaPrefix[] = "meta/";
+inline constexpr char kFormatNow[] = "7";
+inline constexpr char kSuperblock[] = "superblock";
 
 inline std::string EncodeU64(uint64_t value) {
   std::string bytes(8, '\0');
@@ -69,22 +56,8 @@ inline std::string LogKey(uint64_t generation, uint64_t first) {
   return EncodeU64(generation).append(EncodeU64(first));
 }
 
-// Where the rows of `slice` begin; with kStateSlices, where those of the last
-// slice end.
-inline std::string StateBegin(uint64_t generation, int slice) {
-  if (slice == kStateSlices) return EncodeU64(generation + 1);
-  return EncodeU64(generation).append(EncodeU64(FirstHashOf(slice)));
-}
-
-inline constexpr size_t kStateKeyHeadBytes = 17;  // before the key itself
-
-inline std::string StateKey(uint64_t generation, uint64_t order,
-                            uint8_t database, std::string_view key) {
-  std::string row;
-  row.reserve(kStateKeyHeadBytes + key.size());
-  row.append(EncodeU64(generation)).append(EncodeU64(order));
-  row.append(1, static_cast<char>(database));
-  return row.append(key);
+inline std::string SnapshotKey(uint64_t generation, uint64_t number) {
+  return EncodeU64(generation).append(EncodeU64(number));
 }
 
 // Converts a RocksDB status: kDataLoss for damage, kInternal for other errors.

@@ -10,7 +10,7 @@
 namespace vigil::engine {
 namespace {
 
-constexpr int64_t kReserveUnits = 16;
+constexpr int64_t kReserveUnits = 8;
 constexpr int64_t kFloorUnits = 2;
 
 struct VolumeBytes {
@@ -45,20 +45,16 @@ int64_t Volume::FreeBytes() const {
   return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_;
 }
 
-int64_t Volume::MeasureFree() {
-  const int64_t beyond = FreeBytes();
-  const int64_t free = beyond + kReserveUnits * unit_bytes_;
-  shortage_.SetLow(beyond < 0 ? Lack(free) + ", or delete keys" : "");
-  return beyond;
+int64_t Volume::reserve_above_floor() const {
+  return (kReserveUnits - kFloorUnits) * unit_bytes_;
 }
 
-void Volume::AwaitRoom(size_t bytes) {
-  if (IsLookDue(bytes)) shortage_.Retry([this] { return LackAtFloor(0); });
+void Volume::AwaitRoom(size_t bytes, Shortage& shortage) {
+  if (IsLookDue(bytes)) shortage.Retry([this] { return LackAtFloor(0); });
 }
 
-absl::Status Volume::CheckRoom(size_t bytes, size_t unwritten_bytes) {
-  const std::string lack =
-      IsLookDue(bytes) ? LackAtFloor(bytes + unwritten_bytes) : "";
+absl::Status Volume::CheckRoom(size_t bytes) {
+  const std::string lack = IsLookDue(bytes) ? LackAtFloor(bytes) : "";
   return lack.empty() ? absl::OkStatus() : absl::ResourceExhaustedError(lack);
 }
 
@@ -73,12 +69,9 @@ bool Volume::IsLookDue(size_t bytes) {
 std::string Volume::LackAtFloor(size_t coming_bytes) const {
   const int64_t free = std::max<int64_t>(
       BytesOfVolume(dir_).free - static_cast<int64_t>(coming_bytes), 0);
-  return free < kFloorUnits * unit_bytes_ ? Lack(free) : "";
-}
-
-std::string Volume::Lack(int64_t free_bytes) const {
+  if (free >= kFloorUnits * unit_bytes_) return "";
   return absl::StrCat("the volume of data_dir '", dir_,
-                      "' is full: ", free_bytes >> 10, " KiB are free, and ",
+                      "' is full: ", free >> 10, " KiB are free, and ",
                       kReserveUnits * unit_bytes_ >> 10,
                       " KiB are needed; free some space");
 }

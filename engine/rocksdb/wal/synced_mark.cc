@@ -3,49 +3,82 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "engine/base/durable_file.h"
 #include "engine/concurrency/clock.h"
 
 namespace vigil::engine {
+namespace {
 
-std::optional<uint64_t> SyncedMark::Read(const std::string& dir) {
-  const Descriptor fd(open(PathIn(dir).c_str(), O_RDONLY | O_CLOEXEC));
-  if (fd.get() < 0) return std::nullopt;
-  Content content;
-  const ssize_t got = pread(fd.get(), &content, sizeof(content), 0);
-  if (got != static_cast<ssize_t>(sizeof(content)) ||
-      content.inverted != ~content.number) {
-    return std::nullopt;
+// The file. Each part has a word that confirms it. 0.3 wrote only the first part.
+struct MarkWords {
+  static MarkWords Of(const SyncedMark::Value& value) {
+    const auto [serial, last_index] = value.content;
+    return {value.sequence, ~value.sequence, serial, last_index,
+            ~(serial ^ last_index)};
   }
-  return content.number;
+
+  uint64_t sequence = 0;
+  uint64_t sequence_check = 0;
+  uint64_t serial = 0;
+  uint64_t last_index = 0;
+  uint64_t content_check = 0;
+};
+
+std::string MarkPath(const std::string& dir) {
+  return dir + "/" + SyncedMark::kFileName;
+}
+
+}  // namespace
+
+std::optional<SyncedMark::Value> SyncedMark::Read(const std::string& dir) {
+  const Descriptor fd(open(MarkPath(dir).c_str(), O_RDONLY | O_CLOEXEC));
+  MarkWords read;
+  const ssize_t got = pread(fd.get(), &read, sizeof read, 0);
+  Value value{read.sequence, {read.serial, read.last_index}};
+  const MarkWords right = MarkWords::Of(value);
+  if (got < 0 || read.sequence_check != right.sequence_check)
+    return std::nullopt;
+  if (read.content_check != right.content_check) value.content = {};
+  return value;
 }
 
 absl::Status SyncedMark::Create(const std::string& dir) {
   if (Read(dir).has_value()) return absl::OkStatus();
-  const Content content{0, ~uint64_t{0}};
-  return ReplaceFile(
-      PathIn(dir), {reinterpret_cast<const char*>(&content), sizeof(content)});
+  const MarkWords zeros = MarkWords::Of({});
+  return ReplaceFile(MarkPath(dir),
+                     {reinterpret_cast<const char*>(&zeros), sizeof zeros});
 }
 
 SyncedMark::SyncedMark(const std::string& dir)
-    : fd_(open(PathIn(dir).c_str(), O_WRONLY | O_CLOEXEC)),
-      number_(Read(dir).value_or(0)) {}
+    : fd_(open(MarkPath(dir).c_str(), O_WRONLY | O_CLOEXEC)),
+      value_(Read(dir).value_or(Value{})) {}
 
-void SyncedMark::Advance(uint64_t number) {
-  uint64_t before = number_;
-  do {
-    if (number <= before) return;
-  } while (!number_.compare_exchange_weak(before, number));
-  // Two threads that write in the wrong order leave the smaller number,
-  // which does no harm.
-  const Content content{number, ~number};
-  [[maybe_unused]] const ssize_t ignored =
-      pwrite(fd_.get(), &content, sizeof(content), 0);
-  SyncNowAndThen();
+uint64_t SyncedMark::sequence() const {
+  MutexLock lock(mu_);
+  return value_.sequence;
 }
 
-std::string SyncedMark::PathIn(const std::string& dir) {
-  return dir + "/" + kFileName;
+void SyncedMark::Advance(const Value& synced) {
+  Value next;
+  {
+    MutexLock lock(mu_);
+    next = {std::max(value_.sequence, synced.sequence),
+            std::max(value_.content, synced.content)};
+    if (next == value_) return;
+    value_ = next;
+  }
+  // Of two threads that write in the wrong order, the one with the older value writes again.
+  for (Value written; written != next;) {
+    written = next;
+    const MarkWords words = MarkWords::Of(written);
+    [[maybe_unused]] const ssize_t ignored =
+        pwrite(fd_.get(), &words, sizeof words, 0);
+    MutexLock lock(mu_);
+    next = value_;
+  }
+  SyncNowAndThen();
 }
 
 void SyncedMark::SyncNowAndThen() {

@@ -2,10 +2,11 @@
 //
 // With it a torn end of a write-ahead log (never synced, may be cut off) can be
 // told from damage (was synced, must not be cut off), which RocksDB alone
-// cannot do. The file is durable before anything is written to the log, so it
+// cannot do. And an opening can tell that the newest superblock or the end of the log is missing,
+// whichever file had them. The file is durable before anything is written to the log, so it
 // is missing only if something has removed it. It is written after each sync,
-// and synced itself once a second at most. So after a power cut its number may
-// be a second old, but is never too large; the stamps in the log cover that second
+// and synced itself once a second at most. So after a power cut it may
+// be a second old, but is never ahead; the stamps in the log cover that second
 // (wal_stamps.h).
 //
 // Thread-safety: thread-safe.
@@ -15,12 +16,14 @@
 #define VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 
 #include <atomic>
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "engine/base/descriptor.h"
+#include "engine/concurrency/mutex.h"
 
 namespace vigil::engine {
 
@@ -28,36 +31,38 @@ class SyncedMark {
  public:
   static constexpr char kFileName[] = "SYNCED";
 
-  // Returns the number of the mark in `dir`; nothing if the file is missing or
-  // damaged.
-  static std::optional<uint64_t> Read(const std::string& dir);
+  // It only grows: a log gets shorter only with a new superblock.
+  struct Content {
+    uint64_t serial = 0;      // of the superblock
+    uint64_t last_index = 0;  // of the log
+    friend auto operator<=>(const Content&, const Content&) = default;
+  };
+  struct Value {
+    uint64_t sequence = 0;  // RocksDB's
+    Content content = {};   // 0.3 wrote none
+    friend bool operator==(const Value&, const Value&) = default;
+  };
 
-  // Makes a durable mark with the number 0, unless there is one.
+  // Returns the mark in `dir`; nothing if the file is missing or damaged.
+  static std::optional<Value> Read(const std::string& dir);
+
+  // Makes a durable mark of zeros, unless there is one.
   static absl::Status Create(const std::string& dir);
 
   // REQUIRES: there is a mark in `dir`.
   explicit SyncedMark(const std::string& dir);
 
-  // Records that everything up to `number` is synced. A smaller number than
-  // before is ignored.
-  void Advance(uint64_t number);
+  // Records that everything up to `synced` is synced. Less than before is ignored.
+  void Advance(const Value& synced);
 
-  uint64_t number() const { return number_; }
+  uint64_t sequence() const;
 
  private:
-  // Read only by the machine that wrote it, so the byte order does not matter. If
-  // the two halves do not agree, the file is not what was written.
-  struct Content {
-    uint64_t number = 0;
-    uint64_t inverted = 0;
-  };
-
-  static std::string PathIn(const std::string& dir);
-
   void SyncNowAndThen();
 
   const Descriptor fd_;
-  std::atomic<uint64_t> number_;
+  mutable Mutex mu_;
+  Value value_ ABSL_GUARDED_BY(mu_);
   std::atomic<int64_t> synced_ns_{0};  // when the file was synced
 };
 

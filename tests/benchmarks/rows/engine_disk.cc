@@ -122,9 +122,8 @@ void Writers(const Settings& settings, Report& report) {
 
 constexpr size_t kLoadKeyBytes = 16;
 
-// Fills a directory and closes the node. With `state` it first waits until the
-// checkpoint on disk has all keys; otherwise it closes before there is a
-// checkpoint. Returns the seconds that this took.
+// Fills a directory and closes the node. With `state` it first writes a snapshot; new keys
+// alone cause none. Returns the seconds that this took.
 double Create(const Options& options, uint64_t keys, bool state) {
   const Stopwatch watch;
   std::unique_ptr<Node> node = OpenMaster(options);
@@ -134,8 +133,7 @@ double Create(const Options& options, uint64_t keys, bool state) {
     WriteKey(i, key, sizeof(key));
     Must(node->Set({key, sizeof(key)}, values[i]).status());
   }
-  while (state && node->status().checkpoint_index < keys)
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  if (state) Must(node->admin().Checkpoint());
   node.reset();
   return watch.seconds();
 }
@@ -156,10 +154,7 @@ void LoadAtStart(const Settings& settings, Report& report, bool state) {
   const uint64_t keys = settings.Choose(10'000'000, 500'000);
   const TempDir dir(settings.dir);
   // Reuse the options: the directory belongs to a group at this address.
-  Options options = OneMember(dir.path());
-  options.checkpoint_period = state ? absl::Seconds(1) : absl::Hours(1);
-  // Keep the whole log on disk.
-  options.log_disk_bytes = uint64_t{4} << 30;
+  const Options options = OneMember(dir.path());
   const double created =
       MeasureIsolated([&] { return Create(options, keys, state); });
   std::vector<double> seconds;

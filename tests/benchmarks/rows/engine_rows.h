@@ -11,6 +11,7 @@ namespace vigil::bench {
 std::vector<Measurement> GetRows();
 std::vector<Measurement> SetRows();
 std::vector<Measurement> DiskRows();
+std::vector<Measurement> CheckpointRows();
 std::vector<Measurement> MemoryRows();
 std::vector<Measurement> IdleRows();
 std::vector<Measurement> ExpiryRows();

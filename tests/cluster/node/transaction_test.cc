@@ -214,6 +214,8 @@ TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
   EXPECT_EQ(
       node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached,
       Ack::kDisk);
+  EXPECT_TRUE(node->admin().SyncLog().ok());
+  EXPECT_EQ(node->status().checkpoint_index, 0u);
   EXPECT_TRUE(node->admin().Checkpoint().ok());
   EXPECT_GE(node->status().checkpoint_index, added->receipt.index);
   EXPECT_TRUE(

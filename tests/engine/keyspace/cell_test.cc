@@ -49,15 +49,13 @@ TEST_F(CellTest, AShortKeyAndValueCostFifteenBytesBesideThem) {
 TEST_F(CellTest, WhatIsReplacedInPlaceKeepsWhatIsKnownOfTheKey) {
   Cell& cell = Make({.key = "k", .value = "old", .version = 1});
   cell.set_access(0xabcdef);
-  cell.set_dirty(true);
-  cell.set_stored(true);
+  cell.set_overflow(true);
   ASSERT_TRUE(cell.Fits({.key = "k", .value = "new"}));
   cell.Replace({.key = "k", .value = "new", .version = 2});
   EXPECT_EQ(cell.value(), "new");
   EXPECT_EQ(cell.version(), 2u);
   EXPECT_EQ(cell.access(), 0xabcdefu);
-  EXPECT_TRUE(cell.dirty());
-  EXPECT_TRUE(cell.stored());
+  EXPECT_TRUE(cell.overflow());
   EXPECT_FALSE(cell.Fits({.key = "k", .value = "longer"}));
   EXPECT_FALSE(cell.Fits({.key = "k", .value = "new", .expires_at = {1}}));
 }

@@ -46,20 +46,6 @@ class ShardTest : public ::testing::Test {
     const Cell* cell = Find(key, kReadAt, database);
     return cell == nullptr ? "(none)" : std::string(cell->value());
   }
-  std::set<std::string> TakeDirty() {
-    std::set<std::string> keys;
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
-      shard_.VisitDirty(at,
-                        [&](const Cell& cell) { keys.emplace(cell.key()); });
-    }
-    return keys;
-  }
-  std::vector<std::string> TakeTombstones() {
-    std::vector<std::string> keys;
-    for (Tombstones tombstones = shard_.TakeTombstones(); !tombstones.empty();)
-      keys.emplace_back(tombstones.Take().name);
-    return keys;
-  }
   // Deletes all keys that have expired at `now`, `max` at a time.
   std::set<std::string> Expire(WallTime now, size_t max = 3) {
     std::set<std::string> keys;
@@ -76,7 +62,7 @@ class ShardTest : public ::testing::Test {
   }
 
   PagePool pool_;
-  Shard shard_{{.track_changes = true}, pool_};
+  Shard shard_{{}, pool_};
 };
 
 TEST_F(ShardTest, HoldsWhatWasSet) {
@@ -100,7 +86,6 @@ TEST_F(ShardTest, MarkersChangeNothing) {
   EXPECT_FALSE(Apply({RecordType::kEpoch, 1, {}, {}, "epoch"}));
   EXPECT_FALSE(Apply({RecordType::kConfiguration, 2, {}, {}, "c"}));
   EXPECT_EQ(shard_.cells(), 0u);
-  EXPECT_THAT(TakeDirty(), IsEmpty());
 }
 
 TEST_F(ShardTest, AValueOfAnyOtherSizeTakesItsPlace) {
@@ -176,53 +161,19 @@ TEST_F(ShardTest, ExpiryFollowsTheLatestRecord) {
   EXPECT_THAT(Expire({2000}), ElementsAre("prolonged"));
 }
 
-// --- What the disk does not have
+// --- Snapshots
 
-TEST_F(ShardTest, WhatChangedIsDirtyUntilItIsVisited) {
-  Apply(Set(1, "a", "1"));
-  Apply(Set(2, "a", "2"));
-  Apply(Set(3, "b", "1"));
-  EXPECT_THAT(TakeDirty(), UnorderedElementsAre("a", "b"));
-  EXPECT_THAT(TakeDirty(), IsEmpty());
-  Apply(Set(5, "a", "of another size"));
-  EXPECT_THAT(TakeDirty(), ElementsAre("a"));
-}
-
-TEST_F(ShardTest, OnlyAKeyThatIsOnDiskHasToGoFromThere) {
-  Apply(Set(1, "short-lived", "v"));
-  Apply(Delete(2, "short-lived"));
-  Apply(Set(3, "k", "v"));
-  TakeDirty();
-  EXPECT_THAT(TakeTombstones(), IsEmpty());
-  Apply(Delete(4, "k"));
-  EXPECT_THAT(TakeTombstones(), ElementsAre("k"));
-  EXPECT_THAT(TakeTombstones(), IsEmpty());
-}
-
-TEST_F(ShardTest, LoadingAStateMarksNothing) {
+TEST_F(ShardTest, ALoadedEntryKeepsItsVersionAndExpiry) {
   Load(Set(9, "a", "1", {500}));
-  EXPECT_THAT(TakeDirty(), IsEmpty());
   EXPECT_FALSE(Apply(Set(9, "a", "replayed")));
   EXPECT_THAT(Expire(kReadAt), ElementsAre("a"));
-  EXPECT_THAT(TakeTombstones(), ElementsAre("a")) << "its row is on disk";
 }
 
-// As in a full sync, when the scan's entry arrives after a newer record.
-TEST_F(ShardTest, TheRowOfALoadedEntryThatIsTooOldHasToGoWithItsKey) {
-  Apply(Set(9, "a", "new"));
+// As in a full sync that was resumed.
+TEST_F(ShardTest, OfAnEntryThatIsLoadedTwiceTheNewerOneStays) {
+  Load(Set(9, "a", "new"));
   Load(Set(5, "a", "old"));
   EXPECT_EQ(Value("a"), "new");
-  Apply(Delete(10, "a"));
-  EXPECT_THAT(TakeTombstones(), ElementsAre("a"));
-}
-
-TEST_F(ShardTest, WithoutTrackingNothingIsMarked) {
-  Shard untracked({}, pool_);
-  untracked.Apply(HashKey(0, "a", 0), Set(1, "a", "1"));
-  uint64_t at = 0;
-  untracked.VisitDirty(at, [](const Cell&) { FAIL(); });
-  untracked.Apply(HashKey(0, "a", 0), Delete(2, "a"));
-  EXPECT_TRUE(untracked.TakeTombstones().empty());
 }
 
 // --- Databases
@@ -272,12 +223,12 @@ TEST_F(ShardTest, AFlushThatIsReplayedKeepsWhatIsNewer) {
   EXPECT_EQ(Value("replayed"), "(none)");
 }
 
-TEST_F(ShardTest, ARowOlderThanTheFlushGoesFromDiskInWhicheverOrderTheyLoad) {
+TEST_F(ShardTest, AnEntryOlderThanTheFlushIsGoneInWhicheverOrderTheyLoad) {
   Load(Set(1, "before", "v"));
   shard_.Flush(0, 5);
   Load(Set(2, "after", "v"));
   while (shard_.flushed_cells() > 0) shard_.EraseSomeFlushed();
-  EXPECT_THAT(TakeTombstones(), UnorderedElementsAre("before", "after"));
+  EXPECT_EQ(shard_.cells(), 0u);
 }
 
 // --- Many keys

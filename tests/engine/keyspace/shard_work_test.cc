@@ -56,7 +56,7 @@ class ShardWork : public ::testing::Test {
   }
 
   PagePool pool_;
-  Shard shard_{{.track_changes = true}, pool_};
+  Shard shard_{{}, pool_};
   uint64_t index_ = 0;
 };
 
@@ -66,14 +66,6 @@ TEST_F(ShardWork, AScanVisitsASegmentAtATime) {
     shard_.VisitSome(at, [&](const Cell&) { ++visited; });
   };
   EXPECT_LE(MostOfARound(scan), kSegment);
-}
-
-TEST_F(ShardWork, ACheckpointTakesASegmentAtATime) {
-  Fill();
-  const auto take = [&](uint64_t& at, size_t& visited) {
-    shard_.VisitDirty(at, [&](const Cell&) { ++visited; });
-  };
-  EXPECT_LE(MostOfARound(take), kSegment);
 }
 
 TEST_F(ShardWork, ExpiryDeletesNoMoreThanItsLimit) {

@@ -40,6 +40,10 @@ std::string ModelReplica::Open() {
 std::string ModelReplica::Step(const Engine& master) {
   switch (random_.Uniform(30)) {
     case 0:
+      if (rewinding_ || iterator_ != nullptr)
+        return absl::IsUnavailable(engine_->Checkpoint()) || !disk_
+                   ? ""
+                   : "a checkpoint during a sync";
       return Wrong("checkpoint", engine_->Checkpoint());
     case 1:
       return Wrong("sync", engine_->Sync());
@@ -154,8 +158,7 @@ std::string ModelReplica::Resync(const Engine& master) {
 std::string ModelReplica::BeginRewind(const Engine& master) {
   if (!master.ReadLog(*common_ + 1, 1).ok()) return BeginSync(master);
   auto keys = engine_->BeginRewind(*common_, 1 + random_.Uniform(1000));
-  // Not possible with a flush in the tail, or if the tail is no longer in the
-  // log.
+  // Not possible with a flush in the tail, or if a snapshot has seen the tail.
   if (!keys.ok()) return BeginSync(master);
   keys_ = *std::move(keys);
   staged_ = *common_;

@@ -105,9 +105,9 @@ TEST_F(RocksDbBackup, RestoresExactlyWhatThereWasWithoutTheNodesIdentity) {
   EXPECT_LE(manifest->checkpoint, before.last);
 
   ASSERT_TRUE(Restore().ok());
-  const uint64_t seed = storage_->hash_seed();
+  const uint64_t seed = storage_->snapshot().hash_seed;
   storage_ = *OpenRocksDbStorage(restored());
-  EXPECT_EQ(storage_->hash_seed(), seed) << "the slices come from it";
+  EXPECT_EQ(storage_->snapshot().hash_seed, seed);
   const Found after = *ReadBack(*storage_);
   EXPECT_EQ(after.content, before.content);
   EXPECT_EQ(after.last, before.last);

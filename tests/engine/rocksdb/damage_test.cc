@@ -355,22 +355,29 @@ TEST(RocksDbDamage, OfATableFileIsReported) {
             absl::StatusCode::kDataLoss);
 }
 
-// Fills `dir` with tables of the log and of the state that follow each other in
-// one level, as compactions leave them. Returns their paths within `dir`.
+// Fills `dir` with tables of the log and of a snapshot that follow each other in
+// one level. Returns their paths within `dir`.
 std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
   constexpr uint64_t kTables = 4;
-  for (uint64_t i = 1; i <= kTables; ++i) {  // each opening writes tables
-    const auto storage = *OpenRocksDbStorage(dir);
-    const StateChange row{.key = "k" + std::to_string(i),
-                          .record = SetRecords(i, i)};
-    EXPECT_TRUE(storage->AppendLog(i, i, row.record, /*sync=*/false).ok());
-    EXPECT_TRUE(storage->WriteState({row}).ok());
+  AppendInOpenings(dir, kTables);
+  {
+    const auto storage = *OpenRocksDbStorage(
+        dir, RocksDbOptions{.write_buffer_bytes = 64 << 10});
+    EXPECT_TRUE(storage->BeginStaging(/*begin_index=*/0, /*hash_seed=*/1).ok());
+    // A table ends with the blob after the one that has filled it.
+    for (uint64_t i = 0; i < 2 * kTables; ++i)
+      EXPECT_TRUE(storage
+                      ->StageEntries(SetRecord(
+                          1, std::to_string(i),
+                          std::string(i % 2 == 0 ? 256 << 10 : 1, 'v')))
+                      .ok());
+    EXPECT_TRUE(storage->CommitCheckpoint(kTables).ok());
   }
   const auto db = *OpenRocksDb(dir, {});
   db->jobs().Begin();
+  EXPECT_TRUE((*db)->CompactRange({}, db->log(), nullptr, nullptr).ok());
   std::vector<std::string> tables;
   for (auto* family : {db->log(), db->state()}) {
-    EXPECT_TRUE((*db)->CompactRange({}, family, nullptr, nullptr).ok());
     rocksdb::ColumnFamilyMetaData files;
     (*db)->GetColumnFamilyMetaData(family, &files);
     const auto& level =
@@ -385,8 +392,9 @@ absl::Status LoadStateAndLog(const std::string& dir) {
   const auto storage = OpenRocksDbStorage(dir);
   if (!storage.ok()) return storage.status();
   const auto accept = [](const auto&) { return absl::OkStatus(); };
-  const absl::Status state = (*storage)->LoadState(0, kStateSlices, accept);
-  return state.ok() ? (*storage)->LoadLog(accept) : state;
+  const absl::Status snapshot =
+      (*storage)->LoadSnapshot(0, (*storage)->snapshot().sums.blobs, accept);
+  return snapshot.ok() ? (*storage)->LoadLog(accept) : snapshot;
 }
 
 TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
@@ -452,7 +460,7 @@ TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
       },
       /*nth=*/1, /*times=*/1, rocksdb::IOStatus::IOError("EIO"));
   ASSERT_TRUE(
-      storage->StageState(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
+      storage->StageEntries(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
   EXPECT_FALSE(storage->CommitStaging({}).ok());
   EXPECT_EQ(files->failed(), 1u);
   storage.reset();
@@ -570,7 +578,7 @@ TEST(RocksDbDamage, OfATableDoesNotUncoverATailThatARewindHasReplaced) {
   const auto visit_up_to = [&](uint64_t last) {
     const auto db = OpenRocksDb(temp.path(), {});
     if (!db.ok()) return db.status().code();
-    return BlobCursor(**db, 1, 2)
+    return BlobCursor(**db, {.log_generation = 2})
         .VisitFrom(1, [&](const Blob& blob) { return blob.last < last; })
         .code();
   };

@@ -194,7 +194,7 @@ TEST(RocksDbDirectory, OfAnotherFormatIsRefused) {
   const absl::Status s = Open(temp.path());
   EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path()), HasSubstr("format 1"),
-                                 HasSubstr("format 6")));
+                                 HasSubstr("formats 6 and 7")));
 }
 
 }  // namespace

@@ -35,22 +35,15 @@ class RocksDbSpace : public ::testing::Test {
         SetRecord(last_, "k", std::string(value_bytes, 'v'));
     ASSERT_TRUE(storage_->AppendLog(last_, last_, record, false).ok());
   }
-  // Sets the rows of 1000 keys; deletes them if `value` is empty.
-  void WriteRows(const std::string& value) {
-    for (int i = 0; i < 1000; ++i) {
-      const std::string key = absl::StrCat("key", i);
-      const StateChange change{
-          .hash = HashKey(0, key, storage_->hash_seed()),
-          .key = key,
-          .record = value.empty() ? "" : SetRecord(1, key, value)};
-      ASSERT_TRUE(storage_->WriteState({change}).ok());
-    }
-  }
-  // Returns the number of steps.
-  int Compact(uint64_t data_bytes) {
-    int steps = 0;
-    while (steps < 100 && *storage_->CompactState(data_bytes)) ++steps;
-    return steps;
+  // Replaces the snapshot by one of so many blobs of 4 kB.
+  void Checkpoint(int blobs) {
+    ASSERT_TRUE(storage_->BeginStaging(last_, /*hash_seed=*/1).ok());
+    for (int i = 0; i < blobs; ++i)
+      ASSERT_TRUE(storage_
+                      ->StageEntries(
+                          SetRecord(1, absl::StrCat(i), std::string(4000, 'v')))
+                      .ok());
+    ASSERT_TRUE(storage_->CommitCheckpoint(last_).ok());
   }
 
   struct Tables {
@@ -115,7 +108,8 @@ TEST_F(RocksDbSpace, OnlyTheOwnerCanReadItsFilesAndThoseOfABackup) {
 TEST_F(RocksDbSpace, ATrimmedLogLeavesTheDiskAndDoesNotComeBack) {
   Open();
   for (int i = 0; i < 400; ++i) Append(10'000);
-  ASSERT_TRUE(storage_->FinishCheckpoint(last_, 15'000).ok());
+  Checkpoint(0);
+  ASSERT_TRUE(storage_->TrimLog(15'000).ok());
   // Up to eight write buffers of the log become one table.
   EXPECT_LT(CloseAndCountTables().bytes, 3 * kBufferBytes);
   Open();
@@ -123,24 +117,43 @@ TEST_F(RocksDbSpace, ATrimmedLogLeavesTheDiskAndDoesNotComeBack) {
   EXPECT_TRUE(storage_->ReadLog(last_ - 1, 1).ok());
 }
 
-TEST_F(RocksDbSpace, ComesBackAfterRowsAreDeleted) {
+TEST_F(RocksDbSpace, ASnapshotTakesItsBytesAndLeavesWithTheNext) {
   Open();
-  WriteRows(std::string(4000, 'v'));
-  EXPECT_EQ(Compact(/*data_bytes=*/4'050'000), 0);
-  WriteRows("");
-  Compact(/*data_bytes=*/0);
-  EXPECT_LT(CloseAndCountTables().bytes, kBufferBytes);
+  Append(1);
+  for (int round = 0; round < 3; ++round) Checkpoint(1000);
+  const uint64_t bytes = storage_->snapshot().sums.bytes;
+  EXPECT_LT(CloseAndCountTables().bytes, bytes + bytes / 50);
+  Open();
+  Checkpoint(0);
+  EXPECT_LT(CloseAndCountTables().bytes, 10'000u);
 }
 
-TEST_F(RocksDbSpace, RowsThatAreLargerThanExpectedAreCompactedOnlyOnce) {
+TEST_F(RocksDbSpace, AReaderGetsUpToAHoleInTheOldLogAndThenFindsNothing) {
   Open();
-  WriteRows(std::string(4000, 'v'));
-  const int steps = Compact(/*data_bytes=*/2'100'000);
-  EXPECT_GT(steps, 1);
-  EXPECT_LT(steps, 10);
+  Append(10);
+  ++last_;
+  Append(10);
+  EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 1u);
+  EXPECT_TRUE(absl::IsOutOfRange(storage_->ReadLog(2, 1 << 20).status()));
+}
+
+TEST_F(RocksDbSpace, ASnapshotNeedsNoHardLinks) {
+  struct WithoutLinks final : rocksdb::FileSystemWrapper {
+    WithoutLinks() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+    const char* Name() const override { return "WithoutLinks"; }
+    rocksdb::IOStatus LinkFile(const std::string&, const std::string&,
+                               const rocksdb::IOOptions&,
+                               rocksdb::IODebugContext*) override {
+      return rocksdb::IOStatus::IOError("Operation not permitted");
+    }
+  };
+  storage_ = *OpenRocksDbStorage(
+      dir_.path(),
+      RocksDbOptions{.file_system = std::make_shared<WithoutLinks>()});
   Append(1);
-  ASSERT_TRUE(storage_->FinishCheckpoint(last_, 1 << 20).ok());
-  EXPECT_EQ(Compact(/*data_bytes=*/2'100'000), 0);
+  Checkpoint(10);
+  Open();
+  EXPECT_EQ(ReadBack(*storage_)->content.size(), 10u);
 }
 
 TEST_F(RocksDbSpace, TablesDoNotPileUpOverManyShortLives) {

@@ -1,18 +1,9 @@
 #include "tests/engine/rocksdb/storage_model.h"
 
-#include <set>
-
 namespace vigil::engine {
 namespace {
 
-// Any hash will do, as long as a key always has the same.
 constexpr uint64_t kModelSeed = 1;
-
-uint64_t HashOf(std::string_view key) { return HashKey(0, key, kModelSeed); }
-
-StateChange ChangeOf(const std::string& key, const std::string& record) {
-  return {.hash = HashOf(key), .key = key, .record = record};
-}
 
 }  // namespace
 
@@ -27,7 +18,7 @@ absl::Status StorageModel::Step(Storage& storage) {
     return s;
   }
   if (choice < 90) return Vote(storage);
-  if (choice < 97) return Checkpoint(storage);
+  if (choice < 95) return Checkpoint(storage);
   return choice < 98 ? Rewind(storage) : FullSync(storage);
 }
 
@@ -60,39 +51,25 @@ absl::Status StorageModel::Append(Storage& storage, bool sync) {
   for (const auto& [record, bytes] : decoded) {
     const std::string key(record.key);
     entries_[key] = record.type == RecordType::kSet ? bytes : "";
-    changed_[key] = record.index;
   }
   return absl::OkStatus();
 }
 
-std::vector<StateChange> StorageModel::Changes(
-    const std::vector<std::string>& keys) const {
-  std::vector<StateChange> changes;
-  for (const std::string& key : keys)
-    changes.push_back(ChangeOf(key, entries_.at(key)));
-  return changes;
-}
-
-// A fuzzy checkpoint: the log grows while the state is written.
+// A fuzzy snapshot: the log grows while it is written.
 absl::Status StorageModel::Checkpoint(Storage& storage) {
-  const uint64_t complete = lives_.back().last();
-  std::map<std::string, uint64_t> changed;
-  std::swap(changed, changed_);
-  std::vector<std::string> keys;
-  const auto write = [&] {
-    absl::Status s = storage.WriteState(Changes(keys));
-    keys.clear();
-    return s;
-  };
-  for (const auto& [key, version] : changed) {
-    keys.push_back(key);
-    if (keys.size() < 40) continue;
-    if (absl::Status s = write(); !s.ok()) return s;
-    if (absl::Status s = Append(storage, /*sync=*/false); !s.ok()) return s;
+  absl::Status s = storage.BeginStaging(lives_.back().last(), kModelSeed);
+  std::string blob;
+  for (const auto& [key, entry] :
+       entries_) {  // Append() adds keys, and erases none
+    if (!s.ok()) return s;
+    if ((blob += entry).size() < 4000) continue;
+    s = storage.StageEntries(std::exchange(blob, {}));
+    if (s.ok()) s = Append(storage, /*sync=*/false);
   }
-  if (absl::Status s = write(); !s.ok()) return s;
-  absl::Status s = storage.FinishCheckpoint(complete, random_.Uniform(20'000));
-  return s.ok() ? storage.CompactState(/*data_bytes=*/0).status() : s;
+  if (s.ok()) s = storage.StageEntries(blob);
+  if (s.ok() && random_.Uniform(8) == 0) return storage.DropStaging();
+  if (s.ok()) s = storage.CommitCheckpoint(lives_.back().last());
+  return s.ok() ? storage.TrimLog(random_.Uniform(20'000)) : s;
 }
 
 absl::Status StorageModel::Vote(Storage& storage) {
@@ -121,9 +98,9 @@ absl::Status StorageModel::FullSync(Storage& storage) {
     Replay(entries[key], next.base);
     some += entries[key];
     if (entries.size() % 50 == 0)
-      s = storage.StageState(std::exchange(some, {}));
+      s = storage.StageEntries(std::exchange(some, {}));
   }
-  if (s.ok()) s = storage.StageState(some);
+  if (s.ok()) s = storage.StageEntries(some);
   for (int blobs = 0; blobs < 5 && s.ok(); ++blobs) {
     const uint64_t first = next.last() + 1;
     std::string blob;
@@ -156,51 +133,28 @@ absl::Status StorageModel::Begin(
     p.life = number;
     p.durable = p.persisted = p.begun = last;
   });
-  // The state on disk may lack these, so the next checkpoint writes them again.
-  changed_.clear();
-  for (const auto& [key, entry] : entries_) changed_[key] = last;
   entries_ = std::move(entries);
   for (const std::string& bytes : lives_.back().records) {
     std::string_view rest = bytes;
     const RecordView record = *DecodeRecord(rest);
     const std::string key(record.key);
     entries_[key] = record.type == RecordType::kSet ? bytes : "";
-    changed_[key] = record.index;
   }
-  for (const auto& [key, version] : changed_) entries_.try_emplace(key, "");
   return s;
-}
-
-std::string StorageModel::Life::EntryAt(const std::string& key,
-                                        uint64_t index) const {
-  const auto known = entries.find(key);
-  std::string entry = known == entries.end() ? "" : known->second;
-  for (uint64_t i = 0; i < index - begin; ++i) {
-    std::string_view rest = records[i];
-    const RecordView record = *DecodeRecord(rest);
-    if (record.key == key)
-      entry = record.type == RecordType::kSet ? records[i] : "";
-  }
-  return entry;
 }
 
 // Replaces the last few records by others.
 absl::Status StorageModel::Rewind(Storage& storage) {
   const Life& life = lives_.back();
   const uint64_t back = 1 + random_.Uniform(60);
-  const uint64_t common =
-      std::max(life.begin, life.last() - std::min(life.last(), back));
+  const uint64_t common = std::max(storage.snapshot().end_index,
+                                   life.last() - std::min(life.last(), back));
   if (common == life.last() || !storage.ReadLog(common + 1, 1).ok())
     return absl::OkStatus();
   Life next{.begin = life.begin, .base = life.base, .entries = life.entries};
   next.records.assign(
       life.records.begin(),
       life.records.begin() + static_cast<std::ptrdiff_t>(common - life.begin));
-  std::set<std::string> touched;
-  for (uint64_t i = common - life.begin; i < life.records.size(); ++i) {
-    std::string_view rest = life.records[i];
-    touched.insert(std::string(DecodeRecord(rest)->key));
-  }
   absl::Status s = storage.BeginTail(common);
   for (uint64_t blobs = random_.Uniform(4); blobs > 0 && s.ok(); --blobs) {
     const uint64_t first = next.last() + 1;
@@ -213,16 +167,10 @@ absl::Status StorageModel::Rewind(Storage& storage) {
   }
   if (!s.ok()) return s;
   if (random_.Uniform(8) == 0) return storage.DropStaging();
-  std::vector<StateChange> changes;
-  for (const std::string& key : touched) {
-    const uint64_t at = common + random_.Uniform(next.last() - common + 1);
-    changes.push_back(ChangeOf(key, next.EntryAt(key, at)));
-  }
   // The new tail replaces the old one in a single step, so what was on disk of
   // the old life is then on disk of the new one.
-  return Begin(std::move(next), [&](const MetaMap& meta) {
-    return storage.ReplaceTail(changes, meta);
-  });
+  return Begin(std::move(next),
+               [&](const MetaMap& meta) { return storage.CommitTail(meta); });
 }
 
 std::string StorageModel::Evaluate(const Found& found, const Promised& least,

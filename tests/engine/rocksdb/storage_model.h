@@ -43,8 +43,7 @@ struct Found {
   Content content;
 };
 
-// Reads everything in the simplest way: the state, and the newer part of the
-// log.
+// Reads everything in the simplest way: the snapshot, and the log after it.
 inline absl::StatusOr<Found> ReadBack(Storage& storage) {
   Found found;
   const absl::StatusOr<MetaMap> meta = storage.ReadMeta();
@@ -56,16 +55,20 @@ inline absl::StatusOr<Found> ReadBack(Storage& storage) {
   found.life = number("life");
   found.vote = number("vote");
   std::map<std::string, uint64_t> versions;
+  const StoredSnapshot snapshot = storage.snapshot();
+  SnapshotSums sums;
   absl::Status s =
-      storage.LoadState(0, kStateSlices, [&](const RecordView& record) {
-        versions[std::string(record.key)] = record.index;
-        Replay(Encoded(record), found.content);
+      storage.LoadSnapshot(0, snapshot.sums.blobs, [&](std::string_view blob) {
+        const auto entries = DecodeRecords(blob);
+        if (!entries.ok()) return entries.status();
+        for (const auto& [entry, bytes] : *entries)
+          versions[std::string(entry.key)] = entry.index;
+        Replay(blob, found.content);
+        sums.Add(blob);
         return absl::OkStatus();
       });
   if (!s.ok()) return s;
-  uint64_t newest = 0;
-  for (const auto& [key, version] : versions)
-    newest = std::max(newest, version);
+  if (sums != snapshot.sums) return absl::DataLossError("another snapshot");
   found.last = storage.checkpoint();
   bool first = true;
   s = storage.LoadLog([&](const LogSlice& slice) {
@@ -85,8 +88,8 @@ inline absl::StatusOr<Found> ReadBack(Storage& storage) {
     return absl::OkStatus();
   });
   if (!s.ok()) return s;
-  if (newest > found.last)
-    return absl::DataLossError("the state is ahead of the log");
+  if (snapshot.end_index > found.last)
+    return absl::DataLossError("the snapshot is ahead of the log");
   return found;
 }
 
@@ -99,6 +102,12 @@ class StorageModel {
 
   // Does one step of the workload. Returns the storage's error, if any.
   absl::Status Step(Storage& storage);
+  // Steps of a certain kind. The last two may be given up.
+  absl::Status Append(Storage& storage, bool sync);
+  absl::Status Checkpoint(Storage& storage);
+  absl::Status Vote(Storage& storage);
+  absl::Status FullSync(Storage& storage);
+  absl::Status Rewind(Storage& storage);
 
   Promised promised() const {
     MutexLock lock(mu_);
@@ -123,19 +132,11 @@ class StorageModel {
       for (uint64_t i = 0; i < index - begin; ++i) Replay(records[i], content);
       return content;
     }
-    // The encoded entry of `key` as of `index`, or an empty string.
-    std::string EntryAt(const std::string& key, uint64_t index) const;
   };
 
   std::string NewRecord(uint64_t index);
-  absl::Status Append(Storage& storage, bool sync);
-  absl::Status Checkpoint(Storage& storage);
-  absl::Status Vote(Storage& storage);
-  absl::Status FullSync(Storage& storage);
-  absl::Status Rewind(Storage& storage);
   absl::Status Begin(Life next,
                      const std::function<absl::Status(MetaMap)>& commit);
-  std::vector<StateChange> Changes(const std::vector<std::string>& keys) const;
 
   template <typename Change>
   void Promise(Change change) {
@@ -146,10 +147,8 @@ class StorageModel {
   const bool rare_;
   Random random_;
   std::vector<Life> lives_{Life()};
-  // The entries of the current life, and the keys that the next checkpoint
-  // writes.
-  std::map<std::string, std::string> entries_;
-  std::map<std::string, uint64_t> changed_;
+  std::map<std::string, std::string>
+      entries_;  // of the current life; empty: deleted
   mutable Mutex mu_;
   Promised promised_ ABSL_GUARDED_BY(mu_);
 };

@@ -31,7 +31,8 @@ INSTANTIATE_TEST_SUITE_P(RocksDb, StorageContract, ::testing::Values([] {
 TEST(RocksDbStorage, EachHasAHashSeedOfItsOwn) {
   RocksDbBench one;
   RocksDbBench other;
-  EXPECT_NE(one.Open()->hash_seed(), other.Open()->hash_seed());
+  EXPECT_NE(one.Open()->snapshot().hash_seed,
+            other.Open()->snapshot().hash_seed);
 }
 
 // Regression test: the space was free only after the next full sync that
@@ -50,8 +51,9 @@ TEST(RocksDbStorage, AnUnfinishedFullSyncLeavesNothingOnTheDisk) {
     constexpr uint64_t kHashSeed = 1;
     ASSERT_TRUE(storage.BeginStaging(1, kHashSeed).ok());
     const std::string value(10'000, 'v');
-    for (const std::string& key : KeysInOrder(100, kHashSeed))
-      ASSERT_TRUE(storage.StageState(SetRecord(1, key, value)).ok());
+    for (int i = 0; i < 100; ++i)
+      ASSERT_TRUE(
+          storage.StageEntries(SetRecord(1, std::to_string(i), value)).ok());
   };
   auto storage = *OpenRocksDbStorage(dir.path(), options);
   stage(*storage);

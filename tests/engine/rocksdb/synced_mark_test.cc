@@ -18,7 +18,7 @@ class SyncedMarkTest : public ::testing::Test {
   std::string path() const {
     return temp_.path() + "/" + SyncedMark::kFileName;
   }
-  std::optional<uint64_t> ReadOf(const std::string& bytes) const {
+  std::optional<SyncedMark::Value> ReadOf(const std::string& bytes) const {
     Overwrite(path(), bytes);
     return SyncedMark::Read(temp_.path());
   }
@@ -26,31 +26,38 @@ class SyncedMarkTest : public ::testing::Test {
   const TempDir temp_;
 };
 
-TEST_F(SyncedMarkTest, HoldsTheLargestNumberRecorded) {
+using Mark = SyncedMark::Value;
+
+TEST_F(SyncedMarkTest, HoldsTheMostThatWasRecorded) {
   EXPECT_EQ(SyncedMark::Read(temp_.path()), std::nullopt);
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
-  EXPECT_EQ(SyncedMark::Read(temp_.path()), 0u);
+  EXPECT_EQ(SyncedMark::Read(temp_.path()), Mark{});
+  const Mark rewound{70'000, {.serial = 3, .last_index = 90}};
   {
     SyncedMark mark(temp_.path());
-    mark.Advance(70'000);
-    mark.Advance(7);
+    mark.Advance(rewound);
+    mark.Advance({7, {.serial = 2, .last_index = 100}});
   }
-  EXPECT_EQ(SyncedMark::Read(temp_.path()), 70'000u);
+  EXPECT_EQ(SyncedMark::Read(temp_.path()), rewound);
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
-  SyncedMark again(temp_.path());
-  again.Advance(8);
-  EXPECT_EQ(SyncedMark::Read(temp_.path()), 70'000u);
+  SyncedMark(temp_.path()).Advance({8});
+  EXPECT_EQ(SyncedMark::Read(temp_.path()), rewound);
 }
 
-TEST_F(SyncedMarkTest, AFileThatIsNotWhatWasWrittenSaysNothing) {
+TEST_F(SyncedMarkTest, APartThatIsNotWhatWasWrittenSaysNothing) {
+  constexpr size_t kFirstPart = 16;  // all that 0.3 wrote
+  const Mark mark{0x0102030405060708, {.serial = 3, .last_index = 90}};
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
-  SyncedMark(temp_.path()).Advance(0x0102030405060708);
+  SyncedMark(temp_.path()).Advance(mark);
   const std::string whole = ReadFile(path());
-  ASSERT_EQ(ReadOf(whole), 0x0102030405060708u);
+  ASSERT_EQ(ReadOf(whole), mark);
+  const auto left = [&](size_t at) {
+    return at < kFirstPart ? std::nullopt : std::optional(Mark{mark.sequence});
+  };
   for (size_t size = 0; size < whole.size(); ++size)
-    EXPECT_EQ(ReadOf(whole.substr(0, size)), std::nullopt) << size;
+    EXPECT_EQ(ReadOf(whole.substr(0, size)), left(size)) << size;
   for (size_t bit = 0; bit < 8 * whole.size(); ++bit)
-    EXPECT_EQ(ReadOf(Flipped(whole, bit)), std::nullopt) << bit;
+    EXPECT_EQ(ReadOf(Flipped(whole, bit)), left(bit / 8)) << bit;
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
-// Tests of checkpoints with concurrent writers, where the process dies right
-// after the checkpoint.
+// Tests of when a snapshot is written, and of what may happen in the middle of one.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <functional>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,25 +12,25 @@
 namespace vigil::engine {
 namespace {
 
-// A storage that calls the test in the middle of a checkpoint, and kills the
+// A storage that calls the test after the first blob of a snapshot, and may kill the
 // process at the end of the next complete one.
 class WatchedStorage final : public MemoryStorage {
  public:
   explicit WatchedStorage(std::shared_ptr<MemoryDisk> disk)
       : MemoryStorage(disk), disk_(std::move(disk)) {}
 
-  absl::Status WriteState(const std::vector<StateChange>& changes) override {
-    absl::Status s = MemoryStorage::WriteState(changes);
-    if (auto act = std::exchange(after_write, nullptr)) act();
+  absl::Status StageEntries(std::string_view blob) override {
+    absl::Status s = MemoryStorage::StageEntries(blob);
+    if (auto act = std::exchange(after_blob, nullptr)) act();
     return s;
   }
-  absl::Status FinishCheckpoint(uint64_t index, uint64_t kept) override {
-    absl::Status s = MemoryStorage::FinishCheckpoint(index, kept);
+  absl::Status CommitCheckpoint(uint64_t end_index) override {
+    absl::Status s = MemoryStorage::CommitCheckpoint(end_index);
     if (kill) disk_->Kill();
     return s;
   }
 
-  std::function<void()> after_write;
+  std::function<void()> after_blob;
   bool kill = false;
 
  private:
@@ -38,60 +39,89 @@ class WatchedStorage final : public MemoryStorage {
 
 class CheckpointBesideWriters : public EngineTest {
  protected:
-  // The keys of one shard, enough for several writes to the storage. At the
-  // first write the checkpoint has collected the deleted keys, but not the
-  // dirty ones yet.
-  static constexpr int kKeys = 40;  // of 32 KiB
-  static std::string LongKey(int i) {
-    return std::string(32 << 10, 'k') + absl::StrCat(i);
-  }
+  static constexpr int kKeys = 600;  // of 1 kB: several blobs
 
   void SetUp() override {
-    options_.shards = 1;
     auto storage = std::make_unique<WatchedStorage>(disk_);
     storage_ = storage.get();
     engine_ = *Engine::Open(options_, std::move(storage), clock_, nullptr);
     engine_->OpenGate({});
-    Set("k", "first");
-    for (int i = 0; i < kKeys; ++i) Set(LongKey(i), "v");
-    ASSERT_TRUE(engine_->Checkpoint().ok());
-    for (int i = 0; i < kKeys; ++i) Delete(LongKey(i));
+    SetAll('1');
+  }
+  void SetAll(char letter) {
+    for (int i = 0; i < kKeys; ++i)
+      Set(absl::StrCat(i), std::string(1000, letter));
   }
 
-  void Delete(std::string_view key) {
-    EXPECT_TRUE(DeleteKey(*engine_, key, kForever).ok());
-  }
-
-  // Calls write() in the middle of a checkpoint, at the end of which the
-  // process dies.
+  // Calls write() in the middle of a checkpoint, at the end of which the process dies.
+  // All that it wrote must be there.
   void CheckpointAndDie(std::function<void()> write) {
-    storage_->after_write = std::move(write);
+    storage_->after_blob = std::move(write);
     storage_->kill = true;
-    EXPECT_TRUE(engine_->Checkpoint().ok());
-    EXPECT_EQ(storage_->after_write, nullptr);
-    OpenOnDisk();
+    engine_->Checkpoint().IgnoreError();  // of the trim after it
+    EXPECT_EQ(storage_->after_blob, nullptr);
+    ExpectSameAfterReopening();
+    EXPECT_EQ(engine_->status().checkpoint_index, uint64_t{kKeys});
   }
 
   WatchedStorage* storage_ = nullptr;
 };
 
-TEST_F(CheckpointBesideWriters,
-       AKeyThatIsDeletedMeanwhileDoesNotComeBackOlder) {
-  Set("k", "second");
-  CheckpointAndDie([this] { Delete("k"); });
-  EXPECT_EQ(Get("k"), "(none)");
+TEST_F(CheckpointBesideWriters, KeysThatAreDeletedMeanwhileAreGone) {
+  CheckpointAndDie([this] {
+    for (int i = 0; i < kKeys; ++i)
+      EXPECT_TRUE(DeleteKey(*engine_, absl::StrCat(i), kForever).ok());
+  });
 }
 
-TEST_F(CheckpointBesideWriters, NorOneThatIsFlushedMeanwhile) {
-  Set("k", "second");
+TEST_F(CheckpointBesideWriters, SoAreThoseThatAreFlushedMeanwhile) {
   CheckpointAndDie(
       [this] { EXPECT_TRUE(Flush(*engine_, {0}, kForever).ok()); });
-  EXPECT_EQ(Get("k"), "(none)");
 }
 
 TEST_F(CheckpointBesideWriters, WhatIsWrittenMeanwhileIsThere) {
-  CheckpointAndDie([this] { Set("k", "second"); });
-  EXPECT_EQ(Get("k"), "second");
+  CheckpointAndDie([this] { SetAll('2'); });
+}
+
+TEST_F(CheckpointBesideWriters, ATailThatIsWrittenMeanwhileCannotBeRewound) {
+  CheckpointAndDie([this] { Set("0", "tail"); });
+  EXPECT_TRUE(absl::IsOutOfRange(engine_->BeginRewind(kKeys, 100).status()));
+}
+
+TEST_F(CheckpointBesideWriters, OneThatFailsLeavesTheLastOne) {
+  storage_->after_blob = [this] {
+    disk_->FailWrites(absl::InternalError("EIO"));
+  };
+  EXPECT_FALSE(engine_->Checkpoint().ok());
+  EXPECT_FALSE(engine_->health().ok());
+  disk_->FailWrites(absl::OkStatus());
+  ExpectSameAfterReopening();
+  EXPECT_EQ(engine_->status().checkpoint_index, 0u);
+}
+
+using CheckpointPeriod = EngineTest;
+
+TEST_F(CheckpointPeriod, CountsFromTheLastSnapshotAlsoAcrossARestart) {
+  OpenMasterOnDisk();
+  Set("k", "v");
+  engine_.reset();
+  MemoryImage image = disk_->Read();
+  image.present.snapshot.stored_at -= absl::Hours(25);
+  disk_ = std::make_shared<MemoryDisk>(image);
+  options_.checkpoint_period = absl::Hours(24);
+  OpenOnDisk();
+  // A sync that is given up makes the checkpointer look at once.
+  ASSERT_TRUE(engine_->BeginStaging(100).ok());
+  engine_->DropStaging();
+  EXPECT_TRUE(Soon([&] { return engine_->status().checkpoint_index == 1; }));
+}
+
+TEST_F(CheckpointPeriod, NothingIsWrittenIfNothingHasChanged) {
+  OpenMasterOnDisk();
+  Set("k", "v");
+  ASSERT_TRUE(engine_->Checkpoint().ok());
+  disk_->FailWrites(absl::InternalError("it has written"));
+  EXPECT_TRUE(engine_->Checkpoint().ok());
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,27 +21,88 @@
 namespace vigil::engine {
 namespace {
 
-TEST(LogBudget, IsTheOptionUnlessTheLogWouldLeaveLessFreeThanItTakes) {
-  constexpr int64_t kM = 1 << 20;
+constexpr int64_t kM = 1 << 20;
+
+TEST(DiskPlan, TheLogIsAsLongAsTheOptionOrTheDataAskUnlessTheVolumeIsSmall) {
   const struct {
     uint64_t option;
+    int64_t data;
     StorageRoom room;
-    int64_t limit;
-    int64_t kept;
+    int64_t kept, snapshot_at, limit;
   } cases[] = {
-      {1 * kM, {}, 17 * kM, 1 * kM},
-      {1024 * kM, {}, 1040 * kM, 780 * kM},
-      {UINT64_MAX, {208 * kM, 0, 8 * kM}, 112 * kM, 84 * kM},
-      {1024 * kM, {108 * kM, 100 * kM, 8 * kM}, 112 * kM, 84 * kM},
-      {1024 * kM, {-40 * kM, 10 * kM, 8 * kM}, 16 * kM, 8 * kM},
+      {1024 * kM, 1 * kM, {}, 780 * kM, 64 * kM, 1040 * kM},
+      {1024 * kM, 2000 * kM, {}, 780 * kM, 2000 * kM, 3000 * kM},
+      {2 * kM, 1 * kM, {}, 2 * kM, 9 * kM, 18 * kM},
+      {UINT64_MAX,
+       0,
+       {.free_bytes = 208 * kM, .unit_bytes = 8 * kM},
+       84 * kM,
+       56 * kM,
+       112 * kM},
+      // The next snapshot needs its room.
+      {1024 * kM,
+       120 * kM,
+       {.free_bytes = 228 * kM, .unit_bytes = 8 * kM, .log_bytes = 100 * kM},
+       84 * kM,
+       104 * kM,
+       156 * kM},
+      {1024 * kM,
+       0,
+       {.free_bytes = -40 * kM, .unit_bytes = 8 * kM},
+       0,
+       8 * kM,
+       16 * kM},
       // Files that are twice as large as the records in them.
-      {1024 * kM, {9000 * kM, 100 * kM, 16 * kM, 200 * kM}, 528 * kM, 396 * kM},
+      {1024 * kM,
+       600 * kM,
+       {.log_bytes = 100 * kM, .log_file_bytes = 200 * kM},
+       396 * kM,
+       300 * kM,
+       528 * kM},
   };
   for (const auto& each : cases) {
-    const LogBudget budget = LogBudget::Of(each.option, each.room);
-    EXPECT_EQ(budget.limit, each.limit);
-    EXPECT_EQ(budget.kept(), each.kept);
+    SCOPED_TRACE(&each - cases);
+    const DiskPlan plan = DiskPlan::Of(each.option, each.data, each.room);
+    EXPECT_EQ(plan.kept, each.kept);
+    EXPECT_EQ(plan.snapshot_at, each.snapshot_at);
+    EXPECT_EQ(plan.limit, each.limit);
   }
+}
+
+TEST(DiskPlan,
+     ASnapshotIsDueWhenItReplacesAsMuchLogAsThereAreDataOrFreesThatMuch) {
+  const auto due = [](int64_t data, int64_t snapshot, int64_t log) {
+    return DiskPlan::Of(1024 * kM, data * kM,
+                        {.snapshot_bytes = snapshot * kM,
+                         .log_bytes = log * kM,
+                         .replay_bytes = log * kM})
+        .due;
+  };
+  EXPECT_FALSE(due(1000, 1000, 999));
+  EXPECT_TRUE(due(1000, 1000, 1000));
+  EXPECT_FALSE(due(1000, 0, 990))
+      << "new keys: the log is as good as a snapshot";
+  EXPECT_TRUE(due(500, 1000, 1)) << "half of the keys were flushed";
+  EXPECT_FALSE(due(1, 1, 63));
+}
+
+TEST(DiskPlan, TheVolumeIsLowWithoutRoomForTwoSnapshotsAndAQuarter) {
+  const auto plan = [](int64_t data, int64_t snapshot, int64_t log,
+                       int64_t free) {
+    return DiskPlan::Of(1024 * kM, data * kM,
+                        {.free_bytes = free * kM,
+                         .snapshot_bytes = snapshot * kM,
+                         .log_bytes = log * kM});
+  };
+  EXPECT_EQ(plan(1000, 1000, 0, 1250).missing, 0);
+  EXPECT_EQ(plan(1000, 1000, 0, 1200).missing, 50 * kM);
+  EXPECT_EQ(plan(1000, 0, 1000, 1200).missing, 50 * kM)
+      << "the snapshot after the next";
+  EXPECT_TRUE(plan(1000, 1000, 0, 1200).fits);
+  // Somebody else has taken the room.
+  EXPECT_FALSE(plan(1000, 1000, 500, 900).fits);
+  EXPECT_EQ(plan(1000, 1000, 500, 900).missing, 116 * kM);
+  EXPECT_EQ(plan(1000, 1000, 500, 900).kept, 0);
 }
 
 // A storage whose volume the test makes low or full, and whose checkpoints it
@@ -58,18 +120,21 @@ class TightStorage final : public MemoryStorage {
     if (lacks) return absl::InternalError("no space");
     return MemoryStorage::AppendLog(first, last, records, sync);
   }
-  absl::Status WriteState(const std::vector<StateChange>& changes) override {
+  absl::Status StageEntries(std::string_view blob) override {
     held_up = slow.load();
     slow.wait(true);
-    if (before_write) before_write();
-    return MemoryStorage::WriteState(changes);
+    if (before_blob) before_blob();
+    return MemoryStorage::StageEntries(blob);
+  }
+  absl::Status CommitCheckpoint(uint64_t end_index) override {
+    ++snapshots;
+    return MemoryStorage::CommitCheckpoint(end_index);
   }
   StorageRoom MeasureRoom() override {
-    const bool is_low = low;
-    shortage_.SetLow(is_low ? "low" : "");
-    return {.free_bytes = is_low ? -1 : StorageRoom::kUnlimited,
-            .log_bytes = static_cast<int64_t>(size().log_bytes),
-            .unit_bytes = kUnitBytes};
+    StorageRoom room = MemoryStorage::MeasureRoom();
+    room.unit_bytes = kUnitBytes;
+    if (low) room.free_bytes = -room.log_bytes;
+    return room;
   }
   bool IsLow() const override { return low || full; }
   Shortage* shortage() override { return &shortage_; }
@@ -78,7 +143,8 @@ class TightStorage final : public MemoryStorage {
   std::atomic<bool> full{false};
   std::atomic<bool> slow{false};
   std::atomic<bool> held_up{false};
-  std::function<void()> before_write;
+  std::atomic<int> snapshots{0};
+  std::function<void()> before_blob;
 
  private:
   Shortage shortage_;
@@ -88,6 +154,10 @@ class EngineDiskBudget : public EngineTest {
  protected:
   static constexpr uint64_t kLogBytes = 20'000;
   static constexpr uint64_t kLimit = kLogBytes + TightStorage::kUnitBytes;
+  // A snapshot that begins only when the log is at its limit still grants DiskPlan::room_min.
+  // Either grant may be exceeded by a record of 1,000 bytes.
+  static constexpr uint64_t kLimitInALateSnapshot =
+      kLimit + TightStorage::kUnitBytes / 2 + 2200;
 
   void OpenTight(uint64_t log_bytes = kLogBytes) {
     options_.log_disk_bytes = log_bytes;
@@ -103,13 +173,6 @@ class EngineDiskBudget : public EngineTest {
     storage_->full = true;
     Set("first", "v");
     ASSERT_TRUE(Soon([&] { return !engine_->shortage().ok(); }));
-  }
-
-  // Changes keys in every shard, and makes a pass that calls `act` at each shard.
-  void Pass(const std::string& value, std::function<void()> act) {
-    for (int i = 0; i < 100; ++i) Set(absl::StrCat("key", i), value);
-    storage_->before_write = std::move(act);
-    engine_->Checkpoint().IgnoreError();  // `act` may kill the process
   }
 
   TightStorage* storage_ = nullptr;
@@ -133,10 +196,9 @@ TEST_F(EngineDiskBudget, TheLogStaysWithinItsLimitWithoutAPeriodicCheckpoint) {
   OpenTight();
   for (int i = 0; i < 500; ++i) {
     AwaitPersisted(Set("k", std::string(1000, 'v')));
-    // A trim may be left out for a quarter of a unit, and each end of the log
-    // may have a record too many.
+    // A trim may be left out for a quarter of a unit, or keep a record too many.
     ASSERT_LE(storage_->size().log_bytes,
-              kLimit + TightStorage::kUnitBytes / 4 + 2200);
+              kLimitInALateSnapshot + TightStorage::kUnitBytes / 4);
   }
   EXPECT_GE(storage_->size().log_bytes, kLogBytes);
 }
@@ -150,7 +212,7 @@ TEST_F(EngineDiskBudget, WritersWaitForACheckpointThatIsBehind) {
     FillLog(1000);
     return held_up;
   }));
-  EXPECT_LE(engine_->appended_bytes(), kLimit + 1100);
+  EXPECT_LE(engine_->appended_bytes(), kLimitInALateSnapshot);
   const absl::Status refused = TrySet();
   EXPECT_TRUE(IsBackPressure(refused));
   EXPECT_THAT(refused.message(), ::testing::HasSubstr("log_disk_bytes"));
@@ -159,38 +221,33 @@ TEST_F(EngineDiskBudget, WritersWaitForACheckpointThatIsBehind) {
   Set("k", "goes on");
 }
 
-TEST_F(EngineDiskBudget, DuringAPassWritersGetRoomInStepWithIt) {
-  constexpr uint64_t kLargeLog = 1'000'000;
-  OpenTight(kLargeLog);
-  std::vector<uint64_t> granted;
-  Pass("v", [&] {
-    if (std::ssize(granted) == options_.shards) return;  // a later pass
-    const uint64_t before = engine_->appended_bytes();
+TEST_F(EngineDiskBudget, DuringASnapshotWritersGetRoomInStepWithIt) {
+  constexpr int kBlobs = 10;
+  constexpr uint64_t kBlobBytes =
+      100'000;  // a large value has a blob of its own
+  OpenTight(/*log_bytes=*/4 * kBlobs * kBlobBytes);
+  for (int i = 0; i < kBlobs; ++i)
+    Set(absl::StrCat(i), std::string(kBlobBytes, 'v'));
+  std::set<uint64_t> stops;
+  storage_->before_blob = [&] {
+    if (storage_->snapshots > 0) return;
     FillLog(1000);
-    granted.push_back(engine_->appended_bytes() - before);
-  });
+    stops.insert(engine_->appended_bytes());
+  };
+  ASSERT_TRUE(engine_->Checkpoint().ok());
   engine_.reset();
-  ASSERT_EQ(std::ssize(granted), options_.shards);
-  EXPECT_THAT(granted, ::testing::Each(::testing::Gt(kLargeLog / 20)));
+  EXPECT_GE(std::ssize(stops), kBlobs);
+  EXPECT_LE(*stops.rbegin(), (1 + 2.1) * kBlobs * kBlobBytes)
+      << "the data, and half of the log";
 }
 
-TEST_F(EngineDiskBudget, TheCheckpointMovesOnWithinAPassAndSurvivesACrash) {
-  OpenTight(1'000'000);
-  const std::string trim_step(70'000, 'v');
-  int writes = 0;
-  const auto write = [&] {
-    AwaitPersisted(Set(absl::StrCat(++writes), trim_step));
-  };
-  Pass("first", write);
-  const uint64_t after_first = storage_->checkpoint();
-  writes = 10;
-  Pass("second", [&] {
-    if (writes < 13) return write();
-    EXPECT_GT(storage_->checkpoint(), after_first);
-    disk_->Kill();
-  });
-  EXPECT_EQ(writes, 13);
-  ExpectSameAfterReopening();
+TEST_F(EngineDiskBudget, SnapshotsWriteAboutAsManyBytesAsTheLog) {
+  constexpr int kKeys = 200, kRounds = 10;
+  OpenTight();
+  for (int i = 0; i < kKeys * (1 + kRounds); ++i)
+    Set(absl::StrCat(i % kKeys), std::string(1000, 'v'));
+  EXPECT_LE(storage_->snapshots, kRounds + 1);
+  EXPECT_GE(storage_->snapshots, kRounds / 2);
 }
 
 TEST_F(EngineDiskBudget, RecordsThatAreLargerThanTheLimitGetThrough) {
@@ -211,7 +268,7 @@ TEST_F(EngineDiskBudget, ALowVolumeAdmitsOnlyDeletionsUntilItHasRoom) {
   OpenTight();
   Set("old", "v");
   storage_->low = true;
-  ASSERT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(engine_->Checkpoint()));
   EXPECT_TRUE(IsBackPressure(TrySet()));
   EXPECT_TRUE(absl::IsResourceExhausted(engine_->status().health));
   EXPECT_TRUE(DeleteKey(*engine_, "old", kAtOnce).ok());
@@ -219,6 +276,18 @@ TEST_F(EngineDiskBudget, ALowVolumeAdmitsOnlyDeletionsUntilItHasRoom) {
   storage_->low = false;
   Set("k", "goes on");
   EXPECT_TRUE(engine_->status().health.ok());
+}
+
+TEST_F(EngineDiskBudget, DeletionsGoBeyondTheLimitOfTheLogIfNoSnapshotFits) {
+  OpenTight();
+  const auto key = [](int i) {
+    return absl::StrCat(i, std::string(1000, 'k'));
+  };
+  for (int i = 0; i < 100; ++i) Set(key(i), "v");
+  storage_->low = true;
+  engine_->Checkpoint().IgnoreError();
+  for (int i = 1; i < 100; ++i)
+    ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
 }
 
 TEST_F(EngineDiskBudget, AFullDiskAdmitsNothingUntilItHasRoom) {

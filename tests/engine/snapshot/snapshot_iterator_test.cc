@@ -61,25 +61,22 @@ TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
   ExpectExact(std::move(content), begin_index);
 }
 
-// So the receiver can write them to its disk without sorting or merging.
-TEST_F(SnapshotIteratorTest, VisitsTheKeysInTheOrderOfTheStateOnDisk) {
-  options_.shards = 64;  // as SortKeyOf() expects
-  OpenMasterOnDisk();
+// So that threads which load different parts of it do not meet.
+TEST_F(SnapshotIteratorTest, VisitsOneShardAfterTheOther) {
+  OpenMasterInMemory();
   for (int i = 0; i < 10'000; ++i) Set("k" + std::to_string(i), "v");
-  uint64_t before = 0;
+  std::vector<size_t> shards;
   const auto iterator = engine_->NewSnapshotIterator();
   while (!iterator->done()) {
-    uint64_t last = before;
     const std::string records = iterator->Next(kChunkBytes);
     const std::vector<EncodedRecord> decoded = *DecodeRecords(records);
     for (const auto& [record, bytes] : decoded) {
-      const uint64_t sort_key = SortKeyOf(
-          HashKey(record.database, record.key, iterator->hash_seed()));
-      EXPECT_GE(sort_key, before);
-      last = std::max(last, sort_key);
+      const uint64_t hash =
+          HashKey(record.database, record.key, iterator->hash_seed());
+      shards.push_back(ShardOf(hash, static_cast<size_t>(options_.shards)));
     }
-    before = last;
   }
+  EXPECT_TRUE(std::ranges::is_sorted(shards));
 }
 
 TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {

@@ -12,7 +12,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "engine/record/record.h"
@@ -28,6 +27,9 @@ class StorageDisk {
   virtual ~StorageDisk() = default;
   virtual std::unique_ptr<Storage> Open() = 0;
 };
+
+// Of a staged snapshot.
+inline constexpr uint64_t kSeed = 77;
 
 class StorageContract : public ::testing::TestWithParam<
                             std::function<std::unique_ptr<StorageDisk>()>> {
@@ -50,11 +52,26 @@ class StorageContract : public ::testing::TestWithParam<
 
   using State = std::map<std::string, uint64_t>;  // key to version
 
-  State LoadState(int slice_begin, int slice_end) {
+  // Replaces the snapshot by one of these blobs.
+  void Checkpoint(uint64_t begin, uint64_t end,
+                  const std::vector<std::string>& blobs = {}) {
+    ASSERT_TRUE(storage_->BeginStaging(begin, kSeed).ok());
+    for (const std::string& blob : blobs)
+      ASSERT_TRUE(storage_->StageEntries(blob).ok());
+    ASSERT_TRUE(storage_->CommitCheckpoint(end).ok());
+  }
+  void CheckpointAndTrim(uint64_t index, uint64_t bytes_kept) {
+    Checkpoint(index, index);
+    ASSERT_TRUE(storage_->TrimLog(bytes_kept).ok());
+  }
+
+  State LoadSnapshot(uint64_t begin, uint64_t end) {
     State state;
-    const absl::Status s = storage_->LoadState(
-        slice_begin, slice_end, [&](const RecordView& record) {
-          state[std::string(record.key)] = record.index;
+    const absl::Status s =
+        storage_->LoadSnapshot(begin, end, [&](std::string_view blob) {
+          const std::vector<EncodedRecord> entries = *DecodeRecords(blob);
+          for (const auto& [entry, bytes] : entries)
+            state[std::string(entry.key)] = entry.index;
           return absl::OkStatus();
         });
     EXPECT_TRUE(s.ok()) << s;
@@ -68,7 +85,7 @@ class StorageContract : public ::testing::TestWithParam<
   };
   Loaded Load() {
     Loaded loaded;
-    loaded.state = LoadState(0, kStateSlices);
+    loaded.state = LoadSnapshot(0, storage_->snapshot().sums.blobs);
     const absl::Status s = storage_->LoadLog([&](const LogSlice& slice) {
       EXPECT_TRUE(loaded.last == 0 || slice.first == loaded.last + 1);
       EXPECT_TRUE(DecodeRun(slice.records, slice.first).ok());
@@ -83,14 +100,6 @@ class StorageContract : public ::testing::TestWithParam<
   std::unique_ptr<StorageDisk> disk_;
   std::unique_ptr<Storage> storage_;
 };
-
-// Of a staged state.
-inline constexpr uint64_t kSeed = 77;
-
-inline std::vector<StateChange> Present(uint64_t version,
-                                        const std::string& key) {
-  return {{.key = key, .record = SetRecord(version, key, "v")}};
-}
 
 TEST_P(StorageContract, NewOneIsEmpty) {
   EXPECT_TRUE(storage_->ReadMeta()->empty());
@@ -144,21 +153,48 @@ TEST_P(StorageContract, ReadsTheLogFromEveryIndex) {
   }
 }
 
-TEST_P(StorageContract, LoadsTheStateAndTheLogAfterIt) {
+TEST_P(StorageContract, LoadsTheNewestSnapshotAndTheLogAfterIt) {
   Append(1, 10);
   Append(11, 20);
-  ASSERT_TRUE(storage_->WriteState(Present(7, "a")).ok());
-  ASSERT_TRUE(storage_->WriteState(Present(14, "b")).ok());
-  ASSERT_TRUE(storage_->WriteState(Present(3, "gone")).ok());
-  ASSERT_TRUE(storage_->WriteState({{.key = "gone"}}).ok());
-  ASSERT_TRUE(storage_->FinishCheckpoint(12, 1 << 20).ok());
+  Checkpoint(5, 5, {SetRecord(3, "gone", "v")});
+  const std::vector<std::string> blobs = {
+      SetRecord(7, "a", "v") + SetRecord(14, "b", "v"), SetRecord(2, "c", "v")};
+  Checkpoint(12, 15, {blobs[0], "", blobs[1]});
+  SnapshotSums sums;
+  for (const std::string& blob : blobs) sums.Add(blob);
   for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(storage_->checkpoint(), 12u);
+    const StoredSnapshot snapshot = storage_->snapshot();
+    EXPECT_EQ(snapshot.begin_index, 12u);
+    EXPECT_EQ(snapshot.end_index, 15u);
+    EXPECT_EQ(snapshot.hash_seed, kSeed);
+    EXPECT_EQ(snapshot.sums.entries, 3u);
+    EXPECT_TRUE(snapshot.sums == sums);
+    EXPECT_EQ(LoadSnapshot(1, 2), (State{{"c", 2}}));
     const Loaded loaded = Load();
-    EXPECT_EQ(loaded.state, (State{{"a", 7}, {"b", 14}}));
-    EXPECT_LE(loaded.first, 13u);
+    EXPECT_EQ(loaded.state, (State{{"a", 7}, {"b", 14}, {"c", 2}}));
+    EXPECT_EQ(loaded.first, 11u);
     EXPECT_EQ(loaded.last, 20u);
     Reopen();
+  }
+}
+
+TEST_P(StorageContract, TheLogGoesOnDuringACheckpointThatIsNeverCommitted) {
+  Append(1, 10);
+  Checkpoint(5, 5, {SetRecord(3, "old", "v")});
+  for (const bool dropped : {true, false}) {
+    const uint64_t last = Load().last;
+    ASSERT_TRUE(storage_->BeginStaging(last, kSeed).ok());
+    ASSERT_TRUE(storage_->StageEntries(SetRecord(9, "new", "v")).ok());
+    Append(last + 1, last + 5);
+    ASSERT_TRUE(storage_->TrimLog(0).ok());
+    if (dropped) {
+      ASSERT_TRUE(storage_->DropStaging().ok());
+    } else {
+      Reopen();
+    }
+    EXPECT_EQ(Load().state, (State{{"old", 3}}));
+    EXPECT_EQ(Load().first, 1u);
+    EXPECT_EQ(Load().last, last + 5);
   }
 }
 
@@ -169,41 +205,32 @@ TEST_P(StorageContract, ReplacesTheTailOfTheLog) {
     uint64_t last;  // last index of the new log
   };
   for (const Case& c : {Case{14, 8, 25},
-                        {10, 20, 25},
+                        {10, 10, 25},
                         {20, 12, 21},
-                        {29, 30, 29},
-                        {14, 30, 16}}) {
+                        {29, 29, 29},
+                        {14, 14, 16}}) {
+    storage_.reset();
     disk_ = GetParam()();
     storage_ = disk_->Open();
     Append(1, 10);
     Append(11, 20);
     Append(21, 30);
-    ASSERT_TRUE(storage_->WriteState(Present(5, "stays")).ok());
-    ASSERT_TRUE(storage_->WriteState(Present(30, "back")).ok());
-    ASSERT_TRUE(storage_->WriteState(Present(30, "gone")).ok());
-    ASSERT_TRUE(storage_->FinishCheckpoint(c.checkpoint, 1 << 20).ok());
+    Checkpoint(c.checkpoint, c.checkpoint, {SetRecord(5, "stays", "v")});
     ASSERT_TRUE(storage_->BeginTail(c.common).ok());
     if (c.last > c.common) StageLog(c.common + 1, c.last);
     EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 30u) << "until the switch";
-    std::vector<StateChange> changes = Present(3, "back");
-    changes.push_back({.key = "gone"});
-    ASSERT_TRUE(storage_->ReplaceTail(changes, {{"member", "m"}}).ok());
+    ASSERT_TRUE(storage_->CommitTail({{"member", "m"}}).ok());
     for (int round = 0; round < 2; ++round) {
-      EXPECT_EQ(storage_->checkpoint(), std::min(c.common, c.checkpoint));
+      EXPECT_EQ(storage_->checkpoint(), c.checkpoint);
       const Loaded loaded = Load();
-      EXPECT_EQ(loaded.state, (State{{"back", 3}, {"stays", 5}}));
-      // If the state is complete beyond the log, no log is needed.
-      const bool no_log = c.last == c.common && c.checkpoint >= c.common;
-      EXPECT_EQ(loaded.last, no_log ? 0 : c.last);
-      const auto all = storage_->ReadLog(1, 1 << 20);
-      ASSERT_TRUE(all.ok()) << all.status();
-      EXPECT_EQ(all->last, std::max(c.common, c.last));
-      EXPECT_TRUE(DecodeRun(all->records, 1).ok());
+      EXPECT_EQ(loaded.state, (State{{"stays", 5}}));
+      EXPECT_EQ(loaded.last, c.last == c.checkpoint ? 0 : c.last);
+      EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->records, SetRecords(1, c.last));
       EXPECT_EQ(storage_->ReadMeta()->at("member"), "m");
       Reopen();
     }
-    Append(std::max(c.common, c.last) + 1, 40);
-    ASSERT_TRUE(storage_->FinishCheckpoint(35, 0).ok());
+    Append(c.last + 1, 40);
+    CheckpointAndTrim(35, 0);
     Reopen();
     EXPECT_EQ(Load().last, 40u);
   }
@@ -215,7 +242,6 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
     uint64_t common;
     uint64_t last;  // last index of the new log
   };
-  const std::vector<StateChange> none;
   Append(1, 10);
   Append(11, 30);
   for (const Case& c :
@@ -224,7 +250,7 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
     ASSERT_TRUE(storage_->BeginTail(c.common).ok());
     StageLog(c.common + 1, middle);
     if (middle < c.last) StageLog(middle + 1, c.last);
-    ASSERT_TRUE(storage_->ReplaceTail(none, {}).ok());
+    ASSERT_TRUE(storage_->CommitTail({}).ok());
     Append(c.last + 1, c.last + 2);
     for (int round = 0; round < 2; ++round) {
       for (uint64_t from = 1; from <= c.last + 2; ++from) {
@@ -238,7 +264,7 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
     }
   }
   // What is left of all of them is one log, and is trimmed like one.
-  ASSERT_TRUE(storage_->FinishCheckpoint(23, 0).ok());
+  CheckpointAndTrim(23, 0);
   for (int round = 0; round < 2; ++round) {
     EXPECT_FALSE(storage_->ReadLog(8, 10).ok());
     EXPECT_EQ(storage_->ReadLog(24, 1 << 20)->last, 72u);
@@ -264,176 +290,63 @@ TEST_P(StorageContract, ATailThatIsNotPutInForceLeavesNothing) {
   ASSERT_TRUE(storage_->DropStaging().ok());
   EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 30u);
   ASSERT_TRUE(storage_->BeginTail(25).ok());
-  ASSERT_TRUE(storage_->ReplaceTail({}, {}).ok());
+  ASSERT_TRUE(storage_->CommitTail({}).ok());
   EXPECT_EQ(storage_->ReadLog(1, 1 << 20)->last, 25u);
   EXPECT_EQ(storage_->size().log_bytes, SetRecords(1, 25).size());
 }
 
-// A rewind takes a while, and checkpoints go on.
-TEST_P(StorageContract, TheLogMayBeTrimmedWhileATailIsStaged) {
-  for (uint64_t first = 1; first <= 21; first += 10) Append(first, first + 9);
-  ASSERT_TRUE(storage_->BeginTail(5).ok());
-  StageLog(6, 15);
-  ASSERT_TRUE(storage_->FinishCheckpoint(25, 0).ok());
-  EXPECT_EQ(Load().first, 21u);
-  ASSERT_TRUE(storage_->ReplaceTail({}, {}).ok());
-  for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(storage_->checkpoint(), 5u);
-    EXPECT_EQ(Load().first, 6u);
-    EXPECT_EQ(Load().last, 15u);
-    EXPECT_EQ(storage_->size().log_bytes, SetRecords(6, 15).size());
-    Reopen();
-  }
-}
-
 TEST_P(StorageContract, LoadPassesACallbacksErrorOn) {
   Append(1, 10);
-  ASSERT_TRUE(storage_->WriteState(Present(5, "a")).ok());
+  Checkpoint(5, 5, {SetRecord(5, "a", "v")});
   const absl::Status no = absl::DataLossError("no");
   EXPECT_EQ(storage_->LoadLog([&](const LogSlice&) { return no; }), no);
-  EXPECT_EQ(storage_->LoadState(0, kStateSlices,
-                                [&](const RecordView&) { return no; }),
+  EXPECT_EQ(storage_->LoadSnapshot(0, 1, [&](std::string_view) { return no; }),
             no);
 }
 
-// A key in each slice of two databases. The versions identify the keys.
-inline std::vector<StateChange> OneOfEachSlice() {
-  std::vector<StateChange> changes;
-  for (uint8_t database : {0, 15}) {
-    for (int slice = 0; slice < kStateSlices; ++slice) {
-      const std::string key = "k" + std::to_string(slice);
-      const auto index = static_cast<uint64_t>(1 + slice + 100 * database);
-      changes.push_back({FirstHashOf(slice), database, key,
-                         Encoded({.type = RecordType::kSet,
-                                  .index = index,
-                                  .key = key,
-                                  .value = "v",
-                                  .database = database})});
-    }
-  }
-  return changes;
-}
-
-TEST_P(StorageContract, LoadsSlicesApartAndAtTheSameTime) {
-  Append(1, 2000);
-  ASSERT_TRUE(storage_->WriteState(OneOfEachSlice()).ok());
-  for (int round = 0; round < 2; ++round) {
-    std::vector<std::vector<uint64_t>> versions(kStateSlices);
-    std::vector<std::thread> loaders;
-    for (int half = 0; half < 2; ++half) {
-      loaders.emplace_back([&, half] {
-        for (int slice = half; slice < kStateSlices; slice += 2) {
-          const absl::Status s = storage_->LoadState(
-              slice, slice + 1, [&](const RecordView& record) {
-                versions[static_cast<size_t>(slice)].push_back(record.index);
-                return absl::OkStatus();
-              });
-          EXPECT_TRUE(s.ok()) << s;
-        }
-      });
-    }
-    for (std::thread& loader : loaders) loader.join();
-    for (uint64_t slice = 0; slice < kStateSlices; ++slice) {
-      EXPECT_THAT(versions[slice],
-                  ::testing::UnorderedElementsAre(1 + slice, 1501 + slice));
-    }
-    EXPECT_EQ(LoadState(3, 5), (State{{"k3", 1504}, {"k4", 1505}}));
-    EXPECT_TRUE(LoadState(5, 5).empty());
-    Reopen();
-  }
-}
-
-TEST_P(StorageContract, OfTwoChangesOfOneKeyTheLaterOneCounts) {
-  Append(1, 10);
-  std::vector<StateChange> changes = Present(3, "b");
-  changes.push_back({.key = "a", .record = SetRecord(4, "a", "v")});
-  changes.push_back({.key = "b", .record = SetRecord(9, "b", "v")});
-  changes.push_back({.key = "a"});
-  ASSERT_TRUE(storage_->WriteState(changes).ok());
-  EXPECT_EQ(LoadState(0, kStateSlices), (State{{"b", 9}}));
-}
-
-TEST_P(StorageContract, AKeyIsDeletedInItsDatabaseOnly) {
-  Append(1, 2000);
-  ASSERT_TRUE(storage_->WriteState(OneOfEachSlice()).ok());
-  ASSERT_TRUE(
-      storage_
-          ->WriteState({{.hash = FirstHashOf(7), .database = 15, .key = "k7"}})
-          .ok());
-  Reopen();
-  EXPECT_EQ(LoadState(7, 8), (State{{"k7", 8}}));
-}
-
-TEST_P(StorageContract, ARowThatNamesAnotherKeyOrDatabaseIsDamage) {
-  Append(1, 10);
-  const std::vector<StateChange> rows = {
-      {.key = "a", .record = SetRecord(5, "b", "v")},
-      {.database = 1, .key = "a", .record = SetRecord(5, "a", "v")},
-      {.key = "a", .record = SetRecord(5, "a", "v") + "x"},
-      {.key = "", .record = "no record"}};
-  const auto accept = [](const RecordView&) { return absl::OkStatus(); };
-  for (const StateChange& row : rows) {
-    ASSERT_TRUE(storage_->WriteState({row}).ok());
-    EXPECT_EQ(storage_->LoadState(0, kStateSlices, accept).code(),
-              absl::StatusCode::kDataLoss);
-    ASSERT_TRUE(
-        storage_->WriteState({{.database = row.database, .key = row.key}})
-            .ok());
-  }
-}
-
-TEST_P(StorageContract, KeepsItsHashSeedUntilItGetsAnotherState) {
-  const uint64_t seed = storage_->hash_seed();
+TEST_P(StorageContract, KeepsItsHashSeedUntilItGetsAnotherSnapshot) {
+  const uint64_t seed = storage_->snapshot().hash_seed;
   EXPECT_NE(seed, 0u);
   Reopen();
-  EXPECT_EQ(storage_->hash_seed(), seed);
+  EXPECT_EQ(storage_->snapshot().hash_seed, seed);
   ASSERT_TRUE(storage_->BeginStaging(1, kSeed).ok());
-  EXPECT_EQ(storage_->hash_seed(), seed);
+  EXPECT_EQ(storage_->snapshot().hash_seed, seed);
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
-  EXPECT_EQ(storage_->hash_seed(), kSeed);
+  EXPECT_EQ(storage_->snapshot().hash_seed, kSeed);
   Reopen();
-  EXPECT_EQ(storage_->hash_seed(), kSeed);
+  EXPECT_EQ(storage_->snapshot().hash_seed, kSeed);
 }
 
 TEST_P(StorageContract, KnowsItsSize) {
   EXPECT_EQ(storage_->size().log_bytes, 0u);
-  EXPECT_EQ(storage_->size().state_keys, 0u);
-  const size_t blob = SetRecords(1001, 1010).size();
+  const auto blob = std::ssize(SetRecords(1001, 1010));
+  const auto expect = [&](int64_t snapshot_bytes, int64_t blobs,
+                          int64_t replayed) {
+    for (int round = 0; round < 2; ++round) {
+      const StorageRoom room = storage_->MeasureRoom();
+      EXPECT_EQ(room.snapshot_bytes, snapshot_bytes);
+      EXPECT_EQ(room.log_bytes, blobs * blob);
+      EXPECT_EQ(room.replay_bytes, replayed * blob);
+      EXPECT_EQ(storage_->size().log_bytes,
+                static_cast<uint64_t>(blobs * blob));
+      Reopen();
+    }
+  };
   for (uint64_t i = 0; i < 100; ++i) Append(1001 + 10 * i, 1010 + 10 * i);
-  std::vector<StateChange> changes;
-  for (int i = 0; i < 1000; ++i) {
-    const std::string key = std::to_string(1000 + i);
-    changes.push_back({.hash = FirstHashOf(i % kStateSlices),
-                       .key = key,
-                       .record = SetRecord(1001, key, "v")});
-  }
-  ASSERT_TRUE(storage_->WriteState(changes).ok());
-  for (int round = 0; round < 2; ++round) {
-    const StorageSize size = storage_->size();
-    EXPECT_EQ(size.log_bytes, 100 * blob);
-    EXPECT_THAT(size.state_keys,
-                ::testing::AllOf(::testing::Ge(900u), ::testing::Le(1100u)));
-    EXPECT_GT(size.state_bytes, 10'000u);
-    Reopen();
-  }
-  ASSERT_TRUE(storage_->FinishCheckpoint(2000, 5 * blob).ok());
-  for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(storage_->size().log_bytes, 5 * blob);
-    Reopen();
-  }
+  Checkpoint(1980, 1990, {SetRecords(1001, 1010)});
+  expect(blob, 100, 2);
+  CheckpointAndTrim(2000, static_cast<uint64_t>(5 * blob));
+  expect(0, 5, 0);
   ASSERT_TRUE(storage_->BeginStaging(5000, kSeed).ok());
   StageLog(5001, 5010);
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
-  for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(storage_->size().log_bytes, SetRecords(5001, 5010).size());
-    Reopen();
-  }
+  expect(0, 1, 1);
 }
 
 TEST_P(StorageContract, TrimsTheLogToItsNewestBytes) {
   for (uint64_t i = 0; i < 100; ++i) Append(1 + 10 * i, 10 + 10 * i);
   const size_t blob = SetRecords(901, 910).size();
-  ASSERT_TRUE(storage_->FinishCheckpoint(1000, 5 * blob).ok());
+  CheckpointAndTrim(1000, 5 * blob);
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->ReadLog(940, 10).status().code(),
               absl::StatusCode::kOutOfRange);
@@ -444,14 +357,14 @@ TEST_P(StorageContract, TrimsTheLogToItsNewestBytes) {
   }
   // The sizes of the blobs are still known after a restart.
   Append(1001, 1010);
-  ASSERT_TRUE(storage_->FinishCheckpoint(1010, 2 * blob).ok());
+  CheckpointAndTrim(1010, 2 * blob);
   EXPECT_FALSE(storage_->ReadLog(970, 10).ok());
   EXPECT_TRUE(storage_->ReadLog(995, 10).ok());
 }
 
 TEST_P(StorageContract, NeverTrimsPastTheCheckpoint) {
   for (uint64_t i = 0; i < 100; ++i) Append(1 + 10 * i, 10 + 10 * i);
-  ASSERT_TRUE(storage_->FinishCheckpoint(504, 0).ok());
+  CheckpointAndTrim(504, 0);
   EXPECT_TRUE(storage_->ReadLog(505, 10).ok());
   EXPECT_FALSE(storage_->ReadLog(500, 10).ok());
   const Loaded loaded = Load();
@@ -462,22 +375,23 @@ TEST_P(StorageContract, NeverTrimsPastTheCheckpoint) {
 TEST_P(StorageContract, KeepsTheLogWhileItIsSmall) {
   Append(1, 10);
   Append(11, 20);
-  ASSERT_TRUE(storage_->FinishCheckpoint(20, 1 << 20).ok());
+  CheckpointAndTrim(20, 1 << 20);
   EXPECT_TRUE(storage_->ReadLog(1, 10).ok());
 }
 
 TEST_P(StorageContract, CommitsAStagedGeneration) {
   Append(1, 10);
-  ASSERT_TRUE(storage_->WriteState(Present(5, "old")).ok());
+  Checkpoint(5, 5, {SetRecord(5, "old", "v")});
   ASSERT_TRUE(storage_->WriteMeta("kept", "k").ok());
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageState(SetRecord(90, "new", "v")).ok());
+  ASSERT_TRUE(storage_->StageEntries(SetRecord(90, "new", "v")).ok());
   StageLog(101, 110);
   EXPECT_EQ(Load().last, 10u) << "nothing shows before the commit";
   ASSERT_TRUE(storage_->CommitStaging({{"lineage", "l"}}).ok());
   Append(111, 120);
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->checkpoint(), 100u);
+    EXPECT_EQ(storage_->snapshot().end_index, 110u);
     EXPECT_EQ(*storage_->ReadMeta(),
               (MetaMap{{"kept", "k"}, {"lineage", "l"}}));
     const Loaded loaded = Load();
@@ -492,7 +406,7 @@ TEST_P(StorageContract, CommitsAStagedGeneration) {
 TEST_P(StorageContract, StagingThatWasNotCommittedIsGoneAfterACrash) {
   Append(1, 10);
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageState(SetRecord(90, "new", "v")).ok());
+  ASSERT_TRUE(storage_->StageEntries(SetRecord(90, "new", "v")).ok());
   StageLog(101, 110);
   Reopen();
   EXPECT_EQ(Load().last, 10u);
@@ -508,14 +422,14 @@ TEST_P(StorageContract, StagingThatWasNotCommittedIsGoneAfterACrash) {
 TEST_P(StorageContract, DroppedOrRepeatedStagingLeavesNothing) {
   Append(1, 10);
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageState(SetRecord(90, "first", "v")).ok());
+  ASSERT_TRUE(storage_->StageEntries(SetRecord(90, "first", "v")).ok());
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageState(SetRecord(91, "second", "v")).ok());
+  ASSERT_TRUE(storage_->StageEntries(SetRecord(91, "second", "v")).ok());
   ASSERT_TRUE(storage_->DropStaging().ok());
   ASSERT_TRUE(storage_->DropStaging().ok());
   EXPECT_EQ(Load().last, 10u);
   ASSERT_TRUE(storage_->BeginStaging(100, kSeed).ok());
-  ASSERT_TRUE(storage_->StageState(SetRecord(92, "third", "v")).ok());
+  ASSERT_TRUE(storage_->StageEntries(SetRecord(92, "third", "v")).ok());
   ASSERT_TRUE(storage_->CommitStaging({}).ok());
   EXPECT_EQ(Load().state, (State{{"third", 92}}));
 }

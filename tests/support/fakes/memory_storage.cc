@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "engine/record/hash.h"
 #include "engine/record/record.h"
 #include "engine/storage/log_collector.h"
 
@@ -14,29 +12,17 @@ namespace {
 using Generation = MemoryGeneration;
 using Image = MemoryImage;
 
-void ChangeState(Generation& generation,
-                 const std::vector<StateChange>& changes) {
-  for (const StateChange& change : changes) {
-    const MemoryRow row{SliceOf(change.hash), change.database, change.key};
-    if (change.record.empty()) {
-      generation.state.erase(row);
-    } else {
-      generation.state[row] = change.record;
-    }
-  }
-}
-
 // Drops the blobs that are wholly below both the checkpoint and the newest
 // bytes.
-void TrimLog(Generation& generation, uint64_t bytes_kept) {
+void Trim(Generation& generation, uint64_t bytes_kept) {
   uint64_t bytes = 0;
   auto it = generation.log.end();
   while (it != generation.log.begin() && bytes < bytes_kept) {
     --it;
     bytes += it->second.records.size();
   }
-  while (generation.log.begin() != it &&
-         generation.log.begin()->second.last <= generation.checkpoint) {
+  while (generation.log.begin() != it && generation.log.begin()->second.last <=
+                                             generation.snapshot.begin_index) {
     generation.log.erase(generation.log.begin());
   }
 }
@@ -62,15 +48,6 @@ absl::StatusOr<LogSlice> PrefixOfHolder(const Generation& generation,
 }
 
 }  // namespace
-
-const std::string* MemoryGeneration::FindState(uint8_t database,
-                                               const std::string& key) const {
-  for (int slice = 0; slice < kStateSlices; ++slice) {
-    const auto row = state.find({slice, database, key});
-    if (row != state.end()) return &row->second;
-  }
-  return nullptr;
-}
 
 // --- MemoryDisk
 
@@ -177,43 +154,41 @@ absl::Status MemoryStorage::WriteMeta(std::string_view name,
                /*sync=*/true);
 }
 
-uint64_t MemoryStorage::hash_seed() const {
-  return disk_->With(
-      [](const Image& image) { return image.present.hash_seed; });
+StoredSnapshot MemoryStorage::snapshot() const {
+  return disk_->With([](const Image& image) { return image.present.snapshot; });
 }
 
 StorageSize MemoryStorage::size() const {
   return disk_->With([](const Image& image) {
     StorageSize size;
-    for (const auto& [row, bytes] : image.present.state) {
-      ++size.state_keys;
-      size.state_bytes += row.key.size() + bytes.size();
-    }
     for (const auto& [first, blob] : image.present.log)
       size.log_bytes += blob.records.size();
     return size;
   });
 }
 
-absl::Status MemoryStorage::LoadState(
-    int slice_begin, int slice_end,
-    absl::FunctionRef<absl::Status(const RecordView&)> on_entry) {
-  // A copy: no callback under the disk's lock.
-  const auto rows = disk_->With([&](const Image& image) {
-    const auto& state = image.present.state;
-    return std::map<MemoryRow, std::string>(
-        state.lower_bound({.slice = slice_begin}),
-        state.lower_bound({.slice = slice_end}));
-  });
-  for (const auto& [row, bytes] : rows) {
-    std::string_view rest = bytes;
-    const absl::StatusOr<RecordView> record = DecodeRecord(rest);
-    if (!record.ok() || !rest.empty() || record->key != row.key ||
-        record->database != row.database) {
-      return absl::DataLossError(
-          absl::StrCat("the state of key '", row.key, "' is damaged"));
+StorageRoom MemoryStorage::MeasureRoom() {
+  return disk_->With([](const Image& image) {
+    const StoredSnapshot& snapshot = image.present.snapshot;
+    StorageRoom room{.snapshot_bytes =
+                         static_cast<int64_t>(snapshot.sums.bytes)};
+    for (const auto& [first, blob] : image.present.log) {
+      room.log_bytes += std::ssize(blob.records.view());
+      if (blob.last > snapshot.begin_index)
+        room.replay_bytes += std::ssize(blob.records.view());
     }
-    if (absl::Status s = on_entry(*record); !s.ok()) return s;
+    return room;
+  });
+}
+
+absl::Status MemoryStorage::LoadSnapshot(
+    uint64_t begin, uint64_t end,
+    absl::FunctionRef<absl::Status(std::string_view)> on_blob) {
+  for (uint64_t number = begin; number < end; ++number) {
+    // A copy: no callback under the disk's lock.
+    const std::string blob = disk_->With(
+        [&](const Image& image) { return image.present.blobs.at(number); });
+    if (absl::Status s = on_blob(blob); !s.ok()) return s;
   }
   return absl::OkStatus();
 }
@@ -221,16 +196,12 @@ absl::Status MemoryStorage::LoadState(
 absl::Status MemoryStorage::LoadLog(
     absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
   const Image image = disk_->Read();
-  for (auto it = BlobOf(image.present, image.present.checkpoint + 1);
-       it != image.present.log.end(); ++it) {
+  const uint64_t next = image.present.snapshot.begin_index + 1;
+  auto it = BlobOf(image.present, next);
+  for (; it != image.present.log.end(); ++it) {
     if (absl::Status s = on_log(it->second); !s.ok()) return s;
   }
   return absl::OkStatus();
-}
-
-uint64_t MemoryStorage::checkpoint() const {
-  return disk_->With(
-      [](const Image& image) { return image.present.checkpoint; });
 }
 
 absl::Status MemoryStorage::AppendLog(uint64_t first, uint64_t last,
@@ -261,18 +232,8 @@ absl::StatusOr<LogSlice> MemoryStorage::ReadLog(uint64_t from,
   });
 }
 
-absl::Status MemoryStorage::WriteState(
-    const std::vector<StateChange>& changes) {
-  return Write(
-      [changes](Image& image) { ChangeState(image.present, changes); });
-}
-
-absl::Status MemoryStorage::FinishCheckpoint(uint64_t index,
-                                             uint64_t log_bytes_kept) {
-  return Write([index, log_bytes_kept](Image& image) {
-    image.present.checkpoint = index;
-    TrimLog(image.present, log_bytes_kept);
-  });
+absl::Status MemoryStorage::TrimLog(uint64_t bytes_kept) {
+  return Write([bytes_kept](Image& image) { Trim(image.present, bytes_kept); });
 }
 
 absl::Status MemoryStorage::Backup(const std::string&, const MetaMap&,
@@ -285,20 +246,17 @@ absl::Status MemoryStorage::Backup(const std::string&, const MetaMap&,
 absl::Status MemoryStorage::BeginStaging(uint64_t begin_index,
                                          uint64_t hash_seed) {
   return Write([begin_index, hash_seed](Image& image) {
-    image.staged = {.hash_seed = hash_seed, .checkpoint = begin_index};
+    image.staged = {.snapshot = {.begin_index = begin_index,
+                                 .hash_seed = hash_seed,
+                                 .stored_at = absl::Now()}};
   });
 }
 
-absl::Status MemoryStorage::StageState(std::string entries) {
-  return Write([entries = std::move(entries)](Image& image) {
-    Generation& staged = *image.staged;
-    const auto decoded = DecodeRecords(entries);
-    for (const auto& [entry, bytes] : *decoded) {
-      const uint64_t hash =
-          HashKey(entry.database, entry.key, staged.hash_seed);
-      staged.state[{SliceOf(hash), entry.database, std::string(entry.key)}] =
-          std::string(bytes);
-    }
+absl::Status MemoryStorage::StageEntries(std::string_view blob) {
+  if (blob.empty()) return absl::OkStatus();
+  return Write([blob = std::string(blob)](Image& image) {
+    image.staged->snapshot.sums.Add(blob);
+    image.staged->blobs.push_back(blob);
   });
 }
 
@@ -308,10 +266,19 @@ absl::Status MemoryStorage::StageLog(uint64_t first, uint64_t last,
                    Image& image) { image.staged->log[blob.first] = blob; });
 }
 
+absl::Status MemoryStorage::CommitCheckpoint(uint64_t end_index) {
+  return Write([end_index](Image& image) {
+    image.staged->snapshot.end_index = end_index;
+    image.staged->log = std::move(image.present.log);
+    image.present = *std::exchange(image.staged, std::nullopt);
+  });
+}
+
 absl::Status MemoryStorage::CommitStaging(const MetaMap& meta) {
   return Write(
       [meta](Image& image) {
         for (const auto& [name, value] : meta) image.meta[name] = value;
+        image.staged->snapshot.end_index = image.staged->last_index();
         image.present = *std::exchange(image.staged, std::nullopt);
       },
       /*sync=*/true);
@@ -322,25 +289,24 @@ absl::Status MemoryStorage::DropStaging() {
 }
 
 absl::Status MemoryStorage::BeginTail(uint64_t common) {
-  return BeginStaging(common, hash_seed());
+  if (common < snapshot().end_index)
+    return absl::InternalError("the snapshot may have a part of the tail");
+  return BeginStaging(common, /*hash_seed=*/0);
 }
 
-absl::Status MemoryStorage::ReplaceTail(const std::vector<StateChange>& changes,
-                                        const MetaMap& meta) {
+absl::Status MemoryStorage::CommitTail(const MetaMap& meta) {
   const auto kept = disk_->With([](const Image& image) {
-    return PrefixOfHolder(image.present, image.staged->checkpoint);
+    return PrefixOfHolder(image.present, image.staged->snapshot.begin_index);
   });
   if (!kept.ok()) return kept.status();
   return Write(
-      [kept = *kept, changes, meta](Image& image) {
+      [kept = *kept, meta](Image& image) {
         MemoryGeneration tail = *std::exchange(image.staged, std::nullopt);
-        const uint64_t common = tail.checkpoint;
+        const uint64_t common = tail.snapshot.begin_index;
         auto& blobs = image.present.log;
         blobs.erase(blobs.upper_bound(common), blobs.end());
         if (kept.first != 0) blobs[kept.first] = kept;
         blobs.merge(tail.log);
-        image.present.checkpoint = std::min(image.present.checkpoint, common);
-        ChangeState(image.present, changes);
         for (const auto& [name, value] : meta) image.meta[name] = value;
       },
       /*sync=*/true);

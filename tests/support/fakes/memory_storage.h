@@ -23,29 +23,20 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
 // The content of a disk.
-struct MemoryRow {
-  int slice = 0;
-  uint8_t database = 0;
-  std::string key;
-
-  friend auto operator<=>(const MemoryRow&, const MemoryRow&) = default;
-};
 struct MemoryGeneration {
-  uint64_t hash_seed = 0;
-  uint64_t checkpoint = 0;
-  std::map<uint64_t, LogSlice> log;        // by first index
-  std::map<MemoryRow, std::string> state;  // to the encoded record
+  StoredSnapshot snapshot = {};
+  std::vector<std::string> blobs = {};    // of the snapshot
+  std::map<uint64_t, LogSlice> log = {};  // by first index
 
-  // The encoded record of a key, in any slice; null if there is none.
-  const std::string* FindState(uint8_t database, const std::string& key) const;
   uint64_t last_index() const {
-    return log.empty() ? checkpoint : log.rbegin()->second.last;
+    return log.empty() ? snapshot.begin_index : log.rbegin()->second.last;
   }
 };
 struct MemoryImage {
@@ -60,7 +51,9 @@ class MemoryDisk {
 
   // The default seed is fixed, so that a simulation can be repeated.
   explicit MemoryDisk(uint64_t hash_seed = 0x9e3779b97f4a7c15)
-      : written_{.present = {.hash_seed = hash_seed}}, synced_(written_) {}
+      : written_{.present = {.snapshot = {.hash_seed = hash_seed,
+                                          .stored_at = absl::Now()}}},
+        synced_(written_) {}
   explicit MemoryDisk(const Image& image) : written_(image), synced_(image) {}
 
   // Kills the process: its writes stay. Storages opened before stop working.
@@ -121,33 +114,31 @@ class MemoryStorage : public Storage {
   absl::StatusOr<MetaMap> ReadMeta() override;
   absl::Status WriteMeta(std::string_view name,
                          std::string_view value) override;
-  uint64_t hash_seed() const override;
+  StoredSnapshot snapshot() const override;
   StorageSize size() const override;
-  absl::Status LoadState(
-      int slice_begin, int slice_end,
-      absl::FunctionRef<absl::Status(const RecordView&)> on_entry) override;
+  absl::Status LoadSnapshot(
+      uint64_t begin, uint64_t end,
+      absl::FunctionRef<absl::Status(std::string_view)> on_blob) override;
   absl::Status LoadLog(
       absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
-  uint64_t checkpoint() const override;
   absl::Status AppendLog(uint64_t first, uint64_t last,
                          std::string_view records, bool sync) override;
   absl::Status SyncLog() override;
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override;
-  absl::Status WriteState(const std::vector<StateChange>& changes) override;
-  absl::Status FinishCheckpoint(uint64_t index,
-                                uint64_t log_bytes_kept) override;
+  absl::Status TrimLog(uint64_t bytes_kept) override;
+  StorageRoom MeasureRoom() override;
   // Not supported: waits while the disk hangs, and then fails.
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       TaskRegistry& tasks, const Limit& limit) override;
   absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
-  absl::Status StageState(std::string entries) override;
+  absl::Status StageEntries(std::string_view blob) override;
   absl::Status StageLog(uint64_t first, uint64_t last,
                         std::string_view records) override;
+  absl::Status CommitCheckpoint(uint64_t end_index) override;
   absl::Status CommitStaging(const MetaMap& meta) override;
   absl::Status DropStaging() override;
   absl::Status BeginTail(uint64_t common) override;
-  absl::Status ReplaceTail(const std::vector<StateChange>& changes,
-                           const MetaMap& meta) override;
+  absl::Status CommitTail(const MetaMap& meta) override;
 
  private:
   absl::Status Write(MemoryDisk::Change change, bool sync = false);

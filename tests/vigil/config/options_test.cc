@@ -280,7 +280,7 @@ std::vector<Refusal> Refusals() {
        "log_disk_bytes", "1048575", "1048576 or more"},
       {"CheckpointTooOften",
        [](Options& o) { o.checkpoint_period = absl::Milliseconds(99); },
-       "checkpoint_period", "99ms", "100ms to 1h"},
+       "checkpoint_period", "99ms", "100ms to 168h"},
       {"EndsTooSoon",
        [](Options& o) { o.close_timeout = absl::Milliseconds(99); },
        "close_timeout", "99ms", "100ms to 1h"},

@@ -66,7 +66,6 @@ NodeStatus Master() {
               .table_bytes = 200,
               .overhead_bytes = 100,
               .log_bytes = 5000,
-              .gone_keys_bytes = 123,
               .free_bytes = 11,
               .storage_bytes = 2048,
               .staging_bytes = 12,
@@ -139,7 +138,6 @@ used_memory_human:1000B
 used_memory_dataset:700
 used_memory_table:200
 log_memory:5000
-deleted_keys_memory:123
 free_memory:11
 storage_memory:2048
 staging_memory:12

@@ -77,8 +77,6 @@ void VisitFields(MaybeConst<MemoryStatus> auto& s, auto&& row) {
   row("table_bytes", s.table_bytes, Info{kMemory, "used_memory_table"});
   row("overhead_bytes", s.overhead_bytes);
   row("log_bytes", s.log_bytes, Info{kMemory, "log_memory"});
-  row("gone_keys_bytes", s.gone_keys_bytes,
-      Info{kMemory, "deleted_keys_memory"});
   row("free_bytes", s.free_bytes, Info{kMemory, "free_memory"});
   row("storage_bytes", s.storage_bytes, Info{kMemory, "storage_memory"});
   row("staging_bytes", s.staging_bytes, Info{kMemory, "staging_memory"});

@@ -152,6 +152,16 @@ absl::Status NodeAdminImpl::Checkpoint(const WorkOptions& options) {
       });
 }
 
+absl::Status NodeAdminImpl::SyncLog(const WorkOptions& options) {
+  if (guard_.refuses()) return guard_.Refusal();
+  engine::Engine& engine = *parts_.engine;
+  if (engine.memory_only())
+    return absl::FailedPreconditionError(
+        "a node without data_dir has no disk to sync");
+  return parts_.syncs.Do(Limit::In(options.timeout, options.cancel),
+                         [&engine](const Limit&) { return engine.Sync(); });
+}
+
 Options NodeAdminImpl::GetOptions() const {
   return guard_.forked() ? Options{} : *parts_.live_options->get();
 }

@@ -41,6 +41,7 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status Backup(const std::string& dir,
                       const WorkOptions& options) override;
   absl::Status Checkpoint(const WorkOptions& options) override;
+  absl::Status SyncLog(const WorkOptions& options) override;
   absl::Status ConfigSet(const OptionTexts& options) override;
   absl::StatusOr<OptionTexts> ConfigGet() const override;
   absl::Status TakeOver(Duration timeout) override;

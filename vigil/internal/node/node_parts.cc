@@ -188,6 +188,7 @@ void NodeParts::EndCallbacks() {
   if (loads) loads->Stop();
   backups.Stop();
   checkpoints.Stop();
+  syncs.Stop();
   if (security) security->Stop();
   closing.request_stop();
   if (monitor) monitor->CancelRecovery();
@@ -205,6 +206,7 @@ NodeParts::~NodeParts() {
   // 8. The members, in reverse, once no task that hangs in the disk uses them.
   backups.StopAndAwait();
   checkpoints.StopAndAwait();
+  syncs.StopAndAwait();
 }
 
 void NodeParts::Abandon() {
@@ -222,6 +224,7 @@ void NodeParts::Halt() {
   security->StopReloading();
   backups.StopAndAwait();
   checkpoints.StopAndAwait();
+  syncs.StopAndAwait();
   engine->Halt();
 }
 

@@ -154,6 +154,7 @@ class NodeParts {
   std::shared_ptr<ReadThrough> loads;
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
+  ExclusiveTask syncs{"vigil-save", "sync of the log"};
   std::stop_source
       closing;  // ends the waits for handovers and changes of members
   std::optional<AsyncImpl> async;

@@ -53,7 +53,7 @@ absl::Status SaveDump(State& state, Service& service,
         absl::Status saved = file.status();
         // A restart prefers the node's disk to the file, so that must have the same writes.
         if (saved.ok() && service.limits().has_disk)
-          saved = node.admin().Checkpoint({.cancel = state.host.stopping});
+          saved = node.admin().SyncLog({.cancel = state.host.stopping});
         if (saved.ok()) saved = state.host.replace_dump(*file);
         state.saves.failed = !saved.ok();
         if (saved.ok()) {

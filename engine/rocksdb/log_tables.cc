@@ -1,0 +1,49 @@
+#include "engine/rocksdb/log_tables.h"
+
+#include <vector>
+
+#include "rocksdb/metadata.h"
+#include "rocksdb/options.h"
+
+namespace vigil::engine {
+
+rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
+  // The dead part of a long log left level 0 long ago.
+  rocksdb::ColumnFamilyMetaData log;
+  db->GetColumnFamilyMetaData(db.log(), &log);
+  for (const rocksdb::LevelMetaData& level : log.levels) {
+    if (level.level > 0 && !level.files.empty() &&
+        level.files.back().largestkey >= end)
+      return rocksdb::Status::OK();
+  }
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  const rocksdb::Slice to(end);
+  return db->CompactRange(options, db.log(), nullptr, &to);
+}
+
+void MergeSmallLogTables(const RocksDb& db) {
+  // So many small tables in a row are merged. A table is small if all of them together make no
+  // more than a usual one.
+  constexpr size_t kSmallTables = 16;
+  const uint64_t small_bytes =
+      db->GetOptions(db.main()).write_buffer_size / kSmallTables;
+  rocksdb::ColumnFamilyMetaData tables;
+  db->GetColumnFamilyMetaData(db.log(), &tables);
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;  // the family's
+  for (const rocksdb::LevelMetaData& level : tables.levels) {
+    std::vector<std::string> run;
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      run.push_back(table.name);
+      if (table.size >= small_bytes) run.clear();
+      if (run.size() < kSmallTables) continue;
+      // Refused if RocksDB is compacting one of them itself.
+      db->CompactFiles(options, db.log(), run, level.level)
+          .PermitUncheckedError();
+      run.clear();
+    }
+  }
+}
+
+}  // namespace vigil::engine

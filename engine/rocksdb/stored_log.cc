@@ -1,0 +1,230 @@
+#include "engine/rocksdb/stored_log.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/log_tables.h"
+#include "engine/storage/log_collector.h"
+
+namespace vigil::engine {
+namespace {
+
+// The most that a batch of one blob has beside the records. A batch made with it never grows.
+constexpr size_t kBlobHeadroom = 128;
+
+uint64_t EndOf(const Blob& blob) { return blob.offset + blob.records.size(); }
+
+}  // namespace
+
+absl::Status StoredLog::Init() {
+  const auto superblock = writer_.superblock();
+  if (absl::Status s = CheckRewinds(*superblock); !s.ok()) return s;
+  const std::string staged = schema::EncodeU64(superblock->log_generation + 1);
+  rocksdb::WriteBatch batch;
+  {
+    const auto rows = db_.Iterate(db_.log());
+    rows->Seek(staged);
+    if (!rows->status().ok()) return schema::ToStatus(rows->status());
+    if (rows->Valid())
+      batch.DeleteRange(db_.log(), staged,
+                        schema::EncodeU64(superblock->next_generation));
+  }
+  if (batch.Count() > 0) {
+    if (absl::Status s = writer_.Write(batch); !s.ok()) return s;
+  }
+  DeleteTables("", superblock->log_begin);
+  BlobCursor cursor = Blobs();
+  cursor.SeekToFirst();
+  if (!cursor.Valid()) return cursor.status();
+  begin_ = cursor.blob().offset;
+  cursor.SeekToLast();
+  if (!cursor.Valid()) return cursor.status();
+  end_ = EndOf(cursor.blob());
+  return FindCheckpoint();
+}
+
+// If the file is lost that had the deletion of a tail, that tail is back, perhaps without a gap.
+absl::Status StoredLog::CheckRewinds(const Superblock& superblock) const {
+  for (const auto& [generation, common] : superblock.rewinds) {
+    BlobCursor older(db_.Iterate(db_.log()), superblock.log_begin,
+                     generation - 1);
+    older.SeekToLast();
+    if (!older.status().ok()) return older.status();
+    if (older.Valid() && older.blob().last > common)
+      return absl::DataLossError(absl::StrCat("its log has records after ",
+                                              common, " that were dropped"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status StoredLog::FindCheckpoint() {
+  const uint64_t checkpoint = writer_.superblock()->snapshot.begin_index;
+  BlobCursor cursor = Blobs();
+  cursor.SeekBefore(checkpoint + 1);
+  if (!cursor.Valid()) return cursor.status();
+  const Blob& blob = cursor.blob();
+  replay_begin_ = blob.last <= checkpoint ? EndOf(blob) : blob.offset;
+  return absl::OkStatus();
+}
+
+absl::Status StoredLog::Append(uint64_t first, uint64_t last,
+                               std::string_view records) {
+  rocksdb::WriteBatch batch(records.size() + kBlobHeadroom);
+  PutBlob(db_,
+          {writer_.superblock()->log_generation, first, last, end_, records},
+          batch);
+  const absl::Status written = writer_.Write(batch, last);
+  if (written.ok()) end_ += records.size();
+  return written;
+}
+
+BlobCursor StoredLog::Blobs() const {
+  // Before the iterator is made, or that could see a staged tail beside the one that it replaces.
+  const uint64_t newest = writer_.superblock()->log_generation;
+  auto rows = db_.Iterate(db_.log());
+  // After it: the tables before this key are deleted in any order, and it must not see the gaps.
+  return BlobCursor(std::move(rows), writer_.superblock()->log_begin, newest);
+}
+
+absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from,
+                                         size_t bytes_max) const {
+  LogCollector collector(from, bytes_max);
+  absl::Status added;
+  const absl::Status read = Blobs().VisitFrom(from, [&](const Blob& blob) {
+    if (collector.empty() && blob.first > from) return false;
+    added = collector.Add(blob.records);
+    return added.ok() && !collector.full();
+  });
+  if (!read.ok()) return read;
+  // The reader gets up to a hole, and then learns that it needs a full sync.
+  if (!added.ok() && collector.empty()) return added;
+  return collector.Finish();
+}
+
+absl::Status StoredLog::Trim(uint64_t bytes_kept) {
+  Blob oldest;  // that is kept
+  {
+    BlobCursor cursor =
+        Blobs();  // it keeps the tables that it sees on the disk
+    const auto first = OldestToKeep(
+        cursor, writer_.superblock()->snapshot.begin_index, end_, bytes_kept);
+    if (!first.ok() || *first == 0) return first.status();
+    oldest = cursor.blob();
+  }
+  // Not a deleted range: its table would overlap all others, and RocksDB would write the whole log
+  // again to merge them.
+  const std::string begin = schema::LogKey(oldest.generation, oldest.first);
+  const absl::Status committed = writer_.Commit([&](Superblock& next) {
+    next.log_begin = begin;
+    std::erase_if(next.rewinds, [&](const auto& each) {
+      return each.first <= oldest.generation;
+    });
+  });
+  if (!committed.ok()) return committed;
+  unflushed_dead_bytes_ += oldest.offset - begin_.exchange(oldest.offset);
+  if (unflushed_dead_bytes_ >= db_->GetOptions(db_.log()).write_buffer_size) {
+    unflushed_dead_bytes_ = 0;
+    if (absl::Status s = writer_.Keep(FlushLogBefore(db_, begin)); !s.ok())
+      return s;
+  }
+  DeleteTables("", begin);
+  return absl::OkStatus();
+}
+
+void StoredLog::DeleteTables(const std::string& begin, const std::string& end) {
+  if (begin < end && writer_.failure().ok())
+    writer_.Keep(db_.DeleteTables(db_.log(), begin, end)).IgnoreError();
+}
+
+// --- Staging
+
+void StoredLog::BeginLog(uint64_t generation, uint64_t after) {
+  staged_ = {.generation = generation, .after = after, .last = after};
+}
+
+absl::Status StoredLog::BeginTail(uint64_t generation, uint64_t after) {
+  BeginLog(generation, after);
+  rocksdb::WriteBatch unused;
+  const absl::StatusOr<uint64_t> offset = Cut(after, unused);
+  if (offset.ok()) staged_.end = *offset;
+  return offset.status();
+}
+
+absl::Status StoredLog::Stage(uint64_t first, uint64_t last,
+                              std::string_view records) {
+  rocksdb::WriteBatch batch(records.size() + kBlobHeadroom);
+  PutBlob(db_, {staged_.generation, first, last, staged_.end, records}, batch);
+  staged_.last = last;
+  staged_.end += records.size();
+  return writer_.Write(batch);
+}
+
+absl::StatusOr<uint64_t> StoredLog::Cut(uint64_t common,
+                                        rocksdb::WriteBatch& batch) const {
+  BlobCursor cursor = Blobs();
+  cursor.SeekToHolder(common);
+  if (!cursor.Valid()) {
+    if (!cursor.status().ok()) return cursor.status();
+    return absl::InternalError(
+        absl::StrCat("the log has no records from ", common, " on"));
+  }
+  Blob blob = cursor.blob();
+  batch.DeleteRange(db_.log(), schema::LogKey(blob.generation, common + 1),
+                    schema::EncodeU64(staged_.generation));
+  if (blob.first > common) return blob.offset;
+  const auto kept = PrefixUpTo(blob.records, common);
+  if (!kept.ok()) return kept.status();
+  blob.records = *kept;
+  blob.last = common;
+  PutBlob(db_, blob, batch);
+  return EndOf(blob);
+}
+
+absl::Status StoredLog::CommitLog(absl::FunctionRef<void(Superblock&)> also) {
+  const std::string begin = schema::EncodeU64(staged_.generation);
+  const auto change = [&](Superblock& next) {
+    next.log_generation = staged_.generation;
+    next.log_begin = begin;
+    next.rewinds.clear();
+    also(next);
+  };
+  if (absl::Status s =
+          writer_.Commit(change, rocksdb::WriteBatch(), staged_.last);
+      !s.ok())
+    return s;
+  begin_ = replay_begin_ = 0;
+  end_ = std::exchange(staged_, {}).end;
+  DeleteTables("", begin);
+  return absl::OkStatus();
+}
+
+absl::Status StoredLog::CommitTail(absl::FunctionRef<void(Superblock&)> also) {
+  rocksdb::WriteBatch batch;
+  if (const auto cut = Cut(staged_.after, batch); !cut.ok())
+    return cut.status();
+  const auto change = [&](Superblock& next) {
+    next.log_generation = staged_.generation;
+    next.rewinds.emplace_back(staged_.generation, staged_.after);
+    also(next);
+  };
+  if (absl::Status s = writer_.Commit(change, std::move(batch), staged_.last);
+      !s.ok())
+    return s;
+  end_ = std::exchange(staged_, {}).end;
+  return absl::OkStatus();
+}
+
+absl::Status StoredLog::DropStaged() {
+  const Staged dropped = std::exchange(staged_, {});
+  if (dropped.last == dropped.after) return absl::OkStatus();
+  const std::string begin = schema::EncodeU64(dropped.generation);
+  const std::string end = schema::EncodeU64(dropped.generation + 1);
+  rocksdb::WriteBatch batch;
+  batch.DeleteRange(db_.log(), begin, end);
+  if (absl::Status s = writer_.Write(batch); !s.ok()) return s;
+  DeleteTables(begin, end);
+  return absl::OkStatus();
+}
+
+}  // namespace vigil::engine

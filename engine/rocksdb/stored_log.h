@@ -1,0 +1,85 @@
+// StoredLog: the log in the database (files/schema.h), and another log or another tail that is
+// being staged beside it.
+//
+//     dead | log_begin ............ checkpoint ............ | staged, in a newer generation
+//          begin_                   replay_begin_           end_          (offsets)
+//
+// Thread-safety: as that of Storage, whose methods these serve.
+// Lifetime: `db` and `writer` outlive it.
+#ifndef VIGIL_ENGINE_ROCKSDB_STORED_LOG_H_
+#define VIGIL_ENGINE_ROCKSDB_STORED_LOG_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/open.h"
+#include "engine/rocksdb/writer.h"
+#include "engine/storage/storage.h"
+
+namespace vigil::engine {
+
+class StoredLog {
+ public:
+  StoredLog(RocksDb& db, RocksDbWriter& writer) : db_(db), writer_(writer) {}
+
+  // Measures the log, and drops what an unfinished staging has left.
+  absl::Status Init();
+  // Call it when the superblock has another checkpoint.
+  absl::Status FindCheckpoint();
+
+  absl::Status Append(uint64_t first, uint64_t last, std::string_view records);
+  absl::StatusOr<LogSlice> Read(uint64_t from, size_t bytes_max) const;
+  BlobCursor Blobs() const;
+  absl::Status Trim(uint64_t bytes_kept);
+  uint64_t bytes() const { return BytesFrom(begin_); }
+  uint64_t replay_bytes() const { return BytesFrom(replay_begin_); }
+
+  // Both stage the records that follow `after`: as a whole log, or as a tail of this one.
+  void BeginLog(uint64_t generation, uint64_t after);
+  absl::Status BeginTail(uint64_t generation, uint64_t after);
+  absl::Status Stage(uint64_t first, uint64_t last, std::string_view records);
+  uint64_t staged_last_index() const { return staged_.last; }
+  // They make `also` in the same write, and sync.
+  absl::Status CommitLog(absl::FunctionRef<void(Superblock&)> also);
+  absl::Status CommitTail(absl::FunctionRef<void(Superblock&)> also);
+  absl::Status DropStaged();
+
+ private:
+  struct Staged {
+    uint64_t generation = 0;
+    uint64_t after = 0;
+    uint64_t last = 0;
+    uint64_t end = 0;  // an offset
+  };
+
+  uint64_t BytesFrom(uint64_t offset) const {
+    const uint64_t end = end_;
+    return end > offset ? end - offset : 0;  // a commit may be moving both
+  }
+  absl::Status CheckRewinds(const Superblock& superblock) const;
+  // Deletes the log above `common`, and cuts the blob that reaches beyond it.
+  // Returns the offset of the next blob.
+  absl::StatusOr<uint64_t> Cut(uint64_t common,
+                               rocksdb::WriteBatch& batch) const;
+  // Of rows that are dead. The next write reports a failure.
+  void DeleteTables(const std::string& begin, const std::string& end);
+
+  RocksDb& db_;
+  RocksDbWriter& writer_;
+  std::atomic<uint64_t> begin_{0};
+  std::atomic<uint64_t> replay_begin_{0};
+  std::atomic<uint64_t> end_{0};
+  uint64_t unflushed_dead_bytes_ = 0;
+  Staged staged_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_ROCKSDB_STORED_LOG_H_
