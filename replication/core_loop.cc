@@ -89,11 +89,12 @@ MonoTime CoreLoop::FollowLog(const Glimpse& core) {
   if (engine_.appended().Seen() == appended_) engine_.ArmFollower();
   const uint64_t appended = engine_.appended().Seen();
   const bool grew = std::exchange(appended_, appended) != appended;
-  // A heartbeat goes with the nearest tick, and so needs no wake-up of its own.
-  const bool paced = links_.Pace(core.heartbeat - core.tick / 2);
-  if (grew || !paced) return pace_at_ = clock_.Mono() + kPace;
+  // A heartbeat goes with the nearest tick.
+  const MonoTime again = links_.Pace(core.heartbeat, core.tick / 2);
+  const MonoTime next = clock_.Mono() + kPace;
+  if (grew || again <= next) return pace_at_ = next;
   if (core.log.held < core.log.last) engine_.WakeOnPersisted(core.log.held + 1);
-  return MonoTime::InfiniteFuture();
+  return again;
 }
 
 // A thread that finds the turn taken returns. The holder checks the inbox again

@@ -56,17 +56,22 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   if (master != nullptr) snapshot_.SetInterim(core.is_interim());
   const CommitPoint before =
       snapshot_.SetCommitPoint(now, master, core.followed());
-  if (master != nullptr) ChooseQuick(core);
+  if (master != nullptr) RankLinks(core);
   if (now == before) return;
   marks_.commit = now.index;
   if (waiters_.Notify(before, now)) NotifyLog();
 }
 
-void StatusPublisher::ChooseQuick(const ReplicationCore& core) {
+void StatusPublisher::RankLinks(const ReplicationCore& core) {
   const std::vector<NodeId> replicas = core.master()->QuickReplicas();
-  std::vector<LinkId> quick;
+  std::vector<LinkId> quick, non_voters;
   for (const auto& [link, replica] : core.replica_links()) {
     if (absl::c_linear_search(replicas, replica.id)) quick.push_back(link);
+    if (!core.master()->Votes(replica.id)) non_voters.push_back(link);
+  }
+  if (non_voters != non_voters_) {
+    non_voters_ = std::move(non_voters);
+    links_.SetNonVoters(non_voters_);
   }
   if (quick == quick_) return;
   quick_ = std::move(quick);
@@ -75,7 +80,7 @@ void StatusPublisher::ChooseQuick(const ReplicationCore& core) {
 
 void StatusPublisher::PublishRound(uint64_t round) {
   marks_.round = round;
-  if (round != 0) links_.SendLogNow();
+  if (round != 0) links_.SendToVotersNow();
 }
 
 void StatusPublisher::NotifyLog() const {

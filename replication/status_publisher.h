@@ -60,7 +60,7 @@ class StatusPublisher {
   void set_disk_hangs(bool hangs) { disk_hangs_ = hangs; }
 
  private:
-  void ChooseQuick(const ReplicationCore& core);
+  void RankLinks(const ReplicationCore& core);
   bool UpdateStatus(const ReplicationCore& core,
                     const DroppedCounters& dropped);
 
@@ -73,6 +73,7 @@ class StatusPublisher {
   StatusSnapshot snapshot_;
   CommitWaiters waiters_;
   std::vector<LinkId> quick_;  // streams to the quickest replicas
+  std::vector<LinkId> non_voters_;
   std::string role_reason_ = "started";
   bool disk_hangs_ = false;
   bool reported_settled_ = false;

@@ -125,13 +125,16 @@ void ReplicaCore::Abort(std::string_view why, MonoTime now, Actions& actions) {
 void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
                          Actions& actions) {
   if (!following()) return;
+  const bool is_reader =
+      state_.configurations.At(progress.last).IsReader(state_.id);
+  const absl::Duration heartbeat =
+      (is_reader ? kReaderHeartbeats : 1) * options_.heartbeat;
   // A heartbeat is overdue, and records may be stuck before it. After link_timeout, the
   // master has had its time.
   const absl::Duration silence = now - upstream_.heard();
   if (silence > options_.link_timeout)
     congested_ = false;
-  else if (linked() &&
-           silence > options_.heartbeat + 2 * options_.tick() + kLateRecords)
+  else if (linked() && silence > heartbeat + 2 * options_.tick() + kLateRecords)
     congested_ = true;
   if (phase_ == Phase::kIdle) {
     if (upstream_.RedialIsDue(now)) Connect(progress.last, now, actions);
@@ -155,7 +158,7 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
   }
   // The new log may end where the old one did. Then no LogProgressed comes.
   const bool switched = std::exchange(stream_.switched, false);
-  if (welcomed && (switched || now - acked_ >= options_.heartbeat))
+  if (welcomed && (switched || now - acked_ >= heartbeat))
     Acknowledge(progress, now, actions);
 }
 

@@ -106,6 +106,10 @@ struct Options {
   absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };
 
+// The stream of a read replica may be silent for this many heartbeats. isolation_timeout does not
+// apply to it, and link_timeout is ten heartbeats or more.
+inline constexpr int kReaderHeartbeats = 2;
+
 // The heartbeat of a node that draws conclusions from a silence of `timeout`: by
 // then five are missing.
 inline absl::Duration HeartbeatFor(absl::Duration timeout) {

@@ -112,7 +112,7 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice,
   records.end = std::max<uint64_t>(
       {last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
   const bool awaited = records.sync > reported_.sync ||
-                       records.round > reported_.round ||
+                       (wanted.round && records.round > reported_.round) ||
                        records.read > reported_.read ||
                        (wanted.commit && records.commit > reported_.commit);
   if (slice.records.empty() && !awaited && !wanted.heartbeat) return kLevel;

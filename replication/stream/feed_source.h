@@ -53,6 +53,7 @@ class FeedSource {
     ReadMark read;
     bool commit = false;     // so is a new commit index
     bool heartbeat = false;  // a message even if nothing is new
+    bool round = true;  // false: a new round is not, as the replica has no vote
   };
   enum Progress {
     kLevel,   // all is sent that was due before the call

@@ -165,7 +165,8 @@ FeedSource::Wanted Feeder::TakeWanted() {
   const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();
   return {.read = read_mark(),
           .commit = paced_.exchange(false),
-          .heartbeat = beats_.exchange(false) || asks_for_ack};
+          .heartbeat = beats_.exchange(false) || asks_for_ack,
+          .round = votes_};
 }
 
 ReadMark Feeder::read_mark() {

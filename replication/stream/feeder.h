@@ -52,7 +52,7 @@ namespace vigil::replication {
 inline constexpr absl::Duration kPace = absl::Milliseconds(1);
 
 // While a replica keeps writing: how long its acknowledgement may be put off, and how far the
-// pace may slow down (LinkTable::SendLogTo).
+// pace may slow down (LinkTable::SendLogTo). Also the pace of a replica without a vote.
 inline constexpr absl::Duration kPaceMax = absl::Milliseconds(10);
 
 class Feeder {
@@ -69,6 +69,9 @@ class Feeder {
   // done at once; then it acts as FlushNow(). `acknowledge`: a caller waits for that.
   bool SendWith(std::string attachment, bool acknowledge);
   void Acknowledged(const ReplicaAck& ack);
+  // Without a vote its echo counts for nothing, so a ReadIndex round is no reason for a message.
+  void set_votes(bool votes) { votes_ = votes; }
+  bool votes() const { return votes_; }
   // An answer for the replica's reads (message.h).
   void TellRead(const ReadMark& read);
   // Keys to look up for a replica that rewinds, one piece at a time. If a piece
@@ -96,6 +99,7 @@ class Feeder {
   engine::Engine& engine_;
   const Clock& clock_;
   std::atomic<bool> closed_{false};
+  std::atomic<bool> votes_{true};
 
   // Why a message is due: a caller waits, Pace() says so, or it is a heartbeat.
   std::atomic<bool> awaited_{false};

@@ -44,9 +44,10 @@ LinkTable::FeederList LinkTable::Feeders(bool quick) {
   FeederList feeders;
   MutexLock lock(mu_);
   for (const auto& [id, inbound] : inbound_) {
-    if (quick && !quick_.empty() && !absl::c_linear_search(quick_, id))
-      continue;
-    if (inbound.feeder) feeders.push_back(inbound.feeder);
+    if (!inbound.feeder) continue;
+    if (!quick || (quick_.empty() ? inbound.feeder->votes()
+                                  : absl::c_linear_search(quick_, id)))
+      feeders.push_back(inbound.feeder);
   }
   return feeders;
 }
@@ -63,21 +64,51 @@ void LinkTable::Execute(FeedKeys action) {
 }
 
 void LinkTable::Execute(TellRead action) {
-  if (const auto feeder = FeederOf(action.link))
-    feeder->TellRead({action.read, action.index});
+  const auto feeder = FeederOf(action.link);
+  if (!feeder) return;
+  {
+    MutexLock lock(mu_);
+    inbound_.at(action.link).waits_until = clock_.Mono() + kPaceMax;
+  }
+  feeder->TellRead({action.read, action.index});
 }
 
 void LinkTable::Acknowledged(LinkId link, const ReplicaAck& ack) {
   if (const auto feeder = FeederOf(link)) feeder->Acknowledged(ack);
 }
 
-bool LinkTable::Pace(absl::Duration heartbeat) {
+MonoTime LinkTable::Pace(absl::Duration heartbeat, absl::Duration early) {
   const MonoTime now = clock_.Mono();
+  MonoTime again = MonoTime::InfiniteFuture();
   absl::Duration pace = kPace;
-  if (MutexLock lock(mu_); now < slow_until_) pace = slow_pace_;
-  bool all = true;
-  for (const auto& feeder : Feeders()) all &= feeder->Pace(heartbeat, pace);
-  return all;
+  FeederList feeders;
+  {
+    MutexLock lock(mu_);
+    if (now < slow_until_) pace = slow_pace_;
+    const bool paces_all = now >= non_voters_due_;
+    if (paces_all) non_voters_due_ = now + kPaceMax;
+    for (const auto& [id, inbound] : inbound_) {
+      if (!inbound.feeder) continue;
+      if (paces_all || inbound.feeder->votes() || now < inbound.waits_until) {
+        feeders.push_back(inbound.feeder);
+      } else {
+        again = non_voters_due_;
+      }
+    }
+  }
+  for (const auto& feeder : feeders) {
+    const absl::Duration silence =
+        feeder->votes() ? heartbeat : kReaderHeartbeats * heartbeat;
+    if (!feeder->Pace(silence - early, pace))
+      again = std::min(again, now + kPace);
+  }
+  return again;
+}
+
+void LinkTable::SendToVotersNow() {
+  for (const auto& feeder : Feeders()) {
+    if (feeder->votes()) feeder->FlushNow();
+  }
 }
 
 void LinkTable::SendLogNow() {
@@ -98,13 +129,23 @@ bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment,
       slow_pace_ = std::min(2 * back_in, kPaceMax);
       slow_until_ = now + slow_pace_;
     }
-    for (const auto& [id, inbound] : inbound_) {
-      if (inbound.nonce == nonce) newest = inbound.feeder;
+    for (auto& [id, inbound] : inbound_) {
+      if (inbound.nonce != nonce) continue;
+      newest = inbound.feeder;
+      inbound.waits_until = now + kPaceMax;
     }
   }
   if (newest) return newest->SendWith(std::move(attachment), acknowledge);
   SendLogNow();  // it may follow through another replica
   return false;
+}
+
+void LinkTable::SetNonVoters(const std::vector<LinkId>& links) {
+  MutexLock lock(mu_);
+  for (const auto& [id, inbound] : inbound_) {
+    if (inbound.feeder)
+      inbound.feeder->set_votes(!absl::c_linear_search(links, id));
+  }
 }
 
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {

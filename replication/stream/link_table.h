@@ -51,6 +51,8 @@ class LinkTable final : public Links {
   void Execute(FeedKeys action) override;
   void Execute(TellRead action) override;
   void SendLogNow() override;
+  void SendToVotersNow() override;
+  void SetNonVoters(const std::vector<LinkId>& links) override;
   void SetQuick(const std::vector<LinkId>& quick) override;
   void Close(LinkId link) override;
 
@@ -59,8 +61,11 @@ class LinkTable final : public Links {
   void Acknowledged(LinkId link, const ReplicaAck& ack);
   // Whether any replica is fed.
   bool feeds() { return !Feeders().empty(); }
-  // Feeder::Pace for each of them. False if it is for any.
-  bool Pace(absl::Duration heartbeat);
+  // Feeder::Pace for each of them. Those without a vote are paced together, every kPaceMax, unless
+  // they have waited for an answer just now: then they may wait for its commit next.
+  // Returns when to call it again for those that it has left out; InfiniteFuture: none.
+  // A heartbeat may go `early`, and so needs no wake-up of its own.
+  MonoTime Pace(absl::Duration heartbeat, absl::Duration early = {});
   // A caller waits for a quorum. On a few cores, each replica that gets a
   // record at once delays the others. So only the quickest ones get it at once,
   // and the rest within a millisecond, like records that nobody waits for.
@@ -85,12 +90,13 @@ class LinkTable final : public Links {
     MonoTime welcome_by;
     // Shared with the threads that are sending on it.
     std::shared_ptr<Feeder> feeder;
-    uint64_t nonce = 0;  // of the replica that is fed
+    uint64_t nonce = 0;               // of the replica that is fed
+    MonoTime waits_until{INT64_MIN};  // see Pace()
   };
   using FeederList = absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax>;
 
   std::shared_ptr<Feeder> FeederOf(LinkId link);
-  // `quick`: only those of SetQuick(), if it has named any.
+  // `quick`: only those of SetQuick(), or the voters if it has named none.
   FeederList Feeders(bool quick = false);
 
   const Options options_;
@@ -112,6 +118,7 @@ class LinkTable final : public Links {
   std::vector<LinkId> quick_ ABSL_GUARDED_BY(mu_);
   absl::Duration slow_pace_ ABSL_GUARDED_BY(mu_);
   MonoTime slow_until_ ABSL_GUARDED_BY(mu_);
+  MonoTime non_voters_due_ ABSL_GUARDED_BY(mu_){INT64_MIN};
   LinkId accepted_ ABSL_GUARDED_BY(mu_) = 0;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };

@@ -29,6 +29,10 @@ class Links {
   virtual void Execute(TellRead action) = 0;
   // A caller waits for the replicas to get the log, or the FeedMarks.
   virtual void SendLogNow() = 0;
+  // The same, but the caller waits only for the replicas that vote.
+  virtual void SendToVotersNow() = 0;
+  // The streams of a master's replicas that have no vote.
+  virtual void SetNonVoters(const std::vector<LinkId>& links) = 0;
   // The streams of the replicas that complete a quorum first. Empty: unknown.
   virtual void SetQuick(const std::vector<LinkId>& quick) = 0;
 

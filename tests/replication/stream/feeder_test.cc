@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -401,13 +402,114 @@ TEST(LinkTable, ThePaceSlowsWhileAReplicaComesBackForMore) {
   const auto pace_after_answer = [&](absl::Duration back_in) {
     EXPECT_TRUE(links.SendLogTo(7, "answer", /*acknowledge=*/false, back_in));
     absl::Duration pace;
-    for (; !links.Pace(absl::Seconds(1)); pace += kPace) clock.Advance(kPace);
+    for (; links.Pace(absl::Seconds(1)) != MonoTime::InfiniteFuture();
+         pace += kPace)
+      clock.Advance(kPace);
     return pace;
   };
   EXPECT_EQ(pace_after_answer(2 * kPace), 4 * kPace);
   EXPECT_EQ(pace_after_answer(absl::Seconds(1)), kPaceMax);
   EXPECT_EQ(pace_after_answer(absl::ZeroDuration()), kPace);
   links.CloseAll();
+}
+
+// A master with a member and a read replica, both level.
+class NonVoters : public ::testing::Test {
+ protected:
+  static constexpr absl::Duration kHeartbeat = absl::Seconds(1);
+
+  NonVoters() {
+    engine_->OpenGate({});
+    Set();
+    links_.SetNonVoters({reader_link_});
+    links_.SendLogNow();
+    member_->Await(1);
+    reader_->Await(1);
+    EXPECT_TRUE(test::EventuallyEnds("vigil-feed"));
+    Pass(kPaceMax);
+  }
+  ~NonVoters() override { links_.CloseAll(); }
+
+  LinkId Accept(const std::shared_ptr<Replica>& replica, uint64_t nonce) {
+    const LinkId link = links_.Accept(replica);
+    links_.Execute(Feed{link, Welcome{.epoch = {1, NodeId{9}}}, {}, nonce});
+    return link;
+  }
+  uint64_t Set() {
+    return *engine::SetKey(*engine_, "k", "v", {}, MonoTime::InfiniteFuture());
+  }
+  // Only what is new: a repeated acknowledgement would get a heartbeat.
+  void Acknowledge(LinkId link, Replica& replica) {
+    if (std::exchange(acknowledged_[link], replica.seen()) != replica.seen())
+      links_.Acknowledged(link, replica.ack());
+  }
+  MonoTime Pass(absl::Duration time) {
+    Acknowledge(member_link_, *member_);
+    Acknowledge(reader_link_, *reader_);
+    clock_.Advance(time);
+    return links_.Pace(kHeartbeat);
+  }
+
+  ManualClock clock_;
+  const std::unique_ptr<engine::Engine> engine_ =
+      *engine::Engine::Open({.background = false}, nullptr, clock_, nullptr);
+  InProcessNetwork network_;
+  const std::unique_ptr<Transport> transport_ = network_.From("a:1");
+  FeedMarks marks_;
+  NullHandler handler_;
+  LinkTable links_{{}, *engine_, *transport_, handler_, clock_, marks_};
+  const std::shared_ptr<Replica> member_ = std::make_shared<Replica>();
+  const std::shared_ptr<Replica> reader_ = std::make_shared<Replica>();
+  const LinkId member_link_ = Accept(member_, /*nonce=*/1);
+  const LinkId reader_link_ = Accept(reader_, /*nonce=*/2);
+  std::map<LinkId, uint64_t> acknowledged_;
+};
+
+// Regression test: every node begins a round each second, and each round went to every node.
+TEST_F(NonVoters, GetNoMessageForAReadIndexRound) {
+  const uint64_t seen = reader_->seen();
+  for (uint64_t round = 1; round <= 20; ++round) {
+    marks_.round = round;
+    links_.SendToVotersNow();
+    member_->AwaitRound(round);
+    Pass(kPaceMax);
+  }
+  EXPECT_EQ(reader_->seen(), seen);
+  links_.SetNonVoters({});  // it is made a member while a read waits
+  Pass(kPace);
+  EXPECT_EQ(reader_->seen(), seen + 1);
+}
+
+TEST_F(NonVoters, GetEveryOtherHeartbeat) {
+  const uint64_t member = member_->seen(), reader = reader_->seen();
+  for (int i = 0; i < 10; ++i) Pass(kHeartbeat);
+  EXPECT_EQ(member_->seen(), member + 10);
+  EXPECT_EQ(reader_->seen(), reader + 5);
+}
+
+TEST_F(NonVoters, GetTheLogEveryTenMilliseconds) {
+  const MonoTime due = clock_.Mono() + kPaceMax;
+  for (int i = 1; i < 10; ++i) {
+    const uint64_t last = Set();
+    EXPECT_EQ(Pass(kPace), due);
+    EXPECT_EQ(member_->last(), last);
+  }
+  EXPECT_EQ(reader_->last(), 1u);
+  EXPECT_EQ(Pass(kPace), MonoTime::InfiniteFuture());
+  EXPECT_EQ(reader_->last(), 10u);
+}
+
+TEST_F(NonVoters, OneThatHasWaitedForAnAnswerLearnsOfTheCommitWithTheNextPace) {
+  marks_.commit = Set();
+  links_.Execute(TellRead{reader_link_, 1, marks_.commit});
+  marks_.commit = Set();
+  Pass(kPace);
+  EXPECT_EQ(reader_->commit(), marks_.commit);
+  Pass(kPaceMax);
+  EXPECT_TRUE(links_.SendLogTo(2, "answer", /*acknowledge=*/true, {}));
+  marks_.commit = Set();
+  Pass(kPace);
+  EXPECT_EQ(reader_->commit(), marks_.commit);
 }
 
 TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {

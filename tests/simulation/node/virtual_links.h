@@ -42,7 +42,10 @@ class VirtualLinks final : public replication::Links {
   void Execute(replication::FeedKeys action) override;
   void Execute(replication::TellRead action) override;
   void SendLogNow() override;
-  void SetQuick(const std::vector<LinkId>&) override {}  // all send at once
+  // All send at once.
+  void SendToVotersNow() override { SendLogNow(); }
+  void SetNonVoters(const std::vector<LinkId>&) override {}
+  void SetQuick(const std::vector<LinkId>&) override {}
   void Close(LinkId link) override;
 
   // As Replicator::SendLogTo.
