@@ -24,10 +24,18 @@ struct MemberOptions : process::NodeConfig {
   uint64_t unreplicated_mib = 0;
   bool refuses_when_isolated = false;
   bool forwards_writes = true;
+  // If set, the node is no member: it listens here, and joins at `addresses`.
+  std::string own_address;
   auto Fields() {
-    return std::tuple_cat(NodeConfig::Fields(),
-                          std::tie(priority, unreplicated_mib,
-                                   refuses_when_isolated, forwards_writes));
+    return std::tuple_cat(
+        NodeConfig::Fields(),
+        std::tie(priority, unreplicated_mib, refuses_when_isolated,
+                 forwards_writes, own_address));
+  }
+
+  std::string name() const {
+    return own_address.empty() ? NodeConfig::name()
+                               : "r" + std::to_string(index);
   }
 };
 
@@ -38,6 +46,12 @@ inline Options ToOptions(const MemberOptions& o) {
     options.max_unreplicated_bytes = o.unreplicated_mib << 20;
   options.refuse_writes_when_isolated = o.refuses_when_isolated;
   options.forward_writes = o.forwards_writes;
+  if (!o.own_address.empty()) {
+    for (const MemberAddress& each : options.members)
+      options.join.push_back(each.address);
+    options.node_id = o.name();
+    options.members = {{o.name(), o.own_address}};
+  }
   return options;
 }
 

@@ -31,6 +31,7 @@ class MemberProcess {
   // Sends SIGKILL. Does nothing if the process does not run.
   void Kill();
   bool runs() const { return child_ != nullptr; }
+  pid_t pid() const { return child_->pid(); }  // REQUIRES: runs()
 
   template <typename Command>
   void Send(Command command) {

@@ -10,5 +10,5 @@ int main(int argc, char** argv) {
       argc, argv,
       {bench::QuorumRows, bench::ApplicationRows, bench::RecipeRows,
        bench::StreamRows, bench::FullSyncRows, bench::RewindRows,
-       bench::CutRows});
+       bench::CutRows, bench::ReadReplicaRows});
 }

@@ -16,6 +16,7 @@ std::vector<Measurement> StreamRows();
 std::vector<Measurement> FullSyncRows();
 std::vector<Measurement> RewindRows();
 std::vector<Measurement> CutRows();
+std::vector<Measurement> ReadReplicaRows();
 
 }  // namespace vigil::bench
 
