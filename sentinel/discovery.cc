@@ -1,5 +1,6 @@
 #include "sentinel/discovery.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,7 +19,9 @@ bool IsLoopback(const std::string& address) {
 // Also if every member that this newcomer knows is gone.
 bool Discovery::KnowsNobody() const {
   return topology_.seeking() ||
-         (topology_.joins() && topology_.ReachableViews().size() <= 1);
+         (topology_.joins() &&
+          std::ranges::count_if(topology_.instances(), &Instance::reachable) <=
+              1);
 }
 
 std::set<std::string> Discovery::Seeds() const {
@@ -31,6 +34,12 @@ std::set<std::string> Discovery::Seeds() const {
   if (!searches && !KnowsNobody() && topology_.StandingMaster() != nullptr)
     return {};
   std::set<std::string> seeds(options_.join.begin(), options_.join.end());
+  // The pings say all that those would. A large group that has lost its master needs no more load.
+  if (!searches && !KnowsNobody()) {
+    for (const Instance& peer : topology_.instances()) {
+      if (topology_.IsNamed(peer)) seeds.erase(peer.address);
+    }
+  }
   for (const replication::Member& member : options_.members) {
     if (searches) seeds.insert(member.address);
   }
@@ -119,6 +128,11 @@ void Discovery::OnAnswer(const std::string& probe,
   } else if (Instance* peer = topology_.Find(view.name); peer && peer->sdown) {
     peer->route.clear();
   }
+  // The seed may be the only relay in reach, so it does not wait for its turn.
+  if (Instance* const relay = topology_.Find(view.name);
+      relay != nullptr && !topology_.Watches(*relay) && view.linked &&
+      !(relay->reachable() && relay->view->linked))
+    relay->ping.due = now;
   // A node that has been away for long may know none of the present members.
   const bool is_news = options_.members_move &&
                        !topology_.IsRecorded(view.id) &&

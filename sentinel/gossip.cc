@@ -14,17 +14,31 @@ using replication::Role;
 void Gossip::SendPings(const Opinion& opinion,
                        const std::optional<HandoverRequest>& handover,
                        const std::string& claimed_by, MonoTime now) {
-  if (std::exchange(last_sent_, opinion) != opinion) topology_.PingNow(now);
+  if (std::exchange(last_sent_, opinion) != opinion) OnNewOpinion(now);
   const std::string address = options_.members_move ? options_.address : "";
+  const Epoch awaited = topology_.AwaitedEpoch();
+  GiveTurns(now);
   for (Instance& peer : topology_.instances()) {
-    if (peer.own || now < peer.ping.due) continue;
-    peer.ping.due = now + options_.ping_period();
+    if (peer.own) continue;
+    // What this node has to tell does not wait for a turn.
+    const bool watched = topology_.Watches(peer) || !claimed_by.empty() ||
+                         ((handover || awaited) && topology_.IsNamed(peer));
+    const bool owes_answer = !peer.sdown && peer.ping.sent > 0 &&
+                             peer.detector.quiet_since() <= peer.ping.sent_at;
+    if (!watched && !owes_answer && !peer.sdown) peer.detector.Excuse(now);
+    const bool failed = owes_answer && peer.ping.settled >= peer.ping.sent;
+    const bool repeats = (watched || failed) &&
+                         now >= peer.ping.sent_at + options_.ping_period();
+    if (now < peer.ping.due && !repeats) continue;
+    peer.ping.due =
+        watched ? now + options_.ping_period() : MonoTime::InfiniteFuture();
+    peer.ping.sent_at = now;
     peer.ping.sent = topology_.NextPing();
     outbox_.AskFor(peer, peer.ping.sent,
                    Ping{.epoch = election_.voter().epoch(),
                         .opinion = opinion,
                         .introduction = topology_.IntroductionFor(peer),
-                        .awaited = topology_.AwaitedEpoch(),
+                        .awaited = awaited,
                         .handover = handover,
                         .reported = last_failover_.report.epoch,
                         .founders = topology_.founders(),
@@ -37,6 +51,43 @@ void Gossip::SendPings(const Opinion& opinion,
                          .introduction = topology_.IntroductionForStrangers(),
                          .address = address},
                         now);
+}
+
+// The opinion of a node without a vote counts for nobody. It only asks the master.
+void Gossip::OnNewOpinion(MonoTime now) {
+  if (!topology_.only_follows()) return topology_.PingNow(now);
+  if (Instance* master = topology_.Find(last_sent_.master)) Refresh(*master);
+}
+
+// To the one whose last ping is the oldest.
+void Gossip::GiveTurn(bool to_reader) {
+  Instance* next = nullptr;
+  for (Instance& peer : topology_.instances()) {
+    if (peer.own || topology_.IsReader(peer) != to_reader ||
+        topology_.Watches(peer))
+      continue;
+    if (next == nullptr || peer.ping.sent < next->ping.sent) next = &peer;
+  }
+  if (next != nullptr) Refresh(*next);
+}
+
+void Gossip::GiveTurns(MonoTime now) {
+  if (now >=
+      member_turn_ + (fed_ ? options_.turn_period() : options_.ping_period())) {
+    member_turn_ = now;
+    GiveTurn(/*to_reader=*/false);
+  }
+  // Among read replicas it only keeps the status current, and may need a new connection.
+  if (now >= reader_turn_ +
+                 (topology_.only_follows() ? 4 : 1) * options_.turn_period()) {
+    reader_turn_ = now;
+    GiveTurn(/*to_reader=*/true);
+  }
+}
+
+void Gossip::Refresh(Instance& peer) const {
+  peer.ping.due =
+      std::min(peer.ping.due, peer.ping.sent_at + options_.ping_period());
 }
 
 void Gossip::OnPing(const Question& question, MonoTime now) {
@@ -63,13 +114,22 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
     if (peer->sdown) peer->ping.returning_until = now + options_.down_after;
+    PingBack(*peer, now);
+  }
+}
+
+void Gossip::PingBack(Instance& peer, MonoTime now) {
+  PingLog& log = peer.ping;
+  if (topology_.IsReader(peer) && !topology_.only_follows()) {
+    // So members soon learn of its restart or its new labels, and their turns are left for
+    // the read replicas that have fallen silent.
+    log.due = std::min(log.due, log.sent_at + options_.turn_period());
+  } else if ((peer.sdown || !peer.detector.heard()) &&
+             now >= log.ping_back_at && (fed_ || !topology_.IsReader(peer))) {
     // The peer is back, or new: ping it now instead of at the next period.
     // Once a period: if answers come too late, each ping would cause the next.
-    if ((peer->sdown || !peer->detector.heard()) &&
-        now >= peer->ping.ping_back_at) {
-      peer->ping.due = now;
-      peer->ping.ping_back_at = now + options_.ping_period();
-    }
+    log.due = now;
+    log.ping_back_at = now + options_.ping_period();
   }
 }
 

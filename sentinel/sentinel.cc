@@ -116,7 +116,9 @@ void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
   const Question& question = asked.question;
   const Ping& ping = std::get<Ping>(question.body);
   const bool doubts = filter_.Doubts(question);
-  if (!doubts) {
+  if (doubts) {
+    gossip_.Refresh(*topology_.Find(question.from));  // at its former address
+  } else {
     gossip_.OnPing(question, now);
     // Anybody may ping, but only the nodes of the group may move its master.
     if (ping.handover && topology_.configuration().Names(question.id))
@@ -175,6 +177,21 @@ void Sentinel::Evaluate(MonoTime now) {
   EvaluateMaster(now);
   quorum_loss_.Update(now);
   takeover_.Update(quorum_loss_.lost(), now);
+  EvaluateStream(now);
+}
+
+// A node without a vote takes its stream for the master's answers, as long as the last pings
+// have shown nothing wrong with the group. Otherwise it would be slow to see that mended.
+void Sentinel::EvaluateStream(MonoTime now) {
+  const MemberView& own = *topology_.own().view;
+  const Instance* const master = topology_.StandingMaster();
+  const bool fed = topology_.only_follows() && own.linked && !own.observer &&
+                   own.epoch == topology_.newest_epoch() && master != nullptr &&
+                   master->view->epoch == own.epoch &&
+                   master->view->commit > 0 && master->down_reason.empty() &&
+                   UnavailableReason().empty();
+  gossip_.set_fed(fed);
+  if (fed) topology_.Find(master->name)->detector.Answered(now);
 }
 
 void Sentinel::EvaluatePeers(MonoTime now) {
@@ -295,7 +312,7 @@ void Sentinel::Act(MonoTime now) {
 }
 
 // Whom the own member should follow, and how; nullopt: nobody.
-std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) const {
+std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
   if (const Instance* master = topology_.StandingMaster()) {
     if (master->own) return std::nullopt;
     const MemberView& view = *master->view;
@@ -311,13 +328,19 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) const {
   if (own.linked || own.role == Role::kMaster || options_.join.empty() ||
       topology_.configuration().Find(own.name) != nullptr)
     return std::nullopt;
-  for (const Instance& relay : topology_.instances()) {
+  for (Instance& relay : topology_.instances()) {
     if (relay.own || !relay.reachable() || !relay.view->linked) continue;
     const Instance* const master = topology_.Find(relay.view->master);
     // Not one that has only just died.
     if (master == nullptr || master->down_reason.empty() ||
         (master->view && now < master->detector.deadline()))
       continue;
+    // It may have lost its own stream since its last turn.
+    if (!topology_.Watches(relay) &&
+        now - relay.heard_at > options_.ping_period()) {
+      gossip_.Refresh(relay);
+      break;
+    }
     return ReplicaOfRequest{.epoch = relay.view->epoch,
                             .master_name = master->name,
                             .master_address = master->address,

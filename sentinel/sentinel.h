@@ -90,8 +90,9 @@ class Sentinel {
   void Evaluate(MonoTime now);
   void EvaluatePeers(MonoTime now);
   void EvaluateMaster(MonoTime now);
+  void EvaluateStream(MonoTime now);
   void Act(MonoTime now);
-  std::optional<replication::ReplicaOfRequest> DueMaster(MonoTime now) const;
+  std::optional<replication::ReplicaOfRequest> DueMaster(MonoTime now);
   void RepointOwnMember(MonoTime now);
   void RetireOwnMember(const Instance& master, MonoTime now);
   MonoTime NextWake(MonoTime now) const;

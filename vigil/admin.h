@@ -221,7 +221,8 @@ class NodeAdmin : public Admin {
   // keep theirs, and the next Open takes the options that it is given. (But the
   // group remembers its master's max_memory and eviction: see Options.)
   // Writes that begin afterwards obey the new values, and the other
-  // nodes learn of a new priority or new labels within a second.
+  // nodes learn of a new priority or new labels within a second. To and from read
+  // replicas it takes longer (docs/operations.md, "Read replicas").
   //
   // On a master, a new max_memory or eviction is a record in the log, and the call waits until a
   // quorum holds it.

@@ -49,6 +49,10 @@ class FailureDetector {
     deadline_ = now + down_after_;
   }
 
+  // The peer has been asked nothing, so its silence until `now` does not count.
+  // REQUIRES: as for Restart.
+  void Excuse(MonoTime now) { deadline_ = now + down_after_; }
+
   // A peer that is up gets the whole new time from `now`: so far it may have been
   // pinged less often than that. One that is down stays so until it answers.
   void SetDownAfter(absl::Duration down_after, MonoTime now) {

@@ -2,9 +2,9 @@
 // machine, a slow disk). Its time-outs then measured its own sleep, not the
 // silence of its peers.
 //
-// From then on the sentinel suspects nobody until every peer has answered or
-// failed a ping that was sent since, or down_after has passed. Redis suspects
-// nobody for 30 s instead.
+// From then on the sentinel suspects nobody until every peer but the read replicas
+// has answered or failed a ping that was sent since, or down_after has passed. Redis
+// suspects nobody for 30 s instead.
 //
 //   now ............ armed ......|threshold|......... woken: TILT
 //
@@ -49,7 +49,8 @@ class Tilt {
     if (!active_) return false;
     const bool settled = std::ranges::all_of(
         topology.instances(), [&](const Instance& instance) {
-          return instance.own || instance.ping.settled > newest_ping_;
+          return instance.own || instance.ping.settled > newest_ping_ ||
+                 topology.IsReader(instance);
         });
     if (!settled && now < since_ + options_.down_after) return false;
     active_ = false;

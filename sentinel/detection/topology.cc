@@ -85,6 +85,8 @@ std::vector<Member> Topology::ToMonitor() const {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
     if (IsOtherSide(view)) add({instance.name, instance.address, view.id});
+    // A view may be old, and name nodes that were removed long ago.
+    if (!Watches(instance) && !IsAhead(view, *own().view)) continue;
     if (view.configuration.version == 0 || !IsOurs(view) ||
         view.configuration == configuration_)
       continue;
@@ -150,6 +152,11 @@ void Topology::FollowConfiguration(MonoTime now) {
   instances_ = std::move(instances);
   own_ = 0;
   while (!instances_[own_].own) ++own_;
+  // Read replicas that start together must not all dial each other at once.
+  for (Instance& peer : instances_) {
+    if (peer.ping.sent == 0 && IsReader(peer) && only_follows())
+      peer.ping.due = MonoTime::InfiniteFuture();
+  }
   if (instances_[own_].address.empty()) {
     const Member* self = configuration_.Find(options_.name);
     if (self != nullptr) instances_[own_].address = self->address;
@@ -438,14 +445,30 @@ bool Topology::IsRecorded(NodeId id) const {
 std::vector<MemberView> Topology::ReachableViews() const {
   std::vector<MemberView> views;
   for (const Instance& instance : instances_) {
-    if (instance.reachable()) views.push_back(*instance.view);
+    if (instance.reachable() && (instance.own || !IsReader(instance)))
+      views.push_back(*instance.view);
   }
   return views;
 }
 
+bool Topology::IsReader(const Instance& instance) const {
+  const auto& view = instance.view;
+  return !IsNamed(instance) &&
+         !(view && view->configuration.Find(view->id) != nullptr) &&
+         std::ranges::find(configuration_.readers, instance.name,
+                           &Member::name) != configuration_.readers.end();
+}
+
+bool Topology::only_follows() const {
+  const auto& mine = own().view;
+  return configuration_.version > 0 && !IsNamed(own()) && mine &&
+         mine->configuration.Find(mine->id) == nullptr;
+}
+
 void Topology::PingNow(MonoTime now) {
   for (Instance& instance : instances_) {
-    instance.ping.due = std::min(instance.ping.due, now);
+    if (!IsReader(instance))
+      instance.ping.due = std::min(instance.ping.due, now);
   }
 }
 

@@ -64,6 +64,7 @@ inline bool IsProvisional(const replication::MemberView& view) {
 // The pings to one peer, by number. All peers share one sequence of numbers.
 struct PingLog {
   MonoTime due;
+  MonoTime sent_at = due;
   MonoTime ping_back_at;  // from then on, a missed peer's ping is returned
   // The peer is down, but has pinged this node since: it will soon answer.
   MonoTime returning_until{INT64_MIN};
@@ -215,9 +216,19 @@ class Topology {
   bool IsNamed(const Instance& instance) const {
     return configuration_.Find(instance.name) != nullptr;
   }
+  // Without the other read replicas: they take no part in a failover.
   std::vector<replication::MemberView> ReachableViews() const;
 
-  // Makes a ping to every peer due now.
+  // The configuration has it as a read replica, and it does not think otherwise.
+  bool IsReader(const Instance& instance) const;
+  // This node is a read replica or a newcomer, in a group that has begun.
+  bool only_follows() const;
+  // The peer is pinged in every period. The others take turns (gossip.h).
+  bool Watches(const Instance& peer) const {
+    return peer.rival || peer.doubts || !(IsReader(peer) || only_follows());
+  }
+
+  // Makes a ping due now, to every peer but the read replicas.
   void PingNow(MonoTime now);
   uint64_t NextPing() { return ++newest_ping_; }
   uint64_t newest_ping() const { return newest_ping_; }

@@ -95,7 +95,8 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
 
 bool FailoverCalls::HasFreshViews(const Call& call) const {
   return std::ranges::all_of(topology_.instances(), [&](const Instance& peer) {
-    return peer.own || peer.ping.settled >= call.fresh_from;
+    return peer.own || peer.ping.settled >= call.fresh_from ||
+           topology_.IsReader(peer);
   });
 }
 

@@ -130,7 +130,9 @@ std::string QuorumLoss::WaitsFor() const {
 
 absl::StatusOr<RecoveryPlan> QuorumLoss::PlanRecovery() const {
   for (const Instance& instance : topology_.instances()) {
-    if (instance.view.has_value() || instance.sdown) continue;
+    if (instance.view.has_value() || instance.sdown ||
+        topology_.IsReader(instance))
+      continue;
     return absl::UnavailableError(
         absl::StrCat("it is not known yet whether ", instance.name, " is up"));
   }

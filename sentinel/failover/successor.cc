@@ -153,7 +153,8 @@ Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
 
 void PollPeers(Topology& topology, MonoTime now) {
   for (Instance& peer : topology.instances()) {
-    if (peer.ping.settled == peer.ping.sent && IsReturning(peer, now)) {
+    if (peer.ping.settled == peer.ping.sent && IsReturning(peer, now) &&
+        !topology.IsReader(peer)) {
       peer.ping.due = std::min(peer.ping.due, now + kPollInterval);
     }
   }

@@ -95,6 +95,10 @@ struct Options {
   absl::Duration ping_period() const {
     return std::min(absl::Seconds(1), down_after / 4);
   }
+  // Between two pings of the peers that take turns (gossip.h).
+  absl::Duration turn_period() const {
+    return std::min(absl::Seconds(1), down_after);
+  }
   // A slower answer counts as none. At most four pings to a peer are in flight.
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
   // As in Redis: five ping periods.

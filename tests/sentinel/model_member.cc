@@ -66,7 +66,7 @@ MemberView ModelMember::view() const {
           .role = role_,
           .epoch = epoch_,
           .master = master_,
-          .linked = !master_.empty(),
+          .linked = !master_.empty() && !stream_lost_,
           .promise = promise_,
           .position = position(),
           .commit = commit_,
@@ -145,6 +145,12 @@ void ModelMember::Write(int records) {
   log_.insert(log_.end(), records, epoch_);
 }
 
+void ModelMember::SetReaders(std::vector<replication::Member> readers) {
+  configuration_.readers = std::move(readers);
+  ++configuration_.version;
+  log_.push_back(epoch_);
+}
+
 bool ModelMember::SyncFrom(ModelMember& master) {
   if (!master.is_master() || master_ != master.name_ || is_master())
     return false;
@@ -154,13 +160,16 @@ bool ModelMember::SyncFrom(ModelMember& master) {
     return false;
   }
   const auto* me = master.configuration_.Find(name_);
-  if (epoch_ != master.epoch_ || me == nullptr) return false;
+  if (epoch_ != master.epoch_ ||
+      (me == nullptr && !master.configuration_.IsReader(id_)))
+    return false;
+  stream_lost_ = false;
   lineage_ = master.lineage_;
   history_ = master.history_;
   log_ = master.log_;
   configuration_ = master.configuration_;
   // A wiped member gets the data, but does not count.
-  if (me->id == id_) master.commit_ = log_.size();
+  if (me != nullptr && me->id == id_) master.commit_ = log_.size();
   if (master.drain_ == DrainState::kPaused && master.successor_ == id_)
     master.drain_ = DrainState::kDrained;
   formed_ = true;

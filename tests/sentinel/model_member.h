@@ -25,6 +25,8 @@ class ModelMember {
   void SetHealthy(bool healthy);
   void SetApplicationHealthy(bool healthy) { application_healthy_ = healthy; }
   void SetPriority(int priority) { priority_ = priority; }
+  // A read replica notices that its stream has ended, until the next SyncFrom().
+  void LoseStream() { stream_lost_ = true; }
 
   replication::MemberView view() const;
   replication::FenceReply Fence(const replication::FenceRequest& request);
@@ -36,6 +38,7 @@ class ModelMember {
 
   // Appends records. REQUIRES: is_master().
   void Write(int records);
+  void SetReaders(std::vector<replication::Member> readers);
   // Copies the log of `master` to this replica, if the rules allow it, and
   // tells the master of a higher promise. Returns whether this replica now has
   // the master's log.
@@ -74,6 +77,7 @@ class ModelMember {
   std::string master_;
   std::string master_address_;
   std::string possible_loss_;
+  bool stream_lost_ = false;
   bool healthy_ = true;
   bool application_healthy_ = true;
   int priority_ = 100;

@@ -371,9 +371,9 @@ TEST_F(SentinelTest, AReadReplicaIsNotReportedAsRefused) {
   ReceivePong(c, 1);
   EXPECT_EQ(sentinel_.status(At(2)).peers.at(1).refusal, "");
   c.id = NodeId{77};
-  Pass(125);
-  ReceivePong(c, 126);
-  EXPECT_THAT(sentinel_.status(At(127)).peers.at(1).refusal,
+  Pass(500);  // its next turn
+  ReceivePong(c, 501);
+  EXPECT_THAT(sentinel_.status(At(502)).peers.at(1).refusal,
               HasSubstr("another identity"));
 }
 

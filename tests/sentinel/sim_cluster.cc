@@ -31,6 +31,18 @@ SimCluster::SimCluster(const Settings& settings)
   Schedule(now_ + kSyncPeriod, [this] { Sync(); });
 }
 
+void SimCluster::AddReader(const std::string& master, const std::string& name) {
+  const replication::Member reader{name, PortOf(nodes_.size()),
+                                   NodeId{0xa + nodes_.size()}};
+  nodes_[name] = std::make_unique<Node>(name, reader.address, reader.id);
+  node(name).votes = false;
+  std::vector<replication::Member> readers =
+      member(master).configuration().readers;
+  readers.push_back(reader);
+  member(master).SetReaders(std::move(readers));
+  Start(name);
+}
+
 // --- Faults.
 
 void SimCluster::Start(const std::string& name) {
@@ -177,6 +189,7 @@ void SimCluster::ScheduleWake(Node& waking) {
 
 bool SimCluster::Execute(Node& caller, const Ask& ask) {
   const Topic topic = TopicOf(ask.question.body);
+  pings_ += topic == Topic::kPing;
   if (kill_caller_of_ == topic) {
     kill_caller_of_.reset();
     AddLine(caller.name, "(killed by the test)");
@@ -306,6 +319,9 @@ Answer SimCluster::AskMember(Node& asked, const Question::Body& body) {
 // --- The members' own traffic, and the rules.
 
 void SimCluster::Sync() {
+  for (auto& [name, reading] : nodes_) {
+    if (!reading->votes) reading->member.LoseStream();
+  }
   for (auto& [name, leading] : nodes_) {
     if (leading->core == nullptr || leading->paused ||
         !leading->member.is_master()) {
@@ -316,7 +332,8 @@ void SimCluster::Sync() {
       if (other == name || following->core == nullptr || following->paused)
         continue;
       if (!Connected(name, other) || following->lags || Lost()) continue;
-      if (following->member.SyncFrom(leading->member)) ++holders;
+      if (following->member.SyncFrom(leading->member))
+        holders += following->votes;
     }
     if (!leading->member.is_master()) continue;
     if (holders >= leading->member.configuration().commit_quorum()) {
@@ -341,7 +358,7 @@ std::optional<std::string> SimCluster::SettledMaster() {
     const bool follows = other->member.master() == best->name &&
                          other->member.epoch() == best->member.epoch() &&
                          other->member.log() == best->member.log();
-    if (follows) ++holders;
+    if (follows) holders += other->votes;
   }
   const bool settled = holders >= best->member.configuration().commit_quorum();
   return settled ? std::optional(best->name) : std::nullopt;

@@ -46,6 +46,8 @@ class SimCluster {
 
   explicit SimCluster(const Settings& settings);
 
+  // `master` records a new node as a read replica, and that node starts.
+  void AddReader(const std::string& master, const std::string& name);
   void Start(const std::string& name);
   void Kill(const std::string& name);
   void Pause(const std::string& name);
@@ -85,6 +87,7 @@ class SimCluster {
   // The running master with the highest epoch, if a commit quorum follows it.
   std::optional<std::string> SettledMaster();
   uint64_t promotions() const { return masters_.size(); }
+  uint64_t pings() const { return pings_; }  // sent so far, by all nodes
 
   struct Line {
     MonoTime at;
@@ -111,6 +114,7 @@ class SimCluster {
     bool paused = false;
     bool saves_fail = false;
     bool lags = false;
+    bool votes = true;
     std::deque<Event> held;  // arrived while paused
     uint64_t wake_generation = 0;
   };
@@ -166,6 +170,7 @@ class SimCluster {
   std::vector<std::set<std::string>> groups_;
   std::map<uint64_t, Call> calls_;  // by token
   uint64_t tokens_ = 0;
+  uint64_t pings_ = 0;
   std::set<uint64_t> failover_calls_;  // their tokens
   std::optional<Topic> kill_caller_of_;
   std::optional<Topic> lost_answers_;
