@@ -11,13 +11,24 @@ import sys
 
 # The row, its label, its unit. For a rate more is better, for a time or a cost less.
 FIGURES = {
-    "As a library": [
+    "An application in the two processes that are not master": [
+        ("application_few_writes", "8 threads, one call in twenty writes", "k/s"),
+        ("application_half_writes", "8 threads, half of the calls write", "k/s"),
+        ("application_8_writers", "8 threads write", "k/s"),
+        ("application_1_writer", "1 thread writes", "k/s"),
+        ("application_8_quorum_writers", "8 threads write, and wait for a quorum", "k/s"),
+        ("application_1_quorum_writer", "1 thread does so", "k/s"),
+        ("recipe_jobs", "Jobs through a queue", "k/s"),
+        ("recipe_locks", "Locks taken and released", "k/s"),
+    ],
+    "In any process": [
         ("get_vs_redis_unix_median_latency", "One read", "ns"),
         ("pause_sigkill", "Pause after SIGKILL of the master", "ms"),
+        ("full_sync_1m_1kib", "Full sync of 1 GiB", "s"),
+    ],
+    "In the master's process": [
         ("write_throughput_with_two_replicas_vs_redis", "Writes, two replicas", "k/s"),
         ("write_throughput_with_two_replicas_on_disk_vs_redis_aof", "The same, on disk", "k/s"),
-        ("quorum_set_1_writer", "One write that waits for a quorum", "&#181;s"),
-        ("full_sync_1m_1kib", "Full sync of 1 GiB", "s"),
     ],
     "As a server, with Redis' clients": [
         ("get_unpipelined", "GET", "k/s"),
@@ -29,8 +40,7 @@ FIGURES = {
         ("idle_master_cpu", "CPU of an idle master", "%"),
     ],
 }
-WITHOUT_PEER = {"quorum_set_1_writer"}  # its peer is not Redis
-WIDTH, LINE, PARITY, OURS, PEER = 800, 22, 350, 670, 785  # pixels
+WIDTH, LINE, PARITY, OURS, PEER = 830, 22, 380, 700, 815  # pixels
 PER_DOUBLING, BAR_MIN, BAR_MAX = 32, -110, 205
 
 
@@ -44,16 +54,12 @@ def amount(value, unit):
 
 def figure(y, row, label, unit):
     ours, peer = row["ours"], row["peer"]
-    own = [
+    factor = ours / peer if unit.endswith("/s") else peer / ours
+    bar = min(max(PER_DOUBLING * math.log2(factor), BAR_MIN), BAR_MAX)
+    return [
         text(15, y, label),
         f'<path d="M{PARITY} {y - 16}v{LINE}" stroke="#57606a"/>',
         text(OURS, y, amount(ours, unit), "end"),
-    ]
-    if row["row"] in WITHOUT_PEER:
-        return own
-    factor = ours / peer if unit.endswith("/s") else peer / ours
-    bar = min(max(PER_DOUBLING * math.log2(factor), BAR_MIN), BAR_MAX)
-    return own + [
         f'<rect x="{PARITY + min(bar, 0):.1f}" y="{y - 12}" width="{abs(bar):.1f}" height="15" '
         f'fill="{"#0969da" if factor >= 1 else "#d1570a"}"/>',
         text(PARITY + max(bar, 0) + 6, y, f"{factor:.{0 if factor >= 10 else 2}f} &#215;"),
