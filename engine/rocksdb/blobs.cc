@@ -13,7 +13,8 @@ namespace {
 
 using rocksdb::Slice;
 using schema::EncodeU64;
-using schema::LogKey;
+using schema::kLastPart;
+using schema::PartKey;
 
 absl::Status TableWasSkipped(uint64_t near) {
   return absl::DataLossError(
@@ -23,10 +24,11 @@ absl::Status TableWasSkipped(uint64_t near) {
 }  // namespace
 
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch) {
-  const std::string key = LogKey(blob.generation, blob.first);
+  const std::string key = EncodeBlobKey(blob);
   const std::string head = EncodeBlobHead(blob);
   const Slice key_part(key);
-  const Slice value_parts[] = {head, blob.records};
+  const Slice value_parts[] = {
+      head, blob.size_in_parts ? Slice() : Slice(blob.records)};
   batch.Put(db.log(), rocksdb::SliceParts(&key_part, 1),
             rocksdb::SliceParts(value_parts, 2));
 }
@@ -40,17 +42,17 @@ BlobCursor::BlobCursor(std::unique_ptr<rocksdb::Iterator> rows,
 
 void BlobCursor::SeekToFirst() {
   it_->Seek(begin_);
-  Settle();
+  Settle(/*forward=*/true);
 }
 
 void BlobCursor::SeekBefore(uint64_t index) {
-  it_->SeekForPrev(LogKey(newest_, index));
-  Settle();
+  it_->SeekForPrev(PartKey(newest_, index, kLastPart));
+  Settle(/*forward=*/false);
   // If a generation begins above `index`, this is the last blob of an older one,
   // which may do so, too.
   while (valid_ && blob_.first > index) {
-    it_->SeekForPrev(LogKey(blob_.generation, index));
-    Settle();
+    it_->SeekForPrev(PartKey(blob_.generation, index, kLastPart));
+    Settle(/*forward=*/false);
   }
 }
 
@@ -75,7 +77,7 @@ absl::Status BlobCursor::VisitFrom(uint64_t index,
     if (generation && blob_.first <= last) return TableWasSkipped(last);
     last = blob_.last;
     generation = blob_.generation;
-    if (!visit(blob_)) break;
+    if (!ReadParts() || !visit(blob_)) break;
   }
   // Nothing has replaced a blob of the newest generation.
   if (!status_.ok() || (valid_ && generation == newest_)) return status_;
@@ -87,10 +89,38 @@ absl::Status BlobCursor::VisitFrom(uint64_t index,
 
 void BlobCursor::Next() {
   it_->Next();
-  Settle();
+  Settle(/*forward=*/true);
 }
 
-void BlobCursor::Settle() {
+bool BlobCursor::ReadParts() {
+  if (!blob_.size_in_parts) return true;
+  const uint64_t size = *blob_.size_in_parts;
+  const auto key = [&](uint64_t part) {
+    return PartKey(blob_.generation, blob_.first, part);
+  };
+  std::string records;
+  // The size is not believed before the part is found that it needs last.
+  it_->Seek(key((size - 1) / kPartBytes));
+  if (it_->Valid() && it_->key() == key((size - 1) / kPartBytes))
+    records.reserve(size);
+  for (uint64_t part = 0; records.size() < size; ++part) {
+    it_->Seek(key(part));
+    if (!it_->Valid() || it_->key() != key(part)) {
+      status_ = schema::ToStatus(it_->status());
+      status_.Update(TableWasSkipped(blob_.first));
+      return valid_ = false;
+    }
+    records += it_->value().ToStringView().substr(0, size - records.size());
+  }
+  it_->Seek(key(kLastPart));
+  Settle(/*forward=*/true);
+  blob_.records = parts_ = std::move(records);
+  return valid_;
+}
+
+void BlobCursor::Settle(bool forward) {
+  while (it_->Valid() && IsPart(it_->key()))
+    forward ? it_->Next() : it_->Prev();
   status_ = schema::ToStatus(it_->status());
   valid_ = status_.ok() && it_->Valid() && it_->key().compare(begin_) >= 0 &&
            it_->key().compare(end_) < 0;

@@ -1,8 +1,12 @@
 // The blobs of the log in the database. Each flush writes one, with many
 // records.
+//
+// RocksDB copies what it is given twice, into a batch and into a memtable. So the records of a
+// large blob are written in parts, and its row follows them. Parts without that row mean nothing.
 #ifndef VIGIL_ENGINE_ROCKSDB_BLOBS_H_
 #define VIGIL_ENGINE_ROCKSDB_BLOBS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -17,6 +21,8 @@
 #include "rocksdb/write_batch.h"
 
 namespace vigil::engine {
+
+inline constexpr size_t kPartBytes = 4 << 20;
 
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 
@@ -38,7 +44,7 @@ class BlobCursor {
   void SeekBefore(uint64_t index);
   void SeekToHolder(uint64_t index);
 
-  // Calls visit(blob) from where SeekToHolder(index) leads, until it returns
+  // Calls visit(blob), with its records, from where SeekToHolder(index) leads, until it returns
   // false or the log ends. What it saw may be believed only if the result is OK.
   absl::Status VisitFrom(uint64_t index,
                          absl::FunctionRef<bool(const Blob&)> visit);
@@ -47,18 +53,22 @@ class BlobCursor {
   bool Valid() const { return valid_; }
   // REQUIRES: Valid(). Good until the next move.
   const Blob& blob() const { return blob_; }
+  // Gives blob() its records, if they are in parts. Returns Valid().
+  bool ReadParts();
   // kDataLoss: damaged, or not a blob.
   const absl::Status& status() const { return status_; }
 
  private:
   void Next();
-  void Settle();
+  // Skips parts, and decodes the row.
+  void Settle(bool forward);
 
   const uint64_t newest_;
   const std::string begin_;  // of the rows of these blobs
   const std::string end_;
   const std::unique_ptr<rocksdb::Iterator> it_;
   Blob blob_;
+  std::string parts_;
   bool valid_ = false;
   absl::Status status_;
 };

@@ -13,8 +13,6 @@ namespace {
 // The most that a batch of one blob has beside the records. A batch made with it never grows.
 constexpr size_t kBlobHeadroom = 128;
 
-uint64_t EndOf(const Blob& blob) { return blob.offset + blob.records.size(); }
-
 }  // namespace
 
 absl::Status StoredLog::Init() {
@@ -40,7 +38,7 @@ absl::Status StoredLog::Init() {
   begin_ = cursor.blob().offset;
   cursor.SeekToLast();
   if (!cursor.Valid()) return cursor.status();
-  end_ = EndOf(cursor.blob());
+  end_ = cursor.blob().end();
   return FindCheckpoint();
 }
 
@@ -64,17 +62,30 @@ absl::Status StoredLog::FindCheckpoint() {
   cursor.SeekBefore(checkpoint + 1);
   if (!cursor.Valid()) return cursor.status();
   const Blob& blob = cursor.blob();
-  replay_begin_ = blob.last <= checkpoint ? EndOf(blob) : blob.offset;
+  replay_begin_ = blob.last <= checkpoint ? blob.end() : blob.offset;
   return absl::OkStatus();
+}
+
+absl::Status StoredLog::Write(Blob blob, std::optional<uint64_t> last_index) {
+  if (blob.records.size() > kPartBytes)
+    blob.size_in_parts = blob.records.size();
+  for (uint64_t part = 0; blob.size_in_parts && !blob.records.empty(); ++part) {
+    const std::string_view bytes = blob.records.substr(0, kPartBytes);
+    rocksdb::WriteBatch batch(bytes.size() + kBlobHeadroom);
+    batch.Put(db_.log(), schema::PartKey(blob.generation, blob.first, part),
+              bytes);
+    if (absl::Status s = writer_.Write(batch); !s.ok()) return s;
+    blob.records.remove_prefix(bytes.size());
+  }
+  rocksdb::WriteBatch batch(blob.records.size() + kBlobHeadroom);
+  PutBlob(db_, blob, batch);
+  return writer_.Write(batch, last_index);
 }
 
 absl::Status StoredLog::Append(uint64_t first, uint64_t last,
                                std::string_view records) {
-  rocksdb::WriteBatch batch(records.size() + kBlobHeadroom);
-  PutBlob(db_,
-          {writer_.superblock()->log_generation, first, last, end_, records},
-          batch);
-  const absl::Status written = writer_.Write(batch, last);
+  const absl::Status written = Write(
+      {writer_.superblock()->log_generation, first, last, end_, records}, last);
   if (written.ok()) end_ += records.size();
   return written;
 }
@@ -153,11 +164,10 @@ absl::Status StoredLog::BeginTail(uint64_t generation, uint64_t after) {
 
 absl::Status StoredLog::Stage(uint64_t first, uint64_t last,
                               std::string_view records) {
-  rocksdb::WriteBatch batch(records.size() + kBlobHeadroom);
-  PutBlob(db_, {staged_.generation, first, last, staged_.end, records}, batch);
+  const Blob blob{staged_.generation, first, last, staged_.end, records};
   staged_.last = last;
-  staged_.end += records.size();
-  return writer_.Write(batch);
+  staged_.end = blob.end();
+  return Write(blob, /*last_index=*/std::nullopt);
 }
 
 absl::StatusOr<uint64_t> StoredLog::Cut(uint64_t common,
@@ -173,12 +183,15 @@ absl::StatusOr<uint64_t> StoredLog::Cut(uint64_t common,
   batch.DeleteRange(db_.log(), schema::LogKey(blob.generation, common + 1),
                     schema::EncodeU64(staged_.generation));
   if (blob.first > common) return blob.offset;
-  const auto kept = PrefixUpTo(blob.records, common);
+  if (blob.last == common) return blob.end();
+  if (!cursor.ReadParts()) return cursor.status();
+  const auto kept = PrefixUpTo(cursor.blob().records, common);
   if (!kept.ok()) return kept.status();
   blob.records = *kept;
+  if (blob.size_in_parts) blob.size_in_parts = kept->size();
   blob.last = common;
   PutBlob(db_, blob, batch);
-  return EndOf(blob);
+  return blob.end();
 }
 
 absl::Status StoredLog::CommitLog(absl::FunctionRef<void(Superblock&)> also) {

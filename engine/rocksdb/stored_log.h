@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -63,6 +64,7 @@ class StoredLog {
     const uint64_t end = end_;
     return end > offset ? end - offset : 0;  // a commit may be moving both
   }
+  absl::Status Write(Blob blob, std::optional<uint64_t> last_index);
   absl::Status CheckRewinds(const Superblock& superblock) const;
   // Deletes the log above `common`, and cuts the blob that reaches beyond it.
   // Returns the offset of the next blob.

@@ -21,7 +21,7 @@ void TryBlob(std::string_view key, std::string_view value) {
   const auto blob = engine::DecodeBlob(ToSlice(key), ToSlice(value));
   if (!blob.ok()) return;
   Require(blob->first <= blob->last, "its records are in order");
-  Require(schema::LogKey(blob->generation, blob->first) == key, "its key");
+  Require(engine::EncodeBlobKey(*blob) == key, "its key");
   Require(engine::EncodeBlobHead(*blob).append(blob->records) == value,
           "its value");
 }
@@ -77,11 +77,14 @@ std::vector<std::string> Seeds() {
   engine::EncodeRecord({.index = 7, .key = "k", .value = "v", .database = 2},
                        record);
   const std::string state = StateKey(1, 5, 2, "k");
-  return {Row(schema::LogKey(1, 7),
-              engine::EncodeBlobHead({.last = 7, .offset = 0}) + record),
-          Row("", engine::EncodeSuperblock(
-                      {.rewinds = {{2, 9}}, .meta = {{"vote", "1"}}})),
-          Row(state, record), Row(state, record.substr(8))};  // TryOne seals it
+  const engine::Blob in_parts{1, 7, 9, 0, {}, 5 << 20};
+  return {
+      Row(schema::LogKey(1, 7),
+          engine::EncodeBlobHead({.last = 7, .offset = 0}) + record),
+      Row(engine::EncodeBlobKey(in_parts), engine::EncodeBlobHead(in_parts)),
+      Row("", engine::EncodeSuperblock(
+                  {.rewinds = {{2, 9}}, .meta = {{"vote", "1"}}})),
+      Row(state, record), Row(state, record.substr(8))};  // TryOne seals it
 }
 
 const bool kAdded = Add({"rocksdb_rows", TryOne, Seeds});

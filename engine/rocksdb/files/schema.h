@@ -3,6 +3,8 @@
 //   default   format                      ─▶  "7"
 //             superblock                  ─▶  superblock.h
 //   log       generation u64, first u64   ─▶  last u64, offset u64, records
+//             ..., part u64               ─▶  a part of many records
+//             ..., kLastPart              ─▶  last u64, offset u64, size u64
 //   state     generation u64, number u64  ─▶  a blob of the snapshot
 //
 // All u64 are big-endian, so that keys sort by number. Whatever is staged gets a new generation.
@@ -54,6 +56,12 @@ inline std::optional<uint64_t> TakeU64(rocksdb::Slice& bytes) {
 
 inline std::string LogKey(uint64_t generation, uint64_t first) {
   return EncodeU64(generation).append(EncodeU64(first));
+}
+
+// Of a blob that is stored in parts.
+inline constexpr uint64_t kLastPart = UINT64_MAX;
+inline std::string PartKey(uint64_t generation, uint64_t first, uint64_t part) {
+  return LogKey(generation, first).append(EncodeU64(part));
 }
 
 inline std::string SnapshotKey(uint64_t generation, uint64_t number) {
