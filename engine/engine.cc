@@ -104,8 +104,10 @@ struct Engine::Parts {
                           options.housekeeping_period,
                           std::bind_front(&MemoryLimit::EvictSurplus, &memory),
                           std::bind_front(&WritePath::ExpireFields, &writes)};
-  Applier applier{data, log, persistence, *reclaimer, clock};
-  Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks};
+  Applier applier{data, log, persistence, *reclaimer, housekeeper.digester(),
+                  clock};
+  Resyncer resyncer{options, data,      log,    persistence,
+                    *pool,   snapshots, *tasks, memory};
 };
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
@@ -249,6 +251,24 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
   return parts_->resyncer.BeginFullSync(begin_index, keys_estimate, hash_seed);
 }
 
+absl::Status Engine::SetDamagedAside() {
+  return parts_->resyncer.SetDamagedAside();
+}
+
+bool Engine::LacksRoomForFullSync() const {
+  return parts_->resyncer.LacksRoomForFullSync();
+}
+
+absl::Status Engine::Discard(const MetaMap& meta) {
+  parts_->data.SetDiscarded(true);
+  const absl::Status begun = BeginStaging(/*begin_index=*/0);
+  return begun.ok() ? CommitStaging(meta) : begun;
+}
+
+void Engine::OnCaughtUp() {
+  if (absent() != 0) parts_->data.SetDiscarded(false);
+}
+
 absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,
                                                              size_t bytes_max) {
   return parts_->resyncer.BeginRewind(common, bytes_max);
@@ -263,15 +283,44 @@ absl::Status Engine::StageLog(std::string_view records) {
 }
 
 absl::Status Engine::CommitStaging(const MetaMap& meta) {
+  parts_->housekeeper.digester().Reset();
   return parts_->resyncer.Commit(meta, parts_->meta);
 }
 
 void Engine::DropStaging() { parts_->resyncer.Drop(); }
 bool Engine::loading() const { return parts_->data.unloaded(); }
+const std::atomic<int>& Engine::absent() const { return parts_->data.absent(); }
 const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase()
     const {
   return parts_->data.external_replica_phase();
 }
+
+// --- Digests
+
+void Engine::AskDigest(DigestRequest request) {
+  parts_->housekeeper.digester().Ask(std::move(request));
+}
+
+std::optional<TakenDigest> Engine::TakeDigest() {
+  return parts_->housekeeper.digester().TakeDigest();
+}
+
+void Engine::AppendVerdict(std::string_view verdict) {
+  const std::string key =
+      static_cast<char>(NoteKind::kVerdict) + std::string(verdict);
+  parts_->log.Append({.type = RecordType::kBatch, .key = key});
+  parts_->log.Announce();
+}
+
+std::optional<std::string> Engine::TakeVerdict() {
+  return parts_->housekeeper.digester().TakeVerdict();
+}
+
+Digest::Bucket Engine::DigestNow() const {
+  return parts_->housekeeper.digester().DigestNow();
+}
+
+void Engine::RunDigests() { parts_->housekeeper.digester().RunOnce(); }
 
 // --- Snapshots
 

@@ -12,8 +12,8 @@
 // staging) and the gate have one caller at a time: the replicator's thread.
 // Lifetime: the engine outlives everything that holds a pointer to it. Its
 // destructor syncs the log and stops the threads.
-// Memory: a full sync builds a second data set beside the present one, or, as
-// EngineOptions::serve_during_full_sync says, frees the present one first.
+// Memory: a full sync builds a second data set beside the present one, or frees the
+// present one (EngineOptions::serve_during_full_sync).
 // Errors: once the storage has failed, `persisted` and `durable` never move
 // again, but reads go on. Writes return kInternal with the cause, or go on in
 // memory (EngineOptions::on_storage_failure). A full disk is no failure: writes
@@ -42,6 +42,7 @@
 #include "engine/log/sync_waiters.h"
 #include "engine/options.h"
 #include "engine/record/databases.h"
+#include "engine/record/digest.h"
 #include "engine/record/record.h"
 #include "engine/snapshot/snapshot_iterator.h"
 #include "engine/stats/shard_bytes.h"
@@ -188,6 +189,12 @@ class Engine {
   absl::Status Apply(std::string_view records);
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);  // a full sync
+  absl::Status SetDamagedAside();
+  bool LacksRoomForFullSync() const;
+  // Replaces the data set and the log by empty ones, and sets `meta`. Keys count as absent() until
+  // OnCaughtUp().
+  absl::Status Discard(const MetaMap& meta);
+  void OnCaughtUp();
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
                                                        size_t bytes_max);
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
@@ -198,8 +205,19 @@ class Engine {
   // ended, or was dropped and the data are still being loaded. Reads then find
   // nothing, and this node must not write or apply records.
   bool loading() const;
-  // A reference, so that each read can ask without a call.
+  // These two are references, so that each read can ask without a call.
+  const std::atomic<int>& absent() const;  // not 0: loading(), or discarded
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
+
+  // --- Digests (housekeeping/digester.h).
+  void AskDigest(DigestRequest request);
+  std::optional<TakenDigest> TakeDigest();
+  // Appends it for all nodes to take, unless the gate is closed.
+  void AppendVerdict(std::string_view verdict);
+  std::optional<std::string> TakeVerdict();
+  Digest::Bucket DigestNow() const;
+  // Without background threads: begins what was asked, or takes it. On the caller's thread.
+  void RunDigests();
 
   // --- Snapshots, for the full sync of a replica.
   // Begins a snapshot, or resumes one. Iterators that run at the same time

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "replication/identity.h"
 
 namespace vigil::replication {
@@ -38,6 +39,7 @@ class ActionExecutor {
   // After a failed action, readers and operators still get their answers.
   void Skip(Action& action) {
     if (auto* change = std::get_if<AnswerChange>(&action)) Execute(*change);
+    if (auto* check = std::get_if<AnswerCheck>(&action)) Execute(*check);
     if (auto* read = std::get_if<AnswerRead>(&action)) {
       read->outcome = ReadOutcome::kNoMaster;
       Execute(*read);
@@ -70,7 +72,12 @@ class ActionExecutor {
 
   void Execute(Persist& action) {
     if (!CheckBarrier(SaveMemberState(engine_, action.state))) return;
-    if (action.state.formed) publisher_.snapshot().NoteCaughtUp();
+    if (action.state.formed) NoteCaughtUp();
+  }
+
+  void NoteCaughtUp() {
+    engine_.OnCaughtUp();
+    publisher_.snapshot().NoteCaughtUp();
   }
 
   void Execute(CloseGate&) {
@@ -106,6 +113,12 @@ class ActionExecutor {
     outcomes_.push_back(ConfigurationAppended{index});
   }
 
+  void Execute(TakeDigest& action) {
+    engine_.AskDigest(std::move(action.request));
+  }
+
+  void Execute(AppendVerdict& action) { engine_.AppendVerdict(action.verdict); }
+
   void Execute(RequestSync& action) { engine_.RequestSync(action.index); }
 
   void Execute(SyncLog&) { CheckBarrier(engine_.Sync()); }
@@ -130,9 +143,14 @@ class ActionExecutor {
   }
 
   void Execute(BeginStaging& action) {
-    Check(engine_.BeginStaging(action.begin_index, action.keys_estimate,
-                               action.hash_seed),
-          action.link);
+    const absl::Status begun = engine_.BeginStaging(
+        action.begin_index, action.keys_estimate, action.hash_seed);
+    if (!Check(begun, action.link) || !action.repairs) return;
+    if (const absl::Status kept = engine_.SetDamagedAside(); !kept.ok()) {
+      LogMessage(
+          ports_.logger, LogSeverity::kWarning,
+          absl::StrCat("the damaged data are not kept: ", kept.message()));
+    }
   }
 
   void Execute(StageEntries& action) {
@@ -145,17 +163,31 @@ class ActionExecutor {
   }
 
   void Execute(CommitStaging& action) {
+    Switch(action.state, [this](const engine::MetaMap& meta) {
+      const absl::Status committed = engine_.CommitStaging(meta);
+      if (committed.ok()) NoteCaughtUp();
+      return committed;
+    });
+  }
+
+  void Execute(DiscardData& action) {
+    // Readers of the log learn first that it is being replaced.
+    publisher_.PublishStatus(core_, dropped_.counters());
+    Switch(action.state, [this](const engine::MetaMap& meta) {
+      publisher_.snapshot().ForgetFreshness();
+      return engine_.Discard(meta);
+    });
+  }
+
+  // replace(meta) gives the engine another log.
+  void Switch(const MemberState& state, const auto& replace) {
     engine::MetaMap meta = dropped_.MetaOfSwitch();
-    meta.merge(MemberMeta(action.state));
+    meta.merge(MemberMeta(state));
     publisher_.snapshot().CountSwitch();
-    const absl::Status switched = engine_.CommitStaging(meta);
-    if (switched.ok()) {
-      publisher_.snapshot().SetHistory(action.state.history);
-      publisher_.snapshot().NoteCaughtUp();
-    }
+    const absl::Status switched = replace(meta);
+    if (switched.ok()) publisher_.snapshot().SetHistory(state.history);
     publisher_.snapshot().CountSwitch();
-    if (!CheckBarrier(switched)) return;
-    dropped_.Switched();
+    if (CheckBarrier(switched)) dropped_.Switched();
   }
 
   void Execute(DropStaging&) {
@@ -178,7 +210,7 @@ class ActionExecutor {
 
   MemberView view() const {
     MemberView view = core_.ViewAt(engine_.last_index());
-    view.application_healthy = publisher_.snapshot().application_healthy();
+    view.application_healthy &= publisher_.snapshot().application_healthy();
     return view;
   }
 
@@ -206,8 +238,11 @@ class ActionExecutor {
   }
 
   void Execute(AnswerRead& action) {
-    if (action.outcome == ReadOutcome::kConfirmed)
+    if (action.outcome == ReadOutcome::kConfirmed) {
+      // Only a ReadAsked has a time, and tells that the log has all acknowledged writes.
+      if (action.asked != MonoTime{}) engine_.OnCaughtUp();
       publisher_.snapshot().RaiseFreshness(action.asked);
+    }
     if (auto answer = ports_.requests.Take(action.token).read)
       answer({action.outcome, action.epoch});
   }
@@ -215,6 +250,12 @@ class ActionExecutor {
   void Execute(AnswerChange& action) {
     if (auto answer = ports_.requests.Take(action.token).change)
       answer(action.status);
+  }
+
+  void Execute(AnswerCheck& action) {
+    publisher_.PublishStatus(core_, dropped_.counters());
+    if (auto answer = ports_.requests.Take(action.token).check)
+      answer(action.report);
   }
 
   void Execute(Report& action) {

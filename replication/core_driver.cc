@@ -33,6 +33,8 @@ MessageReceived ToEvent(LinkId link, Message message,
   }
   if (const Records* records = std::get_if<Records>(&event.message))
     event.configurations = ConfigurationsIn(records->records);
+  if (std::holds_alternative<Welcome>(event.message))
+    event.lacks_room = engine.LacksRoomForFullSync();
   return event;
 }
 
@@ -78,6 +80,9 @@ void CoreDriver::Tick() {
   const bool stalled = now - ticked_at_ > core_.options().link_timeout / 2;
   ticked_at_ = now;
   WatchDisk(now, stalled);
+  if (auto taken = engine_.TakeDigest()) Step(DigestTaken{*std::move(taken)});
+  if (auto verdict = engine_.TakeVerdict())
+    Step(VerdictApplied{*std::move(verdict)});
   Step(Ticked{.stalled = stalled});
   ProbeFreshness(now);
   if (ports_.crashed()) return;

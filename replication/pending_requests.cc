@@ -31,10 +31,11 @@ void PendingRequests::Refuse(const PendingRequest& request) {
   const bool stopped = inbox_.closed();
   if (request.read)
     request.read({stopped ? ReadOutcome::kNoMaster : ReadOutcome::kBusy});
-  if (request.change) {
-    request.change(stopped ? absl::CancelledError("the node is being destroyed")
-                           : absl::UnavailableError("too many questions wait"));
-  }
+  const absl::Status why =
+      stopped ? absl::CancelledError("the node is being destroyed")
+              : absl::UnavailableError("too many questions wait");
+  if (request.change) request.change(why);
+  if (request.check) request.check(why);
 }
 
 }  // namespace vigil::replication

@@ -33,6 +33,7 @@ struct PendingRequest {
   std::function<void(ReplicaOfReply)> replica_of;
   std::function<void(const ReadAnswer&)> read;
   std::function<void(const absl::Status&)> change;
+  std::function<void(const absl::StatusOr<CheckReport>&)> check;
 };
 
 class PendingRequests {

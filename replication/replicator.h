@@ -53,8 +53,8 @@ namespace vigil::replication {
 
 class Replicator final : public MemberPort, public LinkAcceptor {
  public:
-  // Calls `on_role` after the role, the epoch, the master or
-  // is_settled_master() has changed, and `on_log` after log_facts() has changed
+  // Calls `on_role` after the role, the epoch, the master,
+  // is_settled_master() or the copies that differ have changed, and `on_log` after log_facts() has changed
   // so that a reader of the log can continue. Both are called in a turn, one
   // call at a time, and must not block or call back in. `dropped`: what happens
   // to writes that the group does not have. `on_attachment` gets what the master has sent with
@@ -196,6 +196,10 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   //   others               as for Decide; nothing was changed
   void ChangeMembers(const ChangeRequest& request, MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
+  // As Admin::Check. The answer comes once, as for AskRead, but has no deadline.
+  void Check(std::function<void(const absl::StatusOr<CheckReport>&)> answer) {
+    requests_.Submit<CheckAsked>({.check = std::move(answer)});
+  }
 
   ReplicatorStatus status() const { return snapshot().status(); }
   // For readers of the engine's log. Never blocks.

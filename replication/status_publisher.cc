@@ -119,14 +119,15 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
       .change_waits_for = core.change_waits_for(),
       .replicas_needed = core.options().min_replicas_to_write,
       .lacks_replicas = core.lacks_replicas(),
-      .strict = core.is_strict()};
+      .strict = core.is_strict(),
+      .check = replica.self_check().report()};
   // To the sentinels its disk has failed, so they promote another member.
   if (core.is_master() && disk_hangs_) status.view.healthy = false;
   reported_settled_ = status.settled_master;
   const StatusSnapshot::Changes changes = snapshot_.SetStatus(
       std::move(status), role_reason_, core.state().history);
   if (changes.log) NotifyLog();
-  return changes.role;
+  return changes.role || changes.check;
 }
 
 }  // namespace vigil::replication

@@ -10,11 +10,15 @@ auto Noticeable(const ReplicatorStatus& s) {
   return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
                   v.formed, v.exact, v.healthy, v.old_copy, v.history_epoch,
                   v.configuration, s.settled_master, s.isolated, s.refusal,
-                  v.interim, v.drain, v.observer);
+                  v.interim, v.drain, v.observer, v.damaged);
 }
 
 auto OfTheLog(const ReplicatorStatus& s) {
   return std::tie(s.syncing, s.counters.full_syncs, s.counters.rewinds);
+}
+
+auto OfChecks(const ReplicatorStatus& s) {
+  return std::pair(DifferingCopies(s.check), s.counters.repairs);
 }
 
 }  // namespace
@@ -23,14 +27,14 @@ MemberView StatusSnapshot::ViewAt(uint64_t last_index) const {
   MutexLock lock(mu_);
   MemberView view = status_.view;
   view.position = history_.PositionAt(last_index);
-  view.application_healthy = application_healthy_;
+  view.application_healthy &= application_healthy_;
   return view;
 }
 
 ReplicatorStatus StatusSnapshot::status() const {
   MutexLock lock(mu_);
   ReplicatorStatus status = status_;
-  status.view.application_healthy = application_healthy_;
+  status.view.application_healthy &= application_healthy_;
   return status;
 }
 
@@ -123,7 +127,8 @@ StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
   isolated_ = status.isolated;
   MutexLock lock(mu_);
   const Changes changes{.role = Noticeable(status) != Noticeable(status_),
-                        .log = OfTheLog(status) != OfTheLog(status_)};
+                        .log = OfTheLog(status) != OfTheLog(status_),
+                        .check = OfChecks(status) != OfChecks(status_)};
   status.reason = changes.role ? reason : std::move(status_.reason);
   status_ = std::move(status);
   history_ = history;

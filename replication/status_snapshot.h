@@ -47,6 +47,7 @@ struct ReplicatorStatus {
   int replicas_needed = 0;       // the min_replicas_to_write that the core has
   bool lacks_replicas = false;   // by that number
   bool strict = true;            // see ReplicationCore::is_strict
+  CheckReport check = {};
 };
 
 // What a write must know before it begins, read together so that the values are
@@ -110,9 +111,11 @@ class StatusSnapshot {
   void RaiseFreshness(MonoTime as_of) {
     if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
   }
+  void ForgetFreshness() { fresh_as_of_ns_ = 0; }
   struct Changes {
     bool role = false;  // a subscriber to the role, or a sentinel, would notice
     bool log = false;   // log_facts() has changed
+    bool check = false;  // other copies differ, or this one is repaired
   };
   // `reason` is kept until the role changes again. Without a change of role it
   // is ignored.

@@ -22,6 +22,7 @@
 #include "vigil/duration.h"
 #include "vigil/options.h"
 #include "vigil/security.h"
+#include "vigil/status.h"
 #include "vigil/work.h"
 
 #pragma GCC visibility push(default)
@@ -154,7 +155,20 @@ class Admin {
   [[nodiscard]] virtual absl::StatusOr<RecoveryReport> Recover(
       const RecoverOptions& options = {}) = 0;
 
-  // --- Backups and options.
+  // --- Checks, backups and options.
+
+  // Compares the copies of all members and read replicas now, at one index of the log, while reads
+  // and writes go on. Call it on the master. Each node takes up to half a core meanwhile
+  // (NodeStatus::works). OK means that there is a report, also if copies differ: see
+  // DifferingCopies, and CopyReport::compared. A node against which a majority agrees then
+  // repairs itself (Options::auto_repair).
+  //   kFailedPrecondition  this node is not the master; MasterOf(status) names it
+  //   kAborted             the master changed or lacked memory meanwhile; try again
+  //   kDeadlineExceeded    options.timeout has passed
+  //   kCancelled           options.cancel was requested, or the node is being
+  //                        destroyed. After both the check may go on
+  [[nodiscard]] virtual absl::StatusOr<CheckReport> Check(
+      const WorkOptions& options = {}) = 0;
 
   // Copies everything that is persisted to the new directory `dir`, on this
   // node's machine, while reads and writes go on. OK means that the backup is complete

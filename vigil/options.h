@@ -289,13 +289,13 @@ struct Options {
   std::optional<Eviction> eviction = {};
 
   // Whether this node keeps its old data in memory during a full sync, and
-  // serves them until the new data are complete. It then needs memory for both.
-  // Off: the old data are freed first, and reads return kUnavailable until the
+  // serves them, as long as both fit into max_memory. Otherwise, and if this is off, the old data
+  // are freed, and reads return kUnavailable until the
   // sync has ended (NodeStatus::loading). They stay on disk in either case. If
   // a failover interrupts the sync, they are loaded again, and this node cannot
-  // become the master before that is done. Without a data_dir the old data are
-  // always kept, because they are nowhere else. (In Redis, "on" is called
-  // repl-diskless-load swapdb.) Default: on.
+  // become the master before that is done. A node without a data_dir frees them if they take more
+  // than a quarter of max_memory, but not while a quorum write depends on them. (In Redis, "on" is
+  // called repl-diskless-load swapdb.) Default: on.
   bool serve_during_full_sync = true;
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
@@ -339,6 +339,16 @@ struct Options {
   // then deleted values can stay on the disk. A node also writes one whenever its log has grown by
   // the size of its data. Each costs as much as writing all data. Range: 100 ms to 7 days.
   Duration checkpoint_period = absl::Hours(24);
+
+  // How long a master waits between two comparisons of its group's copies (Admin::Check). They take
+  // half a percent of a core on each node. Without writes, once a day is enough. Range: at least
+  // 100 ms; infinite: only on demand.
+  Duration check_period = absl::Minutes(10);
+
+  // Whether this node replaces its data by its group's if a majority agrees against them, or if Open
+  // finds its data_dir damaged or of a later format (docs/guarantees.md, "Damage"). It keeps the
+  // old files in the folder `damaged` of data_dir. Off: it only reports, or Open fails.
+  bool auto_repair = true;
 
   // Operations that take at least this long are recorded in
   // NodeStatus::slow_log. Timed are batches, transactions, scans, reads of several keys,

@@ -126,6 +126,40 @@ struct FailoverReport {
 // Several lines for people, each ending with '\n'.
 std::string ToString(const FailoverReport& report);
 
+// One node's copy of the data in a CheckReport.
+struct CopyReport {
+  std::string name;
+  // False: it was down, in a sync, too slow, or of version 0.3. Then `differs` is what the check
+  // before has found.
+  bool compared = false;
+  // From the majority's copy. Without a majority: from any other.
+  bool differs = false;
+  uint64_t keys = 0;
+  uint64_t digest = 0;
+};
+
+struct DifferingKey {
+  int database = 0;
+  std::string key = {};  // its first 128 bytes
+  friend bool operator==(const DifferingKey&, const DifferingKey&) = default;
+};
+
+// A comparison of all copies of a group's data (Admin::Check).
+struct CheckReport {
+  static constexpr size_t kKeysMax = 10;
+
+  // The record of the log at which they were compared; 0: there has been no check.
+  uint64_t index = 0;
+  std::vector<CopyReport> copies = {};  // of the members and read replicas
+  // The digest of a majority of the members, which is at least two copies.
+  std::optional<uint64_t> majority = {};
+  std::vector<DifferingKey> keys = {};  // some of those that differ
+};
+// The names of the copies that differ.
+std::vector<std::string> DifferingCopies(const CheckReport& report);
+// One line for people: "c differs from the majority at index 2010, in 'k1', 'k7'"
+std::string ToString(const CheckReport& report);
+
 // Another node that follows this one, or should do so.
 struct ReplicaStatus {
   std::string name;
@@ -280,6 +314,7 @@ struct KeyspaceStatus {
 // Work that takes long. `what` is one of
 //   "load", "full_sync", "rewind", "backup", "verify"
 //   "replay"   of the log; its records count as keys
+//   "check"    a round of Admin::Check; has no keys
 //   "flush"    erasing the keys of flushed databases; has no bytes
 //   "restore"  of a backup; its keys are estimated from the bytes
 // While a node opens, and for work that is done without a node, only
@@ -381,6 +416,8 @@ struct ReplicaCounters {
   uint64_t full_syncs = 0;
   uint64_t resumed_full_syncs = 0;  // continued after the stream broke
   uint64_t rewinds = 0;
+  uint64_t repairs =
+      0;  // of its damaged data or data_dir (Options::auto_repair)
 };
 
 // Writes of a node that turned out to be missing in its group, since the node
@@ -483,6 +520,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   static constexpr size_t kRecipesMax = 100;
   std::vector<QueueStatus> queues = {};
   std::vector<LockStatus> locks = {};
+  // The newest comparison of the group's copies that this node has seen since it started.
+  CheckReport last_check = {};
 };
 
 }  // namespace vigil

@@ -56,8 +56,10 @@ void Housekeeper::Run(const std::function<void()>& on_tick) {
       on_tick();
       next_on_tick = now + tick;
     }
+    const MonoTime next_digest = digester_.Run(kPiece);
     if (!stopping_)
-      wakeup.WaitPast(seen, std::min(next, stopwatch_.Mono() + tick));
+      wakeup.WaitPast(seen,
+                      std::min({next, next_digest, stopwatch_.Mono() + tick}));
   }
 }
 

@@ -1,7 +1,7 @@
 // Housekeeper: the thread for work that no caller waits for. In rounds, it
 // deletes expired keys, evicts what was above max_memory when this node became
 // the master, and gives back the memory of flushed keys and sparse pages.
-// Besides, it frees large values, prepares memory for new keys, and sets the
+// Besides, it frees large values, prepares memory for new keys, takes digests, and sets the
 // clock of the eviction policy.
 //
 // Rounds take at most a quarter of one core: after each piece of work the
@@ -26,6 +26,7 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/thread.h"
 #include "engine/housekeeping/big_key_scanner.h"
+#include "engine/housekeeping/digester.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_task.h"
 #include "engine/housekeeping/log_shrinker.h"
@@ -56,7 +57,8 @@ class Housekeeper {
         expirer_(data, log, clock, std::move(expire_fields)),
         sweeper_(data),
         big_key_scanner_(data),
-        flush_task_(data, tasks) {}
+        flush_task_(data, tasks),
+        digester_(data, log, tasks, pool.wakeup()) {}
 
   ~Housekeeper() { Stop(); }
 
@@ -75,6 +77,7 @@ class Housekeeper {
 
   uint64_t expired() const { return expirer_.expired(); }
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }
+  Digester& digester() { return digester_; }
 
  private:
   void Run(const std::function<void()>& on_tick);
@@ -106,7 +109,8 @@ class Housekeeper {
   size_t turn_ ABSL_GUARDED_BY(mu_) = 0;
   BigKeyScanner big_key_scanner_;
   FlushTask flush_task_;  // thread_ only: it calls a listener, under no lock
-  Thread thread_;         // last: it uses all of the above
+  Digester digester_;
+  Thread thread_;  // last: it uses all of the above
 };
 
 }  // namespace vigil::engine

@@ -223,7 +223,7 @@ class DataSet {
     for (size_t i = 0; i < shards_; ++i) shard_set[i].SetEviction(eviction_);
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
-    if (unloaded) unloaded_ = true;
+    if (unloaded) absent_ |= kUnloaded;
     const ExternalReplicaPhase phase =
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
     if (phase == ExternalReplicaPhase::kLoading)
@@ -255,17 +255,25 @@ class DataSet {
     if (metered_) used_ += used;
     flushed_ += flushed;
     external_replica_phase_ = phase;
-    if (!unloaded) unloaded_ = false;
-    if (options_.observer != nullptr) options_.observer->OnAnyChange();
+    if (!unloaded) absent_ &= ~kUnloaded;
+    options_.observer->OnAnyChange();
   }
-  bool unloaded() const { return unloaded_; }
+  bool unloaded() const { return (absent_ & kUnloaded) != 0; }
+  // The keys were dropped, and the log has not brought them back yet.
+  void SetDiscarded(bool discarded) {
+    discarded ? absent_ |= kDiscarded : absent_ &= ~kDiscarded;
+  }
+  // Not 0 while it is unloaded or discarded: then a key that is not found may exist.
+  const std::atomic<int>& absent() const { return absent_; }
   absl::Status CheckLoaded() const {
-    if (!unloaded_) return absl::OkStatus();
+    if (!unloaded()) return absl::OkStatus();
     return absl::FailedPreconditionError(
         "the data set is on disk only, or being loaded");
   }
 
  private:
+  enum Absence { kUnloaded = 1, kDiscarded = 2 };
+
   // Each shard has its own cache line: neighbours would slow each other down.
   struct alignas(64) GuardedShard {
     FairMutex mu;
@@ -444,7 +452,7 @@ class DataSet {
   std::atomic<int64_t> orphans_{0};
   Array arrays_[2];
   std::atomic<Array*> present_;
-  std::atomic<bool> unloaded_{false};
+  std::atomic<int> absent_{0};
   std::atomic<ExternalReplicaPhase> external_replica_phase_{
       ExternalReplicaPhase::kOff};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};

@@ -19,6 +19,17 @@ class KeyObserver {
   ~KeyObserver() = default;
 };
 
+// Spares each write the question whether there is an observer.
+class NoObserver final : public KeyObserver {
+ public:
+  static KeyObserver* Get() {
+    static constinit NoObserver none;
+    return &none;
+  }
+  void OnChange(uint8_t, std::string_view, bool) override {}
+  void OnAnyChange() override {}
+};
+
 }  // namespace vigil::engine
 
 #endif  // VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_

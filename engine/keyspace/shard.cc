@@ -118,9 +118,8 @@ CellDraft Shard::Draft(const RecordView& effect,
                                    Cell* found, CellDraft* draft) {
   if (!ChangesKey(effect)) return false;
   if (effect.cause == Cause::kCommand) watches_.OnWrite(hash);
-  if (options_.observer != nullptr)
-    options_.observer->OnChange(effect.database, effect.key,
-                                effect.cause == Cause::kCommand);
+  options_.observer->OnChange(effect.database, effect.key,
+                              effect.cause == Cause::kCommand);
   if (found == nullptr) {
     if (effect.database < databases_.size() &&
         effect.type == RecordType::kSet &&
@@ -128,6 +127,8 @@ CellDraft Shard::Draft(const RecordView& effect,
       return false;
     if (flushed_ != 0) found = table_.Find(hash, effect.database, effect.key);
   }
+  if (digest_ != nullptr) [[unlikely]]
+    digest_->BeforeChange(hash, found, effect.index);
   if (effect.type == RecordType::kDelete) return Erase(hash, effect, found);
   if (effect.type == RecordType::kPatch)
     return ApplyPatch(hash, effect, found) != nullptr;
@@ -200,8 +201,7 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
   watches_.OnWrite(hash);
-  if (options_.observer != nullptr)
-    options_.observer->OnChange(database, key, /*by_command=*/false);
+  options_.observer->OnChange(database, key, /*by_command=*/false);
   if (Cell* const cell = table_.Find(hash, database, key))
     Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);
@@ -276,6 +276,7 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   if (!IsHidden(number)) Flush(PageDatabaseOf(number), floor);
   Database& database = Of(number);
   if (floor <= database.floor) return;
+  if (digest_ != nullptr) digest_->OnFlush(number, floor);
   // Keys newer than the flush stay: a replay may apply a flush to a newer
   // state.
   size_t keys = 0;
@@ -399,7 +400,35 @@ void Shard::EraseSomeFlushed() {
     return cell;
   });
   if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
-  for (Cell* cell : flushed) Remove(HashOf(*cell), *cell, /*evicted=*/false);
+  for (Cell* cell : flushed) {
+    const uint64_t hash = HashOf(*cell);
+    if (digest_ != nullptr)
+      digest_->BeforeChange(hash, cell, databases_[cell->database()].floor);
+    Remove(hash, *cell, /*evicted=*/false);
+  }
+}
+
+void Shard::BeginDigest(std::shared_ptr<DigestSink> sink) {
+  digest_.reset();
+  if (sink == nullptr) return;
+  digest_ = std::make_unique<DigestScan>(std::move(sink));
+  for (size_t i = 0; i < databases_.size(); ++i)
+    digest_->OnFlush(static_cast<uint8_t>(i), databases_[i].floor);
+}
+
+Shard::DigestProgress Shard::DigestSome(DigestSink& sink,
+                                        std::vector<CellPin>& large) {
+  if (digest_ == nullptr || !digest_->IsFor(sink))
+    return DigestProgress::kEnded;
+  table_.Step(digest_->position()).ForEach([&](const Cell& cell) {
+    if (!digest_->Sees(cell)) return;
+    if (cell.bytes() <= kCopiedLockedMax) return sink.Add(cell);
+    large.emplace_back(cell);
+  });
+  if (digest_->position() < HashTable::kPositionEnd)
+    return DigestProgress::kMore;
+  digest_.reset();
+  return DigestProgress::kDone;
 }
 
 void Shard::Compact(uint64_t& position) {

@@ -26,6 +26,7 @@
 #include "absl/types/span.h"
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
+#include "engine/keyspace/digest_scan.h"
 #include "engine/keyspace/eviction.h"
 #include "engine/keyspace/hash_table.h"
 #include "engine/keyspace/key_observer.h"
@@ -46,7 +47,7 @@ struct ShardOptions {
   Eviction eviction = Eviction::kNoEviction;
   // For large cells and the log; may be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
-  KeyObserver* observer = nullptr;  // may be null; outlives the shard
+  KeyObserver* observer = NoObserver::Get();  // outlives the shard
 };
 
 // A cell as a kSet record, valid as long as the cell.
@@ -189,6 +190,16 @@ class Shard {
   // them.
   void EraseSomeFlushed();
 
+  // --- A digest (digest_scan.h). Begin ends an earlier one; so does a null `sink`.
+  void BeginDigest(std::shared_ptr<DigestSink> sink);
+  void EndDigest(const DigestSink& sink) {
+    if (digest_ != nullptr && digest_->IsFor(sink)) digest_.reset();
+  }
+  enum class DigestProgress { kMore, kDone, kEnded };
+  // Gives `sink` the cells of the next segment. Those that take long are pinned in `large`
+  // instead, for the caller to add after it has unlocked the shard.
+  DigestProgress DigestSome(DigestSink& sink, std::vector<CellPin>& large);
+
   // --- Eviction.
   // A new policy is told of every cell, as if it had just been loaded.
   void SetEviction(Eviction policy);
@@ -301,6 +312,7 @@ class Shard {
   Orphans orphans_;
   uint32_t tick_ = 0;  // for the next policy
   KeyWatches watches_;
+  std::unique_ptr<DigestScan> digest_;
   RecipeKeys recipe_keys_;
   PageSource& pool_;
 };

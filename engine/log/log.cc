@@ -141,6 +141,13 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   return index;
 }
 
+uint64_t Log::AppendAndTell(const RecordView& record, uint64_t gate,
+                            std::atomic<uint64_t>& told) {
+  FairLock lock(mu_);
+  if (!gate_open_ || gate != gate_) return 0;
+  return told = AppendLocked(record, nullptr);
+}
+
 void Log::WakeWriter() {
   if (Worker* const writer = writer_) writer->Wake();
 }

@@ -91,6 +91,9 @@ class Log {
   // copy of the record's key and value, if the caller has made one.
   uint64_t Append(const RecordView& record, uint64_t gate = 0,
                   LogRing::Draft* draft = nullptr);
+  // Likewise, and stores the index in `told` before any later record gets one.
+  uint64_t AppendAndTell(const RecordView& record, uint64_t gate,
+                         std::atomic<uint64_t>& told);
   // Wakes the threads that wait for new records. Call it after Append(), when
   // no shard is locked any more. `manual_flush`: but not the log writer, because the
   // caller is going to persist them. One locked instruction, unless it wakes a thread.

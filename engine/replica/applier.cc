@@ -10,8 +10,8 @@
 namespace vigil::engine {
 namespace {
 
-bool SwapsDatabases(const EncodedRecord& each) {
-  bool swaps = false;
+bool IsSwapOrNote(const EncodedRecord& each) {
+  bool swaps = IsNote(each.record);
   ForEachEffect(each.record, [&](const RecordView& effect) {
     swaps |= effect.database == kOwnDatabase && effect.key == kMapKey;
   });
@@ -25,18 +25,24 @@ bool SwapsDatabases(const EncodedRecord& each) {
 bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
   bool found_bases = true;
   for (;;) {
-    const auto swap = std::ranges::find_if(records, SwapsDatabases);
+    const auto swap = std::ranges::find_if(records, IsSwapOrNote);
     const auto plain =
         records.first(static_cast<size_t>(swap - records.begin()));
     if (!plain.empty()) log_.MarkVisible(plain.back().record.index);
     found_bases &= data_.ApplyAll(plain);
     if (swap == records.end()) return found_bases;
-    found_bases &= data_.ReadMany(data_.AllShards(), [&](auto at) {
-      log_.MarkVisible(swap->record.index);
-      return DataSet::Commit(data_, at).Apply(data_.EffectsOf(swap->record),
-                                              swap->record.index);
-    });
     records.remove_prefix(plain.size() + 1);
+    const RecordView& record = swap->record;
+    if (IsNote(record)) {
+      log_.MarkVisible(record.index);
+      digester_.OnNote(record);
+      continue;
+    }
+    found_bases &= data_.ReadMany(data_.AllShards(), [&](auto at) {
+      log_.MarkVisible(record.index);
+      return DataSet::Commit(data_, at).Apply(data_.EffectsOf(record),
+                                              record.index);
+    });
   }
 }
 

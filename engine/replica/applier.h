@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "engine/concurrency/clock.h"
+#include "engine/housekeeping/digester.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
 #include "engine/memory/reclaimer.h"
@@ -21,11 +22,12 @@ namespace vigil::engine {
 class Applier {
  public:
   Applier(DataSet& data, Log& log, Persistence& persistence,
-          Reclaimer& reclaimer, const Clock& clock)
+          Reclaimer& reclaimer, Digester& digester, const Clock& clock)
       : data_(data),
         log_(log),
         persistence_(persistence),
         reclaimer_(reclaimer),
+        digester_(digester),
         clock_(clock) {}
 
   // Appends and applies whole, consecutive records, of which the first follows
@@ -43,6 +45,7 @@ class Applier {
   Log& log_;
   Persistence& persistence_;
   Reclaimer& reclaimer_;
+  Digester& digester_;
   const Clock& clock_;
 };
 

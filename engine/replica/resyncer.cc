@@ -33,10 +33,9 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
   if (storage != nullptr) {
     if (absl::Status s = storage->BeginStaging(begin_index, hash_seed); !s.ok())
       return log_.FailWith(s);
-    if (!options_.serve_during_full_sync) {
-      if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
-      Unload();
-    }
+  }
+  if (!options_.serve_during_full_sync) {
+    if (absl::Status s = Unload(); !s.ok()) return s;
   }
   task_.emplace(tasks_, "full_sync", keys_estimate, 0);
   full_sync_ = true;
@@ -48,6 +47,20 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
   resync_ = std::move(staging);
   suspension_ = std::move(suspension);
   return absl::OkStatus();
+}
+
+absl::Status Resyncer::SetDamagedAside() {
+  Storage* const storage = persistence_.storage();
+  if (absl::Status s = Unload(); !s.ok() || storage == nullptr) return s;
+  return storage->KeepAsDamaged();
+}
+
+// The master's data may be as large as the limit.
+bool Resyncer::LacksRoomForFullSync() const {
+  const size_t limit = memory_.max_memory();
+  return persistence_.storage() == nullptr &&
+         (!options_.serve_during_full_sync ||
+          (limit != 0 && data_.used_bytes() > limit / 4));
 }
 
 // A rewind is applied in one go, while readers wait. So it is limited; if it
@@ -115,6 +128,10 @@ absl::Status Resyncer::AddLog(std::string_view records) {
 // storage has failed.
 absl::Status Resyncer::AfterAdding(const absl::Status& added) {
   bytes_ = resync_->bytes();
+  const size_t limit = memory_.max_memory();
+  if (added.ok() && full_sync_ && limit != 0 &&
+      data_.used_bytes() + bytes_ > limit)
+    return Unload();
   if (added.ok() || absl::IsDataLoss(added) || absl::IsOutOfRange(added) ||
       absl::IsResourceExhausted(added)) {
     return added;
@@ -153,8 +170,10 @@ void Resyncer::Reset() {
   task_.reset();
 }
 
-void Resyncer::Unload() {
-  if (data_.unloaded()) return;
+absl::Status Resyncer::Unload() {
+  if (data_.unloaded() || persistence_.storage() == nullptr)
+    return absl::OkStatus();
+  if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
   ShardSet empty = data_.NewShardSet(pool_);
   // Subscribers to changes may still ask for the numbers of the databases.
   const std::string map = data_.MapBytes();
@@ -165,6 +184,7 @@ void Resyncer::Unload() {
               .database = kOwnDatabase});
   snapshots_.BeginDataSet();
   data_.Replace(std::move(empty), /*unloaded=*/true);
+  return absl::OkStatus();
 }
 
 void Resyncer::Reload(Storage& storage) {

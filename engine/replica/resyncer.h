@@ -5,7 +5,7 @@
 //   BeginRewind ───┘                            └─▶ Drop, or another Begin
 //
 // Until the commit, reads see the old data set. But a full sync that must not hold
-// two of them (EngineOptions::serve_during_full_sync) *unloads* it: then reads find
+// two of them (EngineOptions::serve_during_full_sync, max_memory) *unloads* it: then reads find
 // nothing, and if the sync is dropped, it is loaded from the storage again.
 //
 // Thread-safety: one caller at a time; bytes() from any thread.
@@ -38,6 +38,7 @@
 #include "engine/snapshot/snapshot_cache.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/meta_table.h"
+#include "engine/transaction/memory_limit.h"
 
 namespace vigil::engine {
 
@@ -45,14 +46,15 @@ class Resyncer {
  public:
   Resyncer(const EngineOptions& options, DataSet& data, Log& log,
            Persistence& persistence, PagePool& pool, SnapshotCache& snapshots,
-           TaskRegistry& tasks)
+           TaskRegistry& tasks, const MemoryLimit& memory)
       : options_(options),
         data_(data),
         log_(log),
         persistence_(persistence),
         pool_(pool),
         snapshots_(snapshots),
-        tasks_(tasks) {}
+        tasks_(tasks),
+        memory_(memory) {}
   ~Resyncer() { CancelLoad(); }
 
   // Begins to build a second data set from a snapshot that began at
@@ -61,6 +63,11 @@ class Resyncer {
   // time.
   absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate,
                              uint64_t hash_seed);
+  // Call it after that if the present data set is damaged. With a storage it is unloaded, and its
+  // files are kept (Storage::KeepAsDamaged). The sync may go on after an error.
+  absl::Status SetDamagedAside();
+  // Whether there is no storage to unload the data set to, and a full sync may not fit beside it.
+  bool LacksRoomForFullSync() const;
   // Begins a rewind (rewind.h), which replaces only what the records above
   // `common` have changed, and the log from there on. Returns the keys whose
   // entries must be fetched from the master, each as an encoded kDelete, in
@@ -94,9 +101,9 @@ class Resyncer {
   size_t RewindBytesMax() const;
   absl::Status AfterAdding(const absl::Status& added);
   void Reset();
-  // Frees all keys. REQUIRES: the whole log is persisted, checkpoints are
+  // Frees all keys, if there is a storage. REQUIRES: checkpoints are
   // suspended, and no load is running.
-  void Unload();
+  absl::Status Unload();
   // Loads an unloaded data set again, in the background if the options allow.
   void Reload(Storage& storage);
   absl::Status Load(Storage& storage, const Limit& limit);
@@ -108,6 +115,7 @@ class Resyncer {
   PagePool& pool_;
   SnapshotCache& snapshots_;
   TaskRegistry& tasks_;
+  const MemoryLimit& memory_;
 
   std::unique_ptr<Resync> resync_;       // null: nothing is staged
   Checkpointer::Suspension suspension_;  // as long as something is

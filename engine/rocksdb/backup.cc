@@ -62,32 +62,6 @@ absl::Status RequireAbsent(const std::string& dir) {
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
-// Makes `dir` a checkpoint of `db` that only its owner can read, like a
-// data_dir. RocksDB makes it readable for all, so it works in a private folder.
-absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
-  const std::string folder = dir + ".tmp";
-  std::error_code error;
-  if (std::filesystem::exists(folder, error))
-    return Refused(folder, "is needed for the backup, and exists: remove it");
-  if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
-  if (mkdir(folder.c_str(), S_IRWXU) != 0)
-    return Refused(folder,
-                   absl::StrCat("cannot be created: ", std::strerror(errno)));
-  const absl::Cleanup remove = [&] { RemoveTree(folder).IgnoreError(); };
-
-  rocksdb::Checkpoint* made = nullptr;
-  const rocksdb::Status can = rocksdb::Checkpoint::Create(db.get(), &made);
-  if (!can.ok()) return schema::ToStatus(can);
-  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  const std::string copy = folder + "/copy";
-  const rocksdb::Status copied = checkpoint->CreateCheckpoint(copy);
-  if (!copied.ok()) return schema::ToStatus(copied);
-  std::filesystem::permissions(copy, std::filesystem::perms::owner_all, error);
-  // Not every file system has permissions, so only an error of this counts.
-  std::filesystem::rename(copy, dir, error);
-  return error ? Refused(dir, error.message()) : absl::OkStatus();
-}
-
 // Reads the checkpoint and the last index of the data in `dir`. Returns the
 // generation of its snapshot.
 absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
@@ -201,6 +175,31 @@ absl::Status CopyAll(const BackupManifest& manifest,
 }
 
 }  // namespace
+
+// RocksDB makes it readable for all, so it works in a private folder.
+absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
+  const std::string folder = dir + ".tmp";
+  std::error_code error;
+  if (std::filesystem::exists(folder, error))
+    return Refused(folder, "is needed for the backup, and exists: remove it");
+  if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
+  if (mkdir(folder.c_str(), S_IRWXU) != 0)
+    return Refused(folder,
+                   absl::StrCat("cannot be created: ", std::strerror(errno)));
+  const absl::Cleanup remove = [&] { RemoveTree(folder).IgnoreError(); };
+
+  rocksdb::Checkpoint* made = nullptr;
+  const rocksdb::Status can = rocksdb::Checkpoint::Create(db.get(), &made);
+  if (!can.ok()) return schema::ToStatus(can);
+  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
+  const std::string copy = folder + "/copy";
+  const rocksdb::Status copied = checkpoint->CreateCheckpoint(copy);
+  if (!copied.ok()) return schema::ToStatus(copied);
+  std::filesystem::permissions(copy, std::filesystem::perms::owner_all, error);
+  // Not every file system has permissions, so only an error of this counts.
+  std::filesystem::rename(copy, dir, error);
+  return error ? Refused(dir, error.message()) : absl::OkStatus();
+}
 
 absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
                                             const std::string& backup_dir,

@@ -68,6 +68,10 @@ absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
                                              TaskRegistry& tasks,
                                              const Limit& limit);
 
+// The first step of a backup: makes the new `dir` a checkpoint of `db` that only its owner can
+// read. It needs the name `dir`.tmp meanwhile. On the same volume the tables are hard links.
+absl::Status CopyDatabase(const RocksDb& db, const std::string& dir);
+
 }  // namespace vigil::engine
 
 #endif  // VIGIL_ENGINE_ROCKSDB_BACKUP_H_

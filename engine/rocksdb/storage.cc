@@ -12,6 +12,7 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
+#include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
@@ -101,6 +102,7 @@ class RocksDbStorage final : public Storage {
   Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       TaskRegistry& tasks, const Limit& limit) override;
+  absl::Status KeepAsDamaged() override;
   void Halt() override {
     db_->jobs().Begin();  // a job that is held back would be waited for
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
@@ -225,6 +227,18 @@ absl::Status RocksDbStorage::Backup(const std::string& dir,
   }
   if (!shortage_->low()) MergeSmallLogTables(*db_);
   return CreateBackup(*db_, dir, labels, tasks, limit).status();
+}
+
+absl::Status RocksDbStorage::KeepAsDamaged() {
+  const std::string folder = absl::StrCat(dir_, "/", schema::kDamagedFolder);
+  RemoveTree(folder).IgnoreError();  // the copy fails, with its own error
+  RemoveTree(folder + ".tmp").IgnoreError();
+  // For the full sync, and for the checkpoint after it.
+  if (volume_.FreeBytes() <
+      2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))
+    return absl::ResourceExhaustedError("its volume is too full");
+  const absl::Status copied = CopyDatabase(*db_, folder);
+  return copied.ok() ? SyncedMark::Create(folder) : copied;
 }
 
 // --- Staging

@@ -138,6 +138,10 @@ class Storage {
   virtual absl::Status Backup(const std::string& dir, const MetaMap& labels,
                               TaskRegistry& tasks, const Limit& limit) = 0;
 
+  // Keeps the files as they are now for an operator, in place of any that were kept before.
+  // kResourceExhausted: they would take the room of their replacement.
+  virtual absl::Status KeepAsDamaged() { return absl::OkStatus(); }
+
   // Ends the work in the background for good, and waits for it. Only reads may
   // follow. For a process that exits, and does not destroy the storage.
   virtual void Halt() {}

@@ -103,7 +103,7 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                    .why = absl::StrCat("'", mine.name,
                                        "' has the log only up to ", common)};
   }
-  const bool held = facts.log_holds_from <= common + 1;
+  const bool held = facts.log_holds_from <= common + 1 && !hello.damaged;
   const bool replays_much =
       hello.position.index == 0 && facts.last_index > kReplayedMax;
   const bool continues =
@@ -117,6 +117,11 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
   // With nothing in common, a rewind has nothing to keep.
   const bool rewind =
       held && !continues && !resumed && common > 0 && !hello.no_rewind;
+  if (facts.damaged && !continues) {
+    return Refused{.promise = mine.promise,
+                   .why = absl::StrCat("'", mine.name,
+                                       "' is about to repair its own data")};
+  }
   return Welcome{.epoch = facts.epoch,
                  .lineage = mine.lineage,
                  .history = mine.history,
@@ -126,7 +131,8 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                  .rewind = rewind,
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
-                 .nonce = hello.nonce};
+                 .nonce = hello.nonce,
+                 .dispensable = !continues && !rewind && facts.dispensable};
 }
 
 }  // namespace vigil::replication

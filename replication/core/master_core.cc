@@ -111,6 +111,15 @@ uint64_t MasterCore::HeldBy(NodeId id) const {
   return it == replicas_.end() ? 0 : it->second.held;
 }
 
+bool MasterCore::IsHeldWithout(NodeId id, uint64_t index) const {
+  return configuration_.IsCommitQuorum([&](const Member& member) {
+    if (member.id == self_) return local_held_ >= index;
+    const ReplicaProgress& other = replicas_.at(member.id);
+    return member.id != id && other.linked && other.formed &&
+           other.held >= std::max(index, first_index_);
+  });
+}
+
 int MasterCore::Holders(uint64_t index) const {
   return static_cast<int>(
       std::ranges::count_if(replicas_, [&](const auto& each) {

@@ -94,6 +94,8 @@ class MasterCore {
 
   // What that replica has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
+  // Whether a commit quorum holds the log up to `index` without that replica.
+  bool IsHeldWithout(NodeId id, uint64_t index) const;
   bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   uint64_t local_durable() const { return local_durable_; }
 

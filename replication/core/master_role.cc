@@ -15,6 +15,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state,
       core_(state.configurations.newest(), state.id, state.history.last_epoch(),
             log.last + 1, now, log.bytes),
       membership_(options, state, core_, links_),
+      check_(options, state, core_, now),
       interim_(promotion.interim),
       witnessed_(promotion.witnessed) {
   if (options.autopilot && options.await_witness)
@@ -32,6 +33,7 @@ void MasterRole::StepDown(std::string_view why, Actions& actions) {
       .line = absl::StrCat("no longer master of epoch ", core_.epoch().number,
                            ": ", std::string(why))});
   membership_.Abandon(actions);
+  check_.Abandon(actions);
 }
 
 void MasterRole::Advance(uint64_t last, MonoTime now, Actions& actions) {

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "engine/concurrency/clock.h"
+#include "replication/core/consistency_check.h"
 #include "replication/core/drain.h"
 #include "replication/core/master_core.h"
 #include "replication/core/membership_change.h"
@@ -65,6 +66,7 @@ class MasterRole {
   ReadIndex& read_index() { return core_.reads(); }
   MembershipChange& membership() { return membership_; }
   Drain& drain() { return drain_; }
+  ConsistencyCheck& check() { return check_; }
   // See PromoteRequest for these two.
   bool interim() const { return interim_; }
   bool witnessed() const { return witnessed_; }
@@ -80,6 +82,7 @@ class MasterRole {
   std::map<LinkId, Follower> links_;
   MembershipChange membership_;
   Drain drain_{core_};
+  ConsistencyCheck check_;
   bool interim_;
   const bool witnessed_;
   bool isolated_ = false;

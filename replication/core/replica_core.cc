@@ -70,7 +70,7 @@ void ReplicaCore::Stop(std::string_view why, Actions& actions) {
 bool ReplicaCore::MayChain(uint64_t last, MonoTime now) const {
   if (!master().relay.empty()) return true;
   const Configuration& group = state_.configurations.At(last);
-  return upstream_.MayChain(now) && state_.formed &&
+  return upstream_.MayChain(now) && state_.formed && !needs_repair() &&
          group.IsReader(state_.id) && group.protocol == options_.protocol;
 }
 
@@ -91,7 +91,9 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               // Only the master can resume its full sync.
               .chained = !resync_ && MayChain(last, now),
               .options = options_.shared_options,
-              .opened = options_.opened_with()};
+              .opened = options_.opened_with(),
+              .damaged = needs_repair()};
+  stream_.asked_for_repair = hello.damaged;
   if (resync_) hello.staged = resync_->ResumePoint();
   phase_ = Phase::kDialled;
   upstream_.Connect(std::move(hello), now, actions);
@@ -149,6 +151,8 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
   // every piece is known to be staged, so the state in CommitStaging is never
   // ahead of the data.
   if (replacing() && resync_->IsExact()) return CommitResync(actions);
+  if (linked() && needs_repair() && !stream_.asked_for_repair)
+    return OnLinkClosed("this node repairs its data", now, actions);
   // After the back-off, the other replica most likely has all the records that
   // this node has.
   if (linked() && chained() != MayChain(progress.last, now)) {
@@ -174,7 +178,7 @@ void ReplicaCore::OnMessage(MessageReceived& event,
     OnRecords(std::move(*records), event.configurations, progress, now,
               actions);
   } else if (const auto* welcome = std::get_if<Welcome>(message)) {
-    OnWelcome(*welcome, progress, now, actions);
+    OnWelcome(*welcome, event.lacks_room, progress, now, actions);
   } else if (auto* refused = std::get_if<Refused>(message)) {
     OnLinkClosed(absl::StrCat("refused: ", refused->why), now, actions);
     if (refused->old_copy) Retire(/*expelled=*/false, actions);
@@ -222,7 +226,7 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
              CommonIndex(state_.history, last, welcome.history, welcome.target);
 }
 
-void ReplicaCore::OnWelcome(const Welcome& welcome,
+void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
                             const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
   if (!Fits(welcome, progress.last))
@@ -241,7 +245,8 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
   phase_ = Phase::kResyncing;
   // The first heartbeat, which AckSender repeats: what follows may take long.
   Acknowledge(progress, now, actions);
-  if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);
+  if (!welcome.resumed)
+    return BeginResync(welcome, lacks_room, progress.last, actions);
   ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
   actions.push_back(
@@ -265,14 +270,33 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
 
 // --- Resyncs
 
-void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
-                              Actions& actions) {
+void ReplicaCore::BeginResync(const Welcome& welcome, bool lacks_room,
+                              uint64_t last, Actions& actions) {
   resync_.emplace(welcome, link());
   ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' at index ", welcome.from, " begins")});
-  resync_->Begin(state_.history, last, actions);
+  resync_->KeepTail(state_.history, last, actions);
+  const bool repairs = welcome.full && needs_repair();
+  // Without a disk, that is the only way not to serve damaged data.
+  const bool would_discard = lacks_room || (repairs && options_.memory_only);
+  if (would_discard && welcome.dispensable && last > 0) Discard(last, actions);
+  resync_->Begin(repairs, actions);
+}
+
+// It is then like a member that has lost its log in a power cut.
+void ReplicaCore::Discard(uint64_t last, Actions& actions) {
+  state_.formed = false;
+  state_.history = {};
+  state_.configurations = Configuration(state_.configurations.At(last));
+  ReplaceData(/*whole=*/true);
+  actions.push_back(DiscardData{state_});
+}
+
+void ReplicaCore::ReplaceData(bool whole) {
+  counters_.repairs += whole && needs_repair();
+  self_check_.OnResync(whole);
 }
 
 void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now,
@@ -294,7 +318,9 @@ void ReplicaCore::CommitResync(Actions& actions) {
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' is exact at index ", resync_->last())});
+  ReplaceData(/*whole=*/!resync_->is_rewind());
   resync_.reset();
+  stream_.asked_for_repair = false;
   phase_ = Phase::kStreaming;
   stream_.switched = true;
   rewind_failed_ = false;

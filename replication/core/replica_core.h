@@ -20,6 +20,9 @@
 // holds the log up to the index that the master had when it read the nonce of
 // this start.
 //
+// A node that a majority has outvoted (self_check.h) asks for a full sync. Like any other, that
+// replaces its data in one step at its end, so it never lacks what it has acknowledged.
+//
 // In a group of two or three, what the master and this node hold is committed. So this node
 // raises its commit index without waiting to be told.
 //
@@ -42,6 +45,7 @@
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "replication/core/resync_progress.h"
+#include "replication/core/self_check.h"
 #include "replication/core/upstream.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/commit_point.h"
@@ -142,6 +146,11 @@ class ReplicaCore {
   // The last message, also of a stream that has ended, had records and was late; or the next is overdue.
   bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
+  SelfCheck& self_check() { return self_check_; }
+  const SelfCheck& self_check() const { return self_check_; }
+  bool needs_repair() const {
+    return self_check_.outvoted() && options_.auto_repair;
+  }
 
  private:
   enum class Phase { kIdle, kDialled, kStreaming, kResyncing };
@@ -163,6 +172,7 @@ class ReplicaCore {
     bool ack_later = false;  // as the last message has said
     bool owes_ack = false;   // it holds more than it has acknowledged
     uint64_t acked_durable = 0;
+    bool asked_for_repair = false;  // a master of version 0.3 does not obey
     QueueingDelay delay;
   };
 
@@ -175,10 +185,13 @@ class ReplicaCore {
   void DropResync(Actions& actions);
 
   bool Fits(const Welcome& welcome, uint64_t last) const;
-  void OnWelcome(const Welcome& welcome, const LogProgressed& progress,
-                 MonoTime now, Actions& actions);
+  void OnWelcome(const Welcome& welcome, bool lacks_room,
+                 const LogProgressed& progress, MonoTime now, Actions& actions);
   void BeginStreaming(const Welcome& welcome, Actions& actions);
-  void BeginResync(const Welcome& welcome, uint64_t last, Actions& actions);
+  void BeginResync(const Welcome& welcome, bool lacks_room, uint64_t last,
+                   Actions& actions);
+  void Discard(uint64_t last, Actions& actions);
+  void ReplaceData(bool whole);
   void CommitResync(Actions& actions);
   void OnRecords(Records records,
                  const std::vector<ConfigurationLog::Entry>& configurations,
@@ -203,6 +216,7 @@ class ReplicaCore {
   MonoTime acked_;
   std::string refusal_;
   ReplicaCounters counters_;
+  SelfCheck self_check_{state_.name};
 };
 
 }  // namespace vigil::replication

@@ -100,6 +100,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .priority = options_.priority,
       .configuration = state_.configurations.At(last),
       .history_epoch = state_.history.last_epoch(),
+      .application_healthy = !replica_.needs_repair(),
       .interim = is_interim(),
       .drain = master_ ? master_->drain().state() : DrainState::kNone,
       .memory_only = options_.memory_only,
@@ -112,6 +113,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
                     announced_end_.index + replica_.is_congested()},
       .witnessed = master_ && master_->witnessed(),
       .expelled = state_.expelled,
+      .damaged = replica_.needs_repair(),
       .observer = replica_.master().observer,
       .master_address = replica_.master().master_address,
       .relay = replica_.master().relay};
@@ -183,6 +185,7 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
     if (!master_->drain().paused())
       master_->membership().OnTick(log_.last, now, actions_);
     master_->OnTick(now, actions_);
+    AdvanceCheck(now);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
   } else {
     replica_.OnTick(log_, now, actions_);
@@ -387,6 +390,51 @@ void ReplicationCore::On(const ConfigurationAppended& event, MonoTime now) {
   if (master_) master_->membership().OnAppended(event.index, now, actions_);
 }
 
+// --- Checks
+
+void ReplicationCore::On(const CheckAsked& event, MonoTime now) {
+  if (!master_) {
+    return actions_.push_back(AnswerCheck{
+        event.token,
+        absl::FailedPreconditionError("this node is not the master")});
+  }
+  master_->check().Request(event.token);
+  AdvanceCheck(now);
+}
+
+void ReplicationCore::On(DigestTaken& event, MonoTime now) {
+  engine::TakenDigest& taken = event.taken;
+  replica_.self_check().OnDigest(taken);
+  // The rounds of another epoch have the same numbers, and its master may not know the message.
+  const bool is_current =
+      taken.index == 0 || state_.history.EpochAt(taken.index) == epoch();
+  if (!is_current) return;
+  if (master_) return master_->check().OnOwnDigest(std::move(taken), now);
+  if (taken.index == 0 || !replica_.linked() || replica_.observer()) return;
+  actions_.push_back(SendToMaster{
+      replica_.link(), DigestReport{epoch(), taken.request.round, state_.id,
+                                    engine::EncodeDigest(taken.digest)}});
+}
+
+void ReplicationCore::OnDigestReport(LinkId link, DigestReport report) {
+  if (IsDownstream(link))
+    return master_->check().OnReport(master_->links().at(link).id, report);
+  if (relay_.Has(link) && report.epoch == epoch())
+    actions_.push_back(SendToMaster{replica_.link(), std::move(report)});
+}
+
+void ReplicationCore::AdvanceCheck(MonoTime now) {
+  if (master_->drain().paused() || !is_settled_master()) return;
+  SelfCheck& own = replica_.self_check();
+  if (auto verdict =
+          master_->check().Advance(log_.last, own.report(), now, actions_))
+    own.OnVerdict(*std::move(verdict));
+}
+
+void ReplicationCore::On(const VerdictApplied& event, MonoTime) {
+  replica_.self_check().OnVerdict(DecodeVerdict(event.verdict));
+}
+
 // --- Streams
 
 // The stream on which this node gets the log.
@@ -408,6 +456,8 @@ void ReplicationCore::On(MessageReceived& event, MonoTime now) {
       actions_.push_back(FeedKeys{link, std::move(*keys)});
     return;
   }
+  if (DigestReport* report = std::get_if<DigestReport>(&event.message))
+    return OnDigestReport(link, std::move(*report));
   if (const ReplicaAck* ack = std::get_if<ReplicaAck>(&event.message)) {
     if (IsDownstream(link))
       return master_->OnAck(link, *ack, log_.last, now, actions_);
@@ -449,7 +499,9 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
        .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
        .options = options_.shared_options,
        .may_move = master_ && master_->MayHaveMoved(hello),
-       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
+       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0,
+       .damaged = replica_.needs_repair(),
+       .dispensable = IsDispensable(hello)});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,
@@ -465,6 +517,14 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   actions_.push_back(Feed{link, std::move(answer),
                           hello.staged.value_or(StagedSync{}), hello.nonce,
                           master_ ? holding : kUntold});
+}
+
+// Whether the sender may lose its log without taking a quorum's write along.
+bool ReplicationCore::IsDispensable(const Hello& hello) const {
+  if (configuration().Find(hello.id) == nullptr || !is_strict()) return true;
+  return master_ && commit() > 0 &&
+         master_->core().IsHeldWithout(
+             hello.id, std::min(hello.position.index, log_.last));
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {

@@ -116,6 +116,9 @@ class ReplicationCore {
   void On(const ReadGivenUp& event, MonoTime now);
   void On(const ChangeAsked& event, MonoTime now);
   void On(const ConfigurationAppended& event, MonoTime now);
+  void On(const CheckAsked& event, MonoTime now);
+  void On(DigestTaken& event, MonoTime now);
+  void On(const VerdictApplied& event, MonoTime now);
   void On(MessageReceived& event, MonoTime now);
   void On(const LinkClosed& event, MonoTime now);
   void On(TailRead& event, MonoTime now);
@@ -127,6 +130,9 @@ class ReplicationCore {
   bool IsDownstream(LinkId link) const;
   void OnHello(const MessageReceived& event, const Hello& hello, MonoTime now);
   void Unlink(LinkId link);
+  void OnDigestReport(LinkId link, DigestReport report);
+  void AdvanceCheck(MonoTime now);
+  bool IsDispensable(const Hello& hello) const;
 
   void RaisePromise(const Epoch& epoch, std::string_view why);
   void StepDown(std::string_view why);

@@ -13,8 +13,8 @@ ResyncProgress::ResyncProgress(const Welcome& welcome, LinkId link)
       last_(welcome.from),
       cursor_(welcome.snapshot_begin) {}
 
-void ResyncProgress::Begin(const History& history, uint64_t last,
-                           Actions& actions) const {
+void ResyncProgress::KeepTail(const History& history, uint64_t last,
+                              Actions& actions) const {
   const uint64_t common =
       CommonIndex(history, last, welcome_.history, welcome_.target);
   if (common < last) {
@@ -25,9 +25,12 @@ void ResyncProgress::Begin(const History& history, uint64_t last,
                              " that its group lacks; they are dropped")});
     actions.push_back(KeepDropped{link_, common, history});
   }
+}
+
+void ResyncProgress::Begin(bool repairs, Actions& actions) const {
   if (is_rewind()) return actions.push_back(BeginRewind{link_, welcome_.from});
-  actions.push_back(
-      BeginStaging{link_, welcome_.from, welcome_.keys, welcome_.hash_seed});
+  actions.push_back(BeginStaging{link_, welcome_.from, welcome_.keys,
+                                 welcome_.hash_seed, repairs});
 }
 
 StagedSync ResyncProgress::ResumePoint() const {
@@ -61,7 +64,7 @@ void ResyncProgress::RequestNextPiece(Actions& actions) {
   pieces_.pop_back();
   piece.more = !pieces_.empty();
   piece_requested_ = true;
-  actions.push_back(SendKeys{link_, std::move(piece)});
+  actions.push_back(SendToMaster{link_, std::move(piece)});
 }
 
 void ResyncProgress::OnEntries(Entries entries, Actions& actions) {

@@ -32,7 +32,9 @@ class ResyncProgress {
   ResyncProgress(const Welcome& welcome, LinkId link);
 
   // `history` and `last` describe this node's old log.
-  void Begin(const History& history, uint64_t last, Actions& actions) const;
+  void KeepTail(const History& history, uint64_t last, Actions& actions) const;
+  // After that. `repairs`: as in BeginStaging.
+  void Begin(bool repairs, Actions& actions) const;
 
   // For the Hello of the next stream. REQUIRES: it is a full sync.
   StagedSync ResumePoint() const;

@@ -2,7 +2,7 @@
 // what to do. Both are plain values, so a core's whole life can be recorded and
 // replayed.
 //
-// Actions are executed in order. Persist, SyncLog and CommitStaging are barriers: the
+// Actions are executed in order. Persist, SyncLog, DiscardData and CommitStaging are barriers: the
 // actions after them are executed only when they are on disk. If such a write
 // fails, the core already holds a state that the disk does not have, so it is
 // always told StorageFailed.
@@ -15,12 +15,15 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/concurrency/clock.h"
+#include "engine/record/digest.h"
 #include "replication/protocol/change_request.h"
 #include "replication/protocol/member_messages.h"
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/message.h"
 #include "replication/protocol/options.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 
@@ -109,6 +112,17 @@ struct ChangeAsked {
   ChangeRequest request;
   MonoTime deadline;
 };
+// A caller asks for a comparison of all copies.
+struct CheckAsked {
+  Token token;
+};
+// The engine has ended a DigestRequest, or has applied a verdict.
+struct DigestTaken {
+  engine::TakenDigest taken;
+};
+struct VerdictApplied {
+  std::string verdict;
+};
 // The caller no longer waits for the answer.
 struct ReadGivenUp {
   Token token;
@@ -126,6 +140,7 @@ struct MessageReceived {
   bool log_follows_staged = false;
   // With Records only: the configurations among them.
   std::vector<ConfigurationLog::Entry> configurations = {};
+  bool lacks_room = false;  // with a Welcome only: Engine::LacksRoomForFullSync
 };
 // The outcome of an AppendConfiguration action.
 struct ConfigurationAppended {
@@ -154,7 +169,8 @@ using Event =
                  OptionsChanged, FenceAsked, PromoteAsked, ReplicaOfAsked,
                  ReadAsked, CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
                  ConfigurationAppended, MessageReceived, LinkClosed, TailRead,
-                 ApplyFailed, DrainAsked, ReplicationBegun>;
+                 ApplyFailed, DrainAsked, ReplicationBegun, CheckAsked,
+                 DigestTaken, VerdictApplied>;
 
 // --- Actions
 
@@ -175,6 +191,14 @@ struct ReplicateDurably {};
 // ConfigurationAppended before any other event.
 struct AppendConfiguration {
   std::string record;
+};
+
+// Has all nodes take a digest. Answered by DigestTaken.
+struct TakeDigest {
+  engine::DigestRequest request;
+};
+struct AppendVerdict {
+  std::string verdict;
 };
 
 struct Dial {
@@ -225,9 +249,10 @@ struct RequestSync {
 };
 // Syncs the whole log.
 struct SyncLog {};
-struct SendKeys {
+// Unlike an acknowledgement, it is never left out.
+struct SendToMaster {
   LinkId link = 0;
-  RewindKeys keys;
+  Message message;  // RewindKeys or DigestReport
 };
 
 struct Apply {
@@ -252,6 +277,12 @@ struct BeginStaging {
   uint64_t begin_index = 0;
   uint64_t keys_estimate = 0;  // entries to come; 0: unknown
   uint64_t hash_seed = 0;      // Welcome::hash_seed
+  bool repairs = false;        // the present data are damaged
+};
+// Empties the data set and the log, for a full sync that has no room beside them. Otherwise as
+// CommitStaging.
+struct DiscardData {
+  MemberState state;
 };
 struct StageEntries {
   LinkId link = 0;
@@ -314,6 +345,11 @@ struct AnswerChange {
   absl::Status status;
 };
 
+struct AnswerCheck {
+  Token token;
+  absl::StatusOr<CheckReport> report;
+};
+
 // Something worth a line in the log.
 struct Report {
   bool warning = false;
@@ -324,12 +360,12 @@ struct Report {
 
 using Action =
     std::variant<Persist, CloseGate, OpenGate, Dial, CloseLink, Feed, FeedKeys,
-                 SendAck, AskRound, TellRead, RequestSync, SendKeys, Apply,
+                 SendAck, AskRound, TellRead, RequestSync, SendToMaster, Apply,
                  KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
                  CommitStaging, DropStaging, SettleDropped, AnswerFence,
                  AnswerPromote, AnswerReplicaOf, AnswerRead, AnswerChange,
                  AppendConfiguration, Report, ReopenGate, ReplicateDurably,
-                 SyncLog>;
+                 SyncLog, TakeDigest, AppendVerdict, AnswerCheck, DiscardData>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

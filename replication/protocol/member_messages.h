@@ -69,6 +69,8 @@ struct MemberView {
   // Only its own sentinel learns these.
   bool witnessed = false;  // a master: see PromoteRequest
   bool expelled = false;   // see MemberState
+  // It is going to repair its data. To the others its application is unhealthy until then.
+  bool damaged = false;
   // A replica: as in the ReplicaOfRequest that it obeys.
   bool observer = false;
   std::string master_address = {};

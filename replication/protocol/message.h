@@ -8,6 +8,7 @@
 //     ◀──────────── Entries* EntriesEnd    when the last one is answered
 //     ◀──────────────────────── Records*   empty ones are the heartbeat
 //     ReplicaAck* ─────────────────────▶   and the other heartbeat
+//     DigestReport ────────────────────▶   when a record has asked for it
 #ifndef VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 #define VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 
@@ -51,6 +52,7 @@ struct Hello {
   std::optional<StagedSync> staged;  // a full sync that it can resume
   SharedOptions options;             // the replica's
   OpenedWith opened = {};
+  bool damaged = false;  // it asks for a full sync, whatever its log has
 };
 
 struct ReplicaAck {
@@ -68,6 +70,14 @@ struct ReplicaAck {
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 
+// A node's answer to a DigestRequest. A replica passes on those of its chained replicas.
+struct DigestReport {
+  Epoch epoch;  // of the request's record
+  uint64_t round = 0;
+  NodeId id;
+  std::string digest;  // encoded
+};
+
 struct Welcome {
   Epoch epoch;
   Lineage lineage;
@@ -82,6 +92,8 @@ struct Welcome {
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
+  // Full sync: no quorum write depends on the replica's old data, so it may discard them.
+  bool dispensable = false;
 };
 
 struct Refused {
@@ -139,8 +151,9 @@ inline constexpr absl::Duration kLateRecords = absl::Milliseconds(50);
 // From the transport: a part of a large message has arrived.
 struct Arriving {};
 
-using Message = std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused,
-                             Entries, EntriesEnd, Records, Arriving>;
+using Message =
+    std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused, Entries,
+                 EntriesEnd, Records, Arriving, DigestReport>;
 
 }  // namespace vigil::replication
 

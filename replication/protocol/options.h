@@ -86,6 +86,8 @@ struct Options {
   // A master with fewer good replicas refuses writes; 0: never.
   int min_replicas_to_write = 0;
   absl::Duration min_replicas_max_lag = absl::Seconds(10);
+  absl::Duration check_period = absl::Minutes(10);
+  bool auto_repair = true;
   // First and longest pause of a replica before it dials its master again.
   absl::Duration redial_min = absl::Milliseconds(20);
   absl::Duration redial_max = absl::Milliseconds(500);

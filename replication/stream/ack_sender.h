@@ -1,7 +1,7 @@
 // AckSender: sends what a replica tells its master: the Hello, and then
 // acknowledgements. If the master reads slowly, only the latest acknowledgement
 // is sent and older ones are left out, so the replicator never waits. The keys
-// of a rewind are never left out; one piece of them is in flight at a time.
+// of a rewind and digests are never left out; the master asks for one at a time.
 //
 // An acknowledgement for which the link has room is sent on the caller's thread,
 // because waking another thread takes longer than the way to the master. The
@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
@@ -32,7 +33,7 @@ class AckSender {
             absl::Duration keepalive_period)
       : keepalive_period_(keepalive_period),
         link_(std::move(link)),
-        request_(std::move(hello)) {
+        requests_{std::move(hello)} {
     // Without a thread the stream times out, and is dialled again.
     worker_.Wake();
   }
@@ -45,7 +46,7 @@ class AckSender {
     last_ = ack;
     repeats_until_ = {};
     // Never overtake a message that is waiting.
-    if (ack.formed && !sending_ && !request_ && link_->HasRoom()) {
+    if (ack.formed && !sending_ && requests_.empty() && link_->HasRoom()) {
       ack_.reset();
       if (!link_->Send(ack)) Close();
       return;
@@ -54,9 +55,9 @@ class AckSender {
     worker_.Wake();
   }
 
-  void Send(RewindKeys keys) {
+  void Queue(Message message) {
     MutexLock lock(mu_);
-    request_ = std::move(keys);
+    requests_.push_back(std::move(message));
     worker_.Wake();
   }
 
@@ -71,17 +72,18 @@ class AckSender {
 
  private:
   MonoTime Run() {
-    std::optional<Message> request;
+    std::vector<Message> requests;
     std::optional<ReplicaAck> ack;
     {
       MutexLock lock(mu_);
-      request.swap(request_);
+      requests.swap(requests_);
       ack = SystemClock().Mono() < repeats_until_ ? last_ : ack_;
       if (ack && ack->formed) ack_.reset();
       sending_ = true;
     }
-    if ((request && !link_->Send(*std::move(request))) ||
-        (ack && !link_->Send(*ack))) {
+    if (ack) requests.push_back(*ack);
+    for (Message& message : requests) {
+      if (link_->Send(std::move(message))) continue;
       Close();
       return Worker::kIdle;
     }
@@ -95,7 +97,8 @@ class AckSender {
   const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;
   Mutex mu_;
-  std::optional<Message> request_ ABSL_GUARDED_BY(mu_);  // the Hello, or keys
+  std::vector<Message> requests_
+      ABSL_GUARDED_BY(mu_);  // all but acknowledgements
   std::optional<ReplicaAck> ack_
       ABSL_GUARDED_BY(mu_);  // unsent, or a keepalive
   std::optional<ReplicaAck> last_ ABSL_GUARDED_BY(mu_);

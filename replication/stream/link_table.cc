@@ -153,9 +153,9 @@ void LinkTable::SetQuick(const std::vector<LinkId>& quick) {
   quick_ = quick;
 }
 
-void LinkTable::Execute(SendKeys action) {
+void LinkTable::Execute(SendToMaster action) {
   const auto it = outbound_.find(action.link);
-  if (it != outbound_.end()) it->second->Send(std::move(action.keys));
+  if (it != outbound_.end()) it->second->Queue(std::move(action.message));
 }
 
 void LinkTable::Execute(SendAck action) {

@@ -46,7 +46,7 @@ class LinkTable final : public Links {
   // --- Links
   void Execute(Dial action) override;
   void Execute(SendAck action) override;
-  void Execute(SendKeys action) override;
+  void Execute(SendToMaster action) override;
   void Execute(Feed action) override;
   void Execute(FeedKeys action) override;
   void Execute(TellRead action) override;

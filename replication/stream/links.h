@@ -18,7 +18,7 @@ class Links {
   // --- The stream to the master.
   virtual void Execute(Dial action) = 0;
   virtual void Execute(SendAck action) = 0;
-  virtual void Execute(SendKeys action) = 0;
+  virtual void Execute(SendToMaster action) = 0;
 
   // --- The streams that replicas opened.
   // Answers the Hello and, after a Welcome, feeds the stream.

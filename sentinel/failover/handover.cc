@@ -85,9 +85,9 @@ void Handover::ShedRole(MonoTime now) {
   }
   if (reluctance == Reluctance::kNone) return;
   Request({term_.epoch, ""},
-          reluctance == Reluctance::kPriorityZero
-              ? "it has priority 0"
-              : "its application is unhealthy",
+          reluctance == Reluctance::kPriorityZero ? "it has priority 0"
+          : own().damaged ? "its data differ from the majority's"
+                          : "its application is unhealthy",
           now);
 }
 

@@ -47,6 +47,12 @@ inline constexpr char kTakeover[] = "+takeover";
 // The new master may lack writes that a quorum had acknowledged (not in Redis).
 inline constexpr char kPossibleLoss[] = "+possible-loss";
 
+// By the node, not by its sentinel (not in Redis): a check has found that copies differ, or that they
+// no longer do; this node has replaced its damaged data.
+inline constexpr char kCopiesDiffer[] = "+copies-differ";
+inline constexpr char kCopiesDifferEnd[] = "-copies-differ";
+inline constexpr char kRepaired[] = "+repaired";
+
 // Election. kPreVoteRefused is not in Redis, which has no pre-vote.
 inline constexpr char kPreVoteRefused[] = "-pre-vote-refused";
 inline constexpr char kTryFailover[] = "+try-failover";

@@ -46,7 +46,9 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t full_syncs = 0;
   uint64_t repeated = 0;
   uint64_t messages = 0;
+  uint64_t checks = 0;
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
+    checks += Count(outcome, "check");
     repeated += outcome.transactions_repeated;
     messages += outcome.messages;
     promotions += outcome.promotions;
@@ -63,6 +65,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(dropped, 0u);
   EXPECT_GT(full_syncs, kSeeds / 10);
   EXPECT_GT(minorities, 0u);
+  EXPECT_GT(checks, kSeeds);
   EXPECT_GT(repeated, kSeeds / 2);
   EXPECT_GT(messages, 100 * kSeeds);
 }
@@ -85,6 +88,14 @@ TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
   RunSeeds(kSlow ? 20 : 100, {"syncs", "one_data_set"},
            [&](const Outcome& outcome) { full_syncs += outcome.full_syncs; });
   EXPECT_GT(full_syncs, 0u);
+}
+
+TEST(Simulation, MembersWithoutADiskDiscardOnlyWhatOthersHave) {
+  uint64_t discards = 0;
+  RunSeeds(
+      kSlow ? 10 : 40, {"memory_only", "syncs", "one_data_set", "partitions"},
+      [&](const Outcome& outcome) { discards += Count(outcome, "discard"); });
+  EXPECT_GT(discards, 0u);
 }
 
 TEST(Simulation, RecordsMayBeLargerThanMessagesAndLogs) {
@@ -278,6 +289,10 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
 
 TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {
   PlayScript("external_replica");
+}
+
+TEST(Simulation, DamageIsFoundAndOnlyAMinorityIsRepaired) {
+  PlayScript("damage");
 }
 
 TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }

@@ -30,7 +30,7 @@ class NodeWriters final : public WriteCommands {
       : node_(node),
         network_(forwarding == nullptr ? nowhere_ : *forwarding),
         transport_(network_.From(node.address)),
-        presence(*node.engine, *node.replicator, {}),
+        presence(*node.engine, *node.replicator),
         commands(
             {*node.engine, *node.replicator, *transport_, executor_, clock_,
              [] { return absl::FailedPreconditionError("not the master"); },

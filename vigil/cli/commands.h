@@ -95,6 +95,7 @@ Answer GetConfig(Client& client, const Arguments& arguments);
 Answer SetConfig(Client& client, const Arguments& arguments);
 
 // file_commands.cc. Those without a client work on this machine's files.
+Answer CheckCopies(Client& client, const Arguments& arguments);
 Answer MakeBackup(Client& client, const Arguments& arguments);
 Answer Verify(const Arguments& arguments);
 Answer Restore(const Arguments& arguments);

@@ -1,9 +1,11 @@
-// The commands for backups, and for the files of dropped writes.
+// The commands for checks and backups, and for the files of dropped writes.
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <iostream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "engine/concurrency/thread.h"
 #include "vigil/backup.h"
 #include "vigil/cli/commands.h"
@@ -105,26 +107,58 @@ absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client,
   return rows;
 }
 
+// Returns call(), and shows meanwhile how far `node` is with the work `what`.
+template <typename Call>
+auto WithRemoteProgress(Client& client, const std::string& node,
+                        std::string_view what, Call call) -> decltype(call()) {
+  std::packaged_task<decltype(call())()> task(call);
+  auto result = task.get_future();
+  const auto thread = Thread::Start("vigil-call", std::ref(task));
+  if (!thread.ok()) return thread.status();
+  for (ProgressLine progress; result.wait_for(std::chrono::milliseconds(250)) !=
+                              std::future_status::ready;) {
+    const NodeStatus status = client.status(node).value_or(NodeStatus{});
+    for (const WorkStatus& work : status.works) {
+      if (work.what == what) progress.Show(work);
+    }
+  }
+  return result.get();
+}
+
 }  // namespace
+
+Answer CheckCopies(Client& client, const Arguments& arguments) {
+  const absl::StatusOr<CheckReport> report = WithRemoteProgress(
+      client, /*node=*/"", "check",
+      [&] { return client.admin().Check(WorkOf(arguments)); });
+  if (!report.ok()) return report.status();
+  std::vector<Row> rows = {{"NAME", "RESULT", "KEYS", "DIGEST"}};
+  for (const CopyReport& copy : report->copies) {
+    rows.push_back(copy.compared
+                       ? Row{copy.name, copy.differs ? "differs" : "ok",
+                             absl::StrCat(copy.keys),
+                             absl::StrFormat("%016x", copy.digest)}
+                       : Row{copy.name, "not compared", "-", "-"});
+  }
+  std::cout << Table(rows) << "\n" << ToString(*report) << "\n";
+  if (DifferingCopies(*report).empty())
+    return std::ranges::all_of(report->copies, &CopyReport::compared);
+  std::cout << (report->majority
+                    ? "A node that differs repairs itself, unless its "
+                      "auto_repair is off.\n"
+                    : "Nothing is overwritten. Stop the node whose data are "
+                      "wrong, empty its data_dir, and start it.\n");
+  return false;
+}
 
 Answer MakeBackup(Client& client, const Arguments& arguments) {
   const absl::StatusOr<NodeStatus> chosen = client.status(arguments.node);
   if (!chosen.ok()) return chosen.status();
   const std::string& node = chosen->server.node_id;
-  std::packaged_task<absl::Status()> backup([&] {
+  const absl::Status made = WithRemoteProgress(client, node, "backup", [&] {
     return client.admin(node).Backup(arguments.path, WorkOf(arguments));
   });
-  std::future<absl::Status> made = backup.get_future();
-  const auto thread = Thread::Start("vigil-backup", std::ref(backup));
-  if (!thread.ok()) return thread.status();
-  for (ProgressLine progress; made.wait_for(std::chrono::milliseconds(250)) !=
-                              std::future_status::ready;) {
-    const NodeStatus status = client.status(node).value_or(NodeStatus{});
-    for (const WorkStatus& work : status.works) {
-      if (work.what == "backup") progress.Show(work);
-    }
-  }
-  if (absl::Status status = made.get(); !status.ok()) return status;
+  if (!made.ok()) return made;
   std::cout << "backed up to " << arguments.path << " on the machine of "
             << node << "\n";
   return true;

@@ -227,7 +227,8 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
   std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
-  return survey.unavailable_reason().empty();
+  return survey.unavailable_reason().empty() &&
+         DifferingCopies(survey.LastCheck()).empty();
 }
 
 Answer ShowInfo(Client& client, const Arguments& arguments) {
@@ -303,6 +304,7 @@ Answer Explain(Client& client, const Arguments&) {
   }
   if (!judge->possible_loss.empty())
     std::cout << "\nPossible loss: " << judge->possible_loss << "\n";
+  std::cout << "\nThe last check: " << ToString(survey.LastCheck()) << ".\n";
   std::cout << "\nWho could be master next, according to "
             << judge->server.node_id << ":\n";
   for (const Candidate& each : judge->candidates)

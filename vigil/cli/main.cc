@@ -216,7 +216,8 @@ class CommandLine {
         ->type_name("FILE")
         ->needs(authority);
     AddDuration(app_, "--timeout", a_.timeout,
-                "Default: 5s; failover 10s; member and recover 1m; backups 1h");
+                "Default: 5s; failover 10s; member and recover 1m; check and "
+                "backups 1h");
     app_.add_flag("-y,--yes", a_.yes, "Do not ask before what can lose data");
   }
 
@@ -393,6 +394,8 @@ class CommandLine {
   }
 
   void AddFiles() {
+    Add(app_, "check", "Compare the data of all nodes, while they serve",
+        CheckCopies);
     CLI::App& backup =
         Add(app_, "backup", "Have a node back itself up while it serves",
             MakeBackup);

@@ -69,6 +69,10 @@ class HookedNode : public Node {
   // (Reason::kNoReplicas).
   virtual void SuspendWrites(bool suspended) = 0;
 
+  // A sum over all keys, their values, versions and expiries; 0 without keys. Nodes with the same
+  // data have the same. It reads all data, and writers go on meanwhile.
+  virtual absl::StatusOr<uint64_t> Digest() const = 0;
+
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;
 

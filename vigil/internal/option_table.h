@@ -180,6 +180,10 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .Where(o.log_disk_bytes >= kMiB, Format(kMiB) + " or more"));
   visit(OptionRow("compress_replication", o.compress_replication));
   visit(OptionRow("checkpoint_period", o.checkpoint_period).In(Milliseconds(100), Hours(168)));
+  visit(OptionRow("check_period", o.check_period)
+      .Where(o.check_period >= Milliseconds(100), "100ms or more")
+      .InRedis("check-period", as::Time(absl::Seconds(1), -1), "600"));
+  visit(OptionRow("auto_repair", o.auto_repair).InRedis("auto-repair", as::kFlag, "yes"));
   visit(OptionRow("close_timeout", o.close_timeout).In(Milliseconds(100), Hours(1)));
   visit(OptionRow("async_operations_max", o.async_operations_max).In(1, 10'000'000));
   // clang-format on

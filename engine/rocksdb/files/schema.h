@@ -33,6 +33,9 @@ inline constexpr char kStateFamily[] = "state";
 // A file that exists only in backups.
 inline constexpr char kBackupFile[] = "BACKUP";
 
+// The folder in a data_dir that has the last data which were found damaged.
+inline constexpr char kDamagedFolder[] = "damaged";
+
 // How the names of a snapshot's files begin, until they are tables of the database.
 inline constexpr char kStagedPrefix[] = "staged-";
 

@@ -104,6 +104,12 @@ absl::Status Group::OnReport(int node, std::string_view line) {
             absl::StrCat("node ", name, " could not hand back ", r.records,
                          " records that it dropped"));
       },
+      [&](const CopiesCompared& r) {
+        peer(node).comparing = false;
+        if (r.wrong.empty()) return;
+        results_.equal = false;
+        results_.wrong.push_back(absl::StrCat("node ", name, ": ", r.wrong));
+      },
       [&](const Flooded&) { peer(node).flooding = false; });
 }
 

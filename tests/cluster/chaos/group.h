@@ -26,6 +26,7 @@ namespace vigil::chaos {
 struct Peer {
   bool storage_failed = false;
   bool flooding = false;
+  bool comparing = false;
   uint64_t quorum_writes = 0;  // acknowledged
 };
 

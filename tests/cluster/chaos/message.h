@@ -29,6 +29,11 @@ struct Flood {
   auto Fields() { return std::tie(writes); }
 };
 
+// For the master: Admin::Check. The answer is CopiesCompared.
+struct CompareCopies {
+  static constexpr std::string_view kVerb = "compare";
+};
+
 // ---- Reports ----------------------------------------------------------------
 
 // The node has loaded its data, and its log ends here. Sent before anything can
@@ -101,6 +106,13 @@ struct UnreadableDrops {
   static constexpr std::string_view kVerb = "unreadable";
   uint64_t records = 0;
   auto Fields() { return std::tie(records); }
+};
+
+// Also of a check in the background, if it has found a difference.
+struct CopiesCompared {
+  static constexpr std::string_view kVerb = "compared";
+  std::string wrong;  // empty: all were compared, and are equal
+  auto Fields() { return std::tie(wrong); }
 };
 
 struct Flooded {

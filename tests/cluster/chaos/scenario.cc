@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tests/cluster/chaos/message.h"
 #include "tests/support/process/data_set.h"
 
 namespace vigil::chaos {
@@ -87,7 +88,20 @@ absl::Status Scenario::Run() {
     check_at = absl::Now() + options_.check_period;
   }
   results_.seconds = absl::ToDoubleSeconds(absl::Now() - begin);
-  return Check();
+  if (absl::Status s = Check(); !s.ok()) return s;
+  return CompareDigests();
+}
+
+// Unlike the dumps, they have the pages of collections, and the node's own keys.
+absl::Status Scenario::CompareDigests() {
+  const int master = group_.master().value_or(0);
+  group_.peer(master).comparing = true;
+  absl::Status status = group_.Send(master, CompareCopies{});
+  if (status.ok()) {
+    status = group_.Await("digests", kConvergence,
+                          [&] { return !group_.peer(master).comparing; });
+  }
+  return results_.equal ? status : absl::DataLossError("the digests differ");
 }
 
 std::string Scenario::NextKind() {

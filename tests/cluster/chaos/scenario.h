@@ -53,6 +53,7 @@ class Scenario {
   // a quorum has acknowledged a new write of each node.
   absl::Status AwaitInSync();
   absl::Status Check();
+  absl::Status CompareDigests();
   // Reads the dropped writes of all nodes, once their files are final and were
   // reported to the application.
   absl::StatusOr<std::vector<Dropped>> AwaitDropped();

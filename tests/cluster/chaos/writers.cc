@@ -1,5 +1,6 @@
 #include "tests/cluster/chaos/writers.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
@@ -147,6 +148,14 @@ void OnDropped(const DroppedWrites& dropped) {
   }
 }
 
+std::string WhatIsWrong(const absl::StatusOr<CheckReport>& report) {
+  if (!report.ok()) return report.status().ToString();
+  const bool equal =
+      std::ranges::all_of(report->copies, &CopyReport::compared) &&
+      DifferingCopies(*report).empty();
+  return equal ? "" : ToString(*report);
+}
+
 }  // namespace
 
 int RunNodeProcess(const process::NodeConfig& config,
@@ -158,6 +167,11 @@ int RunNodeProcess(const process::NodeConfig& config,
   o.log_disk_bytes = kLogBytes;
   // The log on disk is only cut after a checkpoint.
   o.checkpoint_period = absl::Milliseconds(500);
+  o.check_period = absl::Seconds(1);
+  o.on_event = [](const Event& event) {
+    if (event.name == "+copies-differ")
+      process::SendReport(CopiesCompared{event.text});
+  };
   o.close_timeout = absl::Seconds(5);
   o.logger = OnLog;
   o.on_dropped_writes = OnDropped;
@@ -201,11 +215,16 @@ void Writers::Start() {
 }
 
 absl::Status Writers::Execute(std::string_view command) {
-  return process::Dispatch(command, [this](const Flood& flood) {
-    threads_.emplace_back([this, flood](const std::stop_token& stop) {
-      WriteFlood(stop, flood.writes);
-    });
-  });
+  return process::Dispatch(
+      command,
+      [this](const Flood& flood) {
+        threads_.emplace_back([this, flood](const std::stop_token& stop) {
+          WriteFlood(stop, flood.writes);
+        });
+      },
+      [this](const CompareCopies&) {
+        process::SendReport(CopiesCompared{WhatIsWrong(node_.admin().Check())});
+      });
 }
 
 void Writers::Stop() {

@@ -475,15 +475,15 @@ TEST_F(DivergedReplica, RewindsKeyByKeyThenByTheLog) {
   EXPECT_EQ(Find<KeepDropped>(actions)->history, before.history);
   EXPECT_EQ(Find<BeginRewind>(actions)->common, 14u);
 
-  const SendKeys* sent = Find<SendKeys>(TailRead({"keys 2", "keys 1"}));
+  const SendToMaster* sent = Find<SendToMaster>(TailRead({"keys 2", "keys 1"}));
   ASSERT_NE(sent, nullptr);
-  EXPECT_EQ(sent->keys.records, "keys 1");
-  EXPECT_TRUE(sent->keys.more);
+  EXPECT_EQ(std::get<RewindKeys>(sent->message).records, "keys 1");
+  EXPECT_TRUE(std::get<RewindKeys>(sent->message).more);
   EXPECT_NE(Find<StageEntries>(Receive(Entries{"entries"})), nullptr);
-  sent = Find<SendKeys>(Receive(EntriesEnd{31}));
+  sent = Find<SendToMaster>(Receive(EntriesEnd{31}));
   ASSERT_NE(sent, nullptr);
-  EXPECT_EQ(sent->keys.records, "keys 2");
-  EXPECT_FALSE(sent->keys.more);
+  EXPECT_EQ(std::get<RewindKeys>(sent->message).records, "keys 2");
+  EXPECT_FALSE(std::get<RewindKeys>(sent->message).more);
   EXPECT_TRUE(Receive(EntriesEnd{33}).empty()) << "no entry: they are gone";
 
   EXPECT_NE(Find<StageLog>(Receive(Log(15, 32))), nullptr);

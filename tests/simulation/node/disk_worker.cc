@@ -26,6 +26,7 @@ void DiskWorker::Start() {
   Every(kHousekeeping, [this] {
     const uint64_t last = engine_.last_index();
     engine_.DeleteExpired();
+    engine_.RunDigests();
     if (engine_.last_index() != last) OnAppended();
   });
 }

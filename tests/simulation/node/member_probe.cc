@@ -53,6 +53,10 @@ void MemberProbe::OnStatus() {
   // all goes by the oldest.
   const auto& kept = core_.state().configurations.entries();
   if (!kept.empty() && log.last < kept.front().index) return;
+  // So does one that was discarded.
+  if (members.version != 0 && &members == &kept.front().configuration &&
+      kept.front().index == 0)
+    return;
   host_.Observe();
   world_.checks.OnConfiguration(members, log);
 }
@@ -104,7 +108,9 @@ void MemberProbe::AfterAction(const replication::Action& action,
   // Even if the sync has failed, the next start may find a promotion.
   if (const auto* persist = std::get_if<replication::Persist>(&action))
     AfterPersist(persist->state);
-  if (succeeded && std::holds_alternative<replication::CommitStaging>(action))
+  if (succeeded &&
+      (std::holds_alternative<replication::CommitStaging>(action) ||
+       std::holds_alternative<replication::DiscardData>(action)))
     AdoptHistory();
 }
 
@@ -159,6 +165,22 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
     world_.checks.Fail("5: the autopilot leaves too few members");
 }
 
+void MemberProbe::Before(const replication::AppendVerdict& action) {
+  const CheckReport report = replication::DecodeVerdict(action.verdict);
+  world_.trace.Say(host_.name(), ToString(report));
+  ++world_.faults["check"];
+  if (!DifferingCopies(report).empty() &&
+      world_.profile.script != Script::kDamage)
+    world_.checks.Fail("2: a false alarm: " + ToString(report));
+}
+
+void MemberProbe::Before(const replication::DiscardData&) {
+  host_.Observe();
+  world_.Fault("discard", host_.name());
+  world_.checks.OnPowerCut(host_.machine());
+  world_.checks.writes.OnWiped(host_.machine());
+}
+
 void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }
 
 void MemberProbe::Before(const replication::Feed& action) {
@@ -185,6 +207,8 @@ void MemberProbe::Before(const replication::BeginStaging& action) {
   world_.trace.Say(host_.name(),
                    absl::StrCat("full sync at ", action.begin_index));
   ++world_.full_syncs;
+  if (action.repairs && world_.profile.script != Script::kDamage)
+    world_.checks.Fail("2: a repair without damage");
 }
 
 void MemberProbe::Before(const replication::SettleDropped&) {

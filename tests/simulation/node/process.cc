@@ -310,6 +310,7 @@ replication::Options Process::MemberOptions() const {
   to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
   to.message_bytes = profile.message_bytes;
   to.protocol = protocol_;
+  to.check_period = profile.check_period;
   to.min_replicas_to_write = profile.min_replicas_to_write;
   to.min_replicas_max_lag = profile.down_after;
   return to;
@@ -449,7 +450,7 @@ void Process::Observe() {
 
 void Process::CheckData() {
   const Branch branch = member().branch();
-  if (branch.last == 0) return;
+  if (branch.last == 0 || world_.damaged) return;
   LogTree& tree = world_.checks.tree;
   std::string wrong = tree.Compare(engine(), branch, clock_.Wall());
   if (wrong.empty() && world_.profile.collections)

@@ -95,8 +95,8 @@ void VirtualLinks::Execute(replication::SendAck action) {
   in_.streams.Send(in_.end, action.link, action.ack);
 }
 
-void VirtualLinks::Execute(replication::SendKeys action) {
-  in_.streams.Send(in_.end, action.link, std::move(action.keys));
+void VirtualLinks::Execute(replication::SendToMaster action) {
+  in_.streams.Send(in_.end, action.link, std::move(action.message));
 }
 
 void VirtualLinks::Execute(replication::Feed action) {

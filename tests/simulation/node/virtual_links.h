@@ -37,7 +37,7 @@ class VirtualLinks final : public replication::Links {
   // --- Links
   void Execute(replication::Dial action) override;
   void Execute(replication::SendAck action) override;
-  void Execute(replication::SendKeys action) override;
+  void Execute(replication::SendToMaster action) override;
   void Execute(replication::Feed action) override;
   void Execute(replication::FeedKeys action) override;
   void Execute(replication::TellRead action) override;

@@ -131,6 +131,15 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .message_bytes = kSmallMessage,
                         .memory_only = true};
   }
+  if (name == "damage") {
+    return FaultProfile{.script = Script::kDamage,
+                        .members = drawn.members == 5 ? 5 : 3,
+                        .readers = drawn.readers,
+                        .message_bytes = drawn.message_bytes,
+                        .memory_only = drawn.bursts,
+                        .breaks_in_syncs = drawn.breaks_in_syncs,
+                        .collections = drawn.storms};
+  }
   if (name == "external_replica")
     return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
@@ -322,6 +331,10 @@ FaultProfile FaultProfile::Draw(Random& random,
       rare.Uniform(2) == 0)
     profile.Force("mixed_modes");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
+  if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");
+  if (profile.memory_only && profile.script == Script::kNone &&
+      rare.Uniform(2) == 0)
+    profile.Force("one_data_set");
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -38,7 +38,8 @@ enum class Script {
   kRollingUpgrade,
   kFailedPromotion,
   kModeChange,
-  kMasterReturns
+  kMasterReturns,
+  kDamage
 };
 
 struct FaultProfile {
@@ -62,7 +63,7 @@ struct FaultProfile {
   // Some batches are larger than messages, chunks of the log, and small logs.
   bool large_records = false;
   size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
-  // A full sync frees the old data first.
+  // A full sync frees the old data first; without a disk, if the master allows it.
   bool one_data_set = false;
   // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
@@ -80,6 +81,7 @@ struct FaultProfile {
   bool refuse_writes_when_isolated = false;
   bool write_bounds = false;  // low max_unreplicated_ bounds
   absl::Duration checkpoint_period = absl::Seconds(1);
+  absl::Duration check_period = absl::Milliseconds(700);
 
   // --- The network. `loss` and `duplicates`: percent of all questions and
   // answers between sentinels.

@@ -56,6 +56,8 @@ void Scripts::Play() {
       return ChangeMode(*master);
     case Script::kMasterReturns:
       return ReturnAhead(*master);
+    case Script::kDamage:
+      return Damage(*master);
   }
 }
 
@@ -423,6 +425,21 @@ bool Scripts::GrowWithout(Process& master, Process& other, Process& stale) {
   RunFor(3 * world_.profile.down_after);
   return AddMember(master, "d") && AddMember(master, "e") &&
          AwaitWrite({&master}) != nullptr;
+}
+
+bool Scripts::AddReaders(Process& master) {
+  return std::ranges::all_of(All(), [&](Process* node) {
+    if (!node->reader()) return true;
+    master.member().ChangeMembers(
+        {.kind = replication::ChangeRequest::Kind::kAddReader,
+         .name = node->name()},
+        MonoTime::InfiniteFuture(), [](const absl::Status&) {});
+    return Await("script: no read replica is added", [&] {
+      return node->IsRecordedBy(master) &&
+             master.member().core().commit() >=
+                 master.member().core().state().configurations.newest_index();
+    });
+  });
 }
 
 Process* Scripts::AwaitWrite(const Side& side) {

@@ -54,6 +54,11 @@ class Scripts {
   void FailPromotion();
   void ChangeMode(Process& master);
   void ReturnAhead(Process& master);
+  void Damage(Process& master);
+  bool DamageAMinority();
+  bool DamageAMajority();
+  bool DamageFiles();
+  bool AwaitHealthyCopies();
 
   // The member that comes `steps` after `process`, among the founders.
   Process& After(const Process& process, int steps) const;
@@ -64,6 +69,7 @@ class Scripts {
   // False: the master has refused.
   bool TryToAdd(Process& master, const std::string& name);
   bool AddMember(Process& master, const std::string& name);
+  bool AddReaders(Process& master);
   // Restarts `other` with `join`, cuts `stale` off, adds d and e, and writes.
   bool GrowWithout(Process& master, Process& other, Process& stale);
   // The master that has committed a quorum write on `side`; nullptr: none did.

@@ -13,16 +13,7 @@ void Scripts::UpgradeInTurn(Process& master) {
   using replication::kProtocol;
   constexpr uint32_t kPrevious = kProtocol - 1;
   Side nodes = All();
-  for (Process* node : nodes) {
-    if (!node->reader()) continue;
-    master.member().ChangeMembers(
-        {.kind = replication::ChangeRequest::Kind::kAddReader,
-         .name = node->name()},
-        MonoTime::InfiniteFuture(), [](const absl::Status&) {});
-    if (!Await("script: no read replica is added",
-               [&] { return node->IsRecordedBy(master); }))
-      return;
-  }
+  if (!AddReaders(master)) return;
   const auto restart = [&](Process& node, uint32_t protocol) {
     node.Kill("kill");
     RunFor(world_.random.Between({}, 2 * world_.profile.down_after));

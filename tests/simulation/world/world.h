@@ -56,6 +56,8 @@ struct World {
   uint64_t transactions_repeated = 0;  // of those, after a conflict
   // More members were without their data at once than the group can miss.
   bool majority_wiped = false;
+  bool damaged =
+      false;  // the data of a node may differ from what its log yields
   std::map<int, int>
       initial_master;  // whom each machine names; by default the first
   bool calm = false;   // the healing phase

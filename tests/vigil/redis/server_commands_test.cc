@@ -40,6 +40,17 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
   }
 }
 
+TEST_F(ServerCommands, DebugDigestIsZeroOnlyWithoutKeys) {
+  const std::string zero = "+" + std::string(40, '0') + "\r\n";
+  EXPECT_EQ(client_("DEBUG DIGEST"), zero);
+  client_("RPUSH list a");
+  const std::string digest = client_("DEBUG DIGEST");
+  EXPECT_THAT(digest, AllOf(testing::SizeIs(zero.size()), Not(zero)));
+  EXPECT_EQ(client_("DEBUG DIGEST"), digest);
+  client_("DEL list");
+  EXPECT_EQ(client_("DEBUG DIGEST"), zero);
+}
+
 TEST_F(ServerCommands, ClientListTellsTheLibraryAndKillGoesByAge) {
   for (const char* line :
        {"client setinfo lib-name x", "client setinfo lib-ver 1", "reset",

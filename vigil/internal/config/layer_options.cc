@@ -75,6 +75,8 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.memory_only = options.data_dir.empty();
   to.listed = ToConfiguration(options).members;
   to.autopilot = options.autopilot;
+  to.check_period = options.check_period;
+  to.auto_repair = options.auto_repair;
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;

@@ -98,11 +98,26 @@ std::string Survey::Advice() const {
                       one ? "it is" : "they are", " gone for good.");
 }
 
+// A node that was too slow for the master knows more about itself.
+CheckReport Survey::LastCheck() const {
+  const auto rank = [](const CheckReport& report) {
+    return std::pair(report.index, DifferingCopies(report).size());
+  };
+  CheckReport newest;
+  for (const auto& [name, status] : nodes) {
+    if (status.ok() && rank(status->last_check) > rank(newest))
+      newest = status->last_check;
+  }
+  return newest;
+}
+
 std::string Survey::StateOf(const TopologyNode& node) const {
   const NodeStatus* const status = Find(node.name);
   if (status == nullptr) return node.sdown_count > 0 ? "down" : "unreachable";
   if (!status->health.ok()) return "unhealthy";
   if (status->syncing) return "syncing";
+  if (std::ranges::count(DifferingCopies(LastCheck()), node.name) > 0)
+    return "differs";
   if (status->role.role != NodeRole::kMaster && !status->linked)
     return "unlinked";
   // A member that has lost its data may be the master of a new group.
@@ -118,6 +133,8 @@ std::vector<std::string> Survey::Remarks() const {
   std::vector<std::string> lines;
   std::set<std::string> losses;  // every node knows of the same
   const NodeStatus* const master = Find(topology.master);
+  if (const CheckReport check = LastCheck(); !DifferingCopies(check).empty())
+    lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const auto& [name, status] : nodes) {
     const auto remark = [&, &node = name](const auto&... words) {
       lines.push_back(absl::StrCat(node, ": ", words...));
@@ -133,6 +150,8 @@ std::vector<std::string> Survey::Remarks() const {
     if (status->dropped_writes != 0)
       remark(status->dropped_writes,
              " writes were dropped; see `vigil-cli dropped`");
+    if (status->repairs != 0)
+      remark("had damaged data, and took those of its group");
     if (status->missing_records != 0)
       remark("the last failover lost at least ", status->missing_records,
              " records");

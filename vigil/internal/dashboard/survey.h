@@ -30,6 +30,8 @@ struct Survey {
   std::string Refused() const;
   // False: the group may be well, but its master does not answer here.
   bool conclusive() const;
+  // The newest that any node knows of.
+  CheckReport LastCheck() const;
   // "ok", "down", "syncing", ...
   std::string StateOf(const TopologyNode& node) const;
   // What needs attention, a line each.

@@ -206,6 +206,8 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("failover_obstacle", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
+  lines.AddWords("differing_copies",
+                 absl::StrJoin(DifferingCopies(s.last_check), ","));
   lines.AddWords("master_refusal", s.refusal);
 }
 

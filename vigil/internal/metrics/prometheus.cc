@@ -170,6 +170,8 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
       Gauge("possible_loss",
             "Whether the master was promoted without all that a quorum held."),
       !s.possible_loss.empty());
+  out.Add(Gauge("differing_copies", "Copies that differed in the last check."),
+          DifferingCopies(s.last_check).size());
   for (const PeerStatus& peer : s.peers) {
     out.Add(Gauge("peer_up", "Whether another node answers this one."),
             !peer.sdown, {{"peer", peer.name}});

@@ -211,6 +211,8 @@ void VisitActivity(auto& s, auto&& row) {
       Info{kStats, "full_syncs_resumed"});
   row("rewinds", s.rewinds, Info{kStats, "rewinds_taken"},
       Counter("rewinds_total", "Rewinds of this node."));
+  row("repairs", s.repairs, Info{kStats, "repairs"},
+      Counter("repairs_total", "Times that this node gave up damaged data."));
   row("dropped_writes", s.dropped_writes, Info{kStats, "dropped_writes"},
       Counter("dropped_writes_total",
               "Writes of this node that a failover has lost."));
@@ -268,6 +270,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("peers", s.peers);
   row("failover", s.failover);
   row("last_failover", s.last_failover);
+  row("last_check", s.last_check);
   row("candidates", s.candidates);
   row("unavailable_reason", s.unavailable_reason);
   row("possible_loss", s.possible_loss);

@@ -99,6 +99,23 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
   return report;
 }
 
+absl::StatusOr<CheckReport> NodeAdminImpl::Check(const WorkOptions& options) {
+  if (guard_.refuses()) return guard_.Refusal();
+  const auto answer = std::make_shared<OneShot<absl::StatusOr<CheckReport>>>();
+  const std::stop_callback on_close(parts_.closing.get_token(), [answer] {
+    answer->Set(absl::CancelledError("the node is being destroyed"));
+  });
+  const Limit limit = Limit::In(options.timeout, options.cancel);
+  if (absl::Status s = limit.Check(); !s.ok()) return s;
+  parts_.replicator->Check([answer, &parts = parts_](const auto& report) {
+    answer->Set(absl::IsFailedPrecondition(report.status()) ? parts.NotMaster()
+                                                            : report);
+  });
+  // The node may be gone after this wait.
+  if (answer->Await(limit)) return answer->Get();
+  return limit.Check();
+}
+
 absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   const replication::Configuration group =

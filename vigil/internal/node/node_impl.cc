@@ -339,6 +339,16 @@ absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
   return count;
 }
 
+absl::StatusOr<uint64_t> NodeImpl::Digest() const {
+  if (guard_.refuses()) return guard_.Refusal();
+  const bool had_data = HasData();
+  const engine::Digest::Bucket all = parts_->engine->DigestNow();
+  if (!SawAll(had_data)) return NoData();
+  return all.keys == 0
+             ? 0
+             : all.sum;  // deleted collections leave pages for a while
+}
+
 absl::Status Node::ForEach(
     const std::function<void(std::string_view, const Value&)>& visit,
     const ReadOptions& options) const {

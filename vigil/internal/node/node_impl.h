@@ -104,6 +104,7 @@ class NodeImpl final : public HookedNode {
   void SuspendWrites(bool suspended) override {
     if (!guard_.refuses()) parts_->commands->Suspend(suspended);
   }
+  absl::StatusOr<uint64_t> Digest() const override;
   bool SyncsEachWrite() const override {
     return parts_->commands->writer().sync_all();
   }

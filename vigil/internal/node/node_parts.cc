@@ -366,7 +366,7 @@ absl::Status NodeParts::OpenReplicator() {
 // The parts that serve the application's calls.
 void NodeParts::OpenOperations() {
   Executor& executor = callbacks.executor;
-  presence.emplace(*engine, *replicator, options);
+  presence.emplace(*engine, *replicator);
   now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
   const auto facts = [this] { return replicator->log_facts(); };
   const auto ask_now = [this](absl::Duration patience) {
@@ -436,16 +436,10 @@ absl::Status NodeParts::OpenMonitor() {
     return engine->WriteMeta(kSentinelMeta, bytes);
   };
   const auto announce = [this](const sentinel::SentinelEvent& event) {
-    LogMessage(callbacks.logger,
-               sentinel::event_names::IsStep(event.name, event.text)
-                   ? LogSeverity::kDebug
-                   : LogSeverity::kNotice,
-               absl::StrCat(event.name, " ", event.text));
-    const Event published{.name = event.name,
-                          .text = event.text,
-                          .time = absl::FromUnixMillis(clock.Wall().ms)};
-    callbacks.events.Publish(published);
-    admin_server.polls().OnEvent(published);
+    Announce(sentinel::event_names::IsStep(event.name, event.text)
+                 ? LogSeverity::kDebug
+                 : LogSeverity::kNotice,
+             event.name, event.text);
   };
   monitor.emplace(to, state,
                   sentinel::Monitor::Ports{.transport = network->to_sentinels(),
@@ -535,6 +529,18 @@ void NodeParts::PublishRole() {
   admin_server.polls().OnChange();
   engine->waiters()->WakeAll();
   role_published_.Notify();
+  check_events_.Update(status.check, status.counters.repairs,
+                       std::bind_front(&NodeParts::Announce, this));
+}
+
+void NodeParts::Announce(LogSeverity severity, const std::string& name,
+                         const std::string& text) {
+  LogMessage(callbacks.logger, severity, absl::StrCat(name, " ", text));
+  const Event event{.name = name,
+                    .text = text,
+                    .time = absl::FromUnixMillis(clock.Wall().ms)};
+  callbacks.events.Publish(event);
+  admin_server.polls().OnEvent(event);
 }
 
 absl::Status NodeParts::NotMaster() const {

@@ -34,6 +34,7 @@
 #include "replication/self_promotion.h"
 #include "replication/status_snapshot.h"
 #include "sentinel/monitor.h"
+#include "vigil/internal/control/check_events.h"
 #include "vigil/internal/control/handovers.h"
 #include "vigil/internal/control/live_options.h"
 #include "vigil/internal/control/live_policy.h"
@@ -177,6 +178,8 @@ class NodeParts {
   void Tick();
   void ReportReads();
   void PublishRole();
+  void Announce(LogSeverity severity, const std::string& name,
+                const std::string& text);
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
   bool started_ = false;                  // and not abandoned
@@ -185,6 +188,7 @@ class NodeParts {
   bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup
   absl::Duration drained_for_;
   Signal role_published_;
+  CheckEvents check_events_;  // of PublishRole()
 };
 
 }  // namespace vigil

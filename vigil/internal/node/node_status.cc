@@ -235,6 +235,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.takes_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
                     !parts.commands->admission().suspended() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
+  to.last_check = from.check;
   to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";
   parts.policy->Report(to);

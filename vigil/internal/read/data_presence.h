@@ -15,7 +15,6 @@
 #include "replication/replicator.h"
 #include "vigil/internal/read/fresh_read.h"
 #include "vigil/internal/read/miss.h"
-#include "vigil/options.h"
 
 namespace vigil {
 
@@ -25,19 +24,15 @@ class DataPresence {
   // lost its data, until it has formed the group or caught up with it.
   // REQUIRES: the replicator has not been started.
   DataPresence(const engine::Engine& engine,
-               const replication::Replicator& replicator,
-               const Options& options)
-      : engine_(engine),
-        replicator_(replicator),
+               const replication::Replicator& replicator)
+      : replicator_(replicator),
         external_replica_phase_(engine.external_replica_phase()),
-        frees_data_(!options.serve_during_full_sync),
+        absent_(engine.absent()),
         awaits_data_(engine.last_index() == 0) {}
 
-  // Every Get asks this, so it calls the engine only if that can have freed its
-  // data.
+  // Every Get asks this.
   bool HasData() const {
-    return !AwaitsData() && !(frees_data_ && engine_.loading()) &&
-           !loads_from_source();
+    return !AwaitsData() && absent_ == 0 && !loads_from_source();
   }
 
   // Then even a key that is found may be incomplete.
@@ -71,10 +66,9 @@ class DataPresence {
     return awaits_data_;
   }
 
-  const engine::Engine& engine_;
   const replication::Replicator& replicator_;
   const std::atomic<engine::ExternalReplicaPhase>& external_replica_phase_;
-  const bool frees_data_;  // for a full sync
+  const std::atomic<int>& absent_;
   // The group may have data that this node has not received yet.
   mutable std::atomic<bool> awaits_data_;
 };

@@ -246,6 +246,11 @@ struct ChangeMembersRequest {
   std::string address = {};
 };
 
+struct CheckRequest {
+  static constexpr Method kMethod{"CheckCopies", Access::kAdmin};
+  using Reply = CheckReport;
+};
+
 struct BackupRequest {
   static constexpr Method kMethod{"Backup", Access::kAdmin};
   using Reply = Empty;
@@ -309,12 +314,12 @@ using Request =
                  RecoverRequest, GetOptionsRequest, SetOptionsRequest,
                  HealthRequest, ListDroppedRequest, QueryRequest,
                  AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>,
-                 ChangesRequest, DryRunRequest>;
+                 ChangesRequest, DryRunRequest, CheckRequest>;
 using Reply =
     std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
                  InspectReply, ScanReply, KeyCountReply, RecoveryReport,
                  GetOptionsReply, HealthReply, ListDroppedReply, QueryReply,
-                 AwaitReply, ChangesReply, DryRunReply>;
+                 AwaitReply, ChangesReply, DryRunReply, CheckReport>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -78,6 +78,9 @@ VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority),
              F(ineligible_reason))
 VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
              F(ended), F(took), F(cause), F(candidates), F(steps))
+VIGIL_FIELDS(CopyReport, F(name), F(compared), F(differs), F(keys), F(digest))
+VIGIL_FIELDS(DifferingKey, F(database), F(key))
+VIGIL_FIELDS(CheckReport, F(index), F(copies), F(majority), F(keys))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
              F(held_index), F(lag), F(silence), F(durable_index))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
@@ -160,6 +163,7 @@ VIGIL_FIELDS(DryRunRequest, F(keys), F(all_keys), F(proposal), F(step),
 VIGIL_FIELDS(DryRunReply, F(proposal), F(outcome), F(refusal), F(reason),
              F(found), F(now), F(point), F(swapped_at), F(popped))
 VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
+VIGIL_FIELDS(CheckRequest, )
 VIGIL_FIELDS(BackupRequest, F(dir))
 VIGIL_FIELDS(FailoverRequest, F(target))
 VIGIL_FIELDS(RecoveryReport, F(survivors), F(lost), F(master), F(epoch),

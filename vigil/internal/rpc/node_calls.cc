@@ -143,6 +143,12 @@ NodeCalls::Result NodeCalls::operator()(
   return absl::InvalidArgumentError("not a change of members");
 }
 
+NodeCalls::Result NodeCalls::operator()(const CheckRequest&) const {
+  absl::StatusOr<CheckReport> report = node.admin().Check({.timeout = timeout});
+  if (!report.ok()) return report.status();
+  return *std::move(report);
+}
+
 NodeCalls::Result NodeCalls::operator()(const BackupRequest& request) const {
   // A client does not know the node's working directory.
   if (!request.dir.starts_with('/')) {

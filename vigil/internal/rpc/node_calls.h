@@ -34,6 +34,7 @@ struct NodeCalls {
   Result operator()(const QueryRequest& request) const;
   Result operator()(const DryRunRequest& request) const;
   Result operator()(const ChangeMembersRequest& request) const;
+  Result operator()(const CheckRequest&) const;
   Result operator()(const BackupRequest& request) const;
   Result operator()(const FailoverRequest& request) const;
   Result operator()(const RecoverRequest& request) const;

@@ -45,3 +45,9 @@ groups:
       - alert: VigilFrequentFailovers
         expr: max by (job, namespace, group) (changes(vigil_epoch[1h])) > 3
         annotations: {summary: "{{ $labels.group }} keeps failing over: see vigil-cli explain"}
+      - alert: VigilCopiesDiffer
+        expr: max by (job, namespace, group) (vigil_differing_copies) > 0
+        annotations: {summary: "The copies of {{ $labels.group }} differ: see vigil-cli check"}
+      - alert: VigilRepaired
+        expr: vigil_repairs_total > 0 unless vigil_repairs_total == vigil_repairs_total offset 1h
+        annotations: {summary: "{{ $labels.node }} had damaged data: check its memory and disk"}

@@ -1,9 +1,12 @@
-// SLOWLOG, LATENCY and MEMORY.
+// SLOWLOG, LATENCY, MEMORY and DEBUG DIGEST.
 #include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 
@@ -116,6 +119,16 @@ void LatencyHistogram(Call& call) {
     call.reply.Bulk(name);
     ReplyHistogram(call.reply, counts);
   }
+}
+
+void DebugDigest(Call& call) {
+  const absl::StatusOr<uint64_t> digest =
+      Hooks(*call.service().node()).Digest();
+  if (!digest.ok())
+    return call.reply.Error(
+        absl::StrCat("LOADING ", digest.status().message()));
+  call.reply.Status(
+      absl::StrFormat("%040x", *digest));  // as long as Redis' SHA-1
 }
 
 void MemoryStats(State& state, Call& call) {

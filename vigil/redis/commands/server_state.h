@@ -105,6 +105,7 @@ void LatencyLatest(State& state, Call& call);
 void LatencyHistory(State& state, Call& call);
 void LatencyReset(State& state, Call& call);
 void LatencyHistogram(Call& call);
+void DebugDigest(Call& call);
 void MemoryUsage(Call& call);
 void MemoryStats(State& state, Call& call);
 

@@ -1,0 +1,142 @@
+#include "replication/core/consistency_check.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::replication {
+namespace {
+
+using engine::DigestRequest;
+
+constexpr absl::Duration kIdlePeriod = absl::Hours(24);
+// Long enough for a repair to begin, so that its end is waited for.
+constexpr absl::Duration kRecheckAfter = absl::Seconds(3);
+// So many keys are compared one by one: far fewer than fit into a digest, since writes go on.
+constexpr uint64_t kListedKeysMax = engine::Digest::kBucketsMax / 4;
+
+}  // namespace
+
+void ConsistencyCheck::OnOwnDigest(engine::TakenDigest taken, MonoTime now) {
+  if (!round_ || taken.request.round != round_->request.round) return;
+  round_->index = taken.index;
+  round_->digests[state_.id] = std::move(taken.digest);
+  round_->deadline =
+      now + std::max(5 * options_.link_timeout, 2 * (now - round_->began));
+}
+
+// Only a read replica may follow through another node.
+void ConsistencyCheck::OnReport(NodeId sender, const DigestReport& report) {
+  if (!round_ || report.epoch != master_.epoch() ||
+      report.round != round_->request.round || report.id == state_.id)
+    return;
+  if (group().IsReader(report.id) ||
+      (report.id == sender && master_.Votes(sender)))
+    round_->digests[report.id] = engine::DecodeDigest(report.digest);
+}
+
+std::optional<CheckReport> ConsistencyCheck::Advance(
+    uint64_t last, const CheckReport& previous, MonoTime now,
+    Actions& actions) {
+  const bool is_asked =
+      !waiting_.empty() && !(round_ && round_->request.urgent);
+  if (is_asked || (!round_ && IsDue(last, previous, now))) {
+    served_.swap(waiting_);
+    BeginRound({.urgent = is_asked || AwaitsRepair(previous)}, now, actions);
+  }
+  if (!round_ || !HasEnded(now)) return std::nullopt;
+  if (!report_ && round_->index == 0) {
+    End(absl::AbortedError("the master could not take its digest; try again"),
+        now, actions);
+    return std::nullopt;
+  }
+  if (!report_) {
+    report_ = Judge(group(), round_->index, round_->digests, previous);
+    quiet_upto_ = round_->index + 1;
+    repeated_ = DifferingCopies(*report_) == DifferingCopies(previous);
+  }
+  if ((!repeated_ || !served_.empty()) && Locate(now, actions))
+    return std::nullopt;
+  const CheckReport report = *report_;
+  actions.push_back(AppendVerdict{EncodeVerdict(report)});
+  End(report, now, actions);
+  return report;
+}
+
+bool ConsistencyCheck::AwaitsRepair(const CheckReport& previous) const {
+  return !repeated_ && previous.majority && !DifferingCopies(previous).empty();
+}
+
+bool ConsistencyCheck::IsDue(uint64_t last, const CheckReport& previous,
+                             MonoTime now) const {
+  const bool is_idle = last <= quiet_upto_ && DifferingCopies(previous).empty();
+  const absl::Duration period =
+      is_idle ? std::max(options_.check_period, kIdlePeriod)
+              : options_.check_period;
+  const auto is_syncing = [](const auto& each) {
+    return each.second.linked && !each.second.formed;
+  };
+  const bool may_be_repaired =
+      AwaitsRepair(previous) && now - ended_ >= kRecheckAfter &&
+      std::ranges::none_of(master_.replicas(), is_syncing);
+  return (now - ended_ >= period || may_be_repaired) &&
+         group().everybody().size() > 1;
+}
+
+void ConsistencyCheck::BeginRound(DigestRequest request, MonoTime now,
+                                  Actions& actions) {
+  request.round = ++rounds_;
+  round_ = {.request = request, .began = now};
+  actions.push_back(TakeDigest{std::move(request)});
+}
+
+bool ConsistencyCheck::HasEnded(MonoTime now) const {
+  if (!round_->deadline) return false;
+  const auto is_awaited = [&](const Member& member) {
+    if (round_->digests.contains(member.id)) return false;
+    const auto it = master_.replicas().find(member.id);
+    if (it == master_.replicas().end()) return true;  // it may be chained
+    return it->second.linked && it->second.formed;
+  };
+  return round_->index == 0 || now >= *round_->deadline ||
+         std::ranges::none_of(group().everybody(), is_awaited);
+}
+
+// Names the keys that this round has found, or begins the next. Returns whether it has.
+bool ConsistencyCheck::Locate(MonoTime now, Actions& actions) {
+  if (round_->index == 0) return false;
+  const auto differing = DifferingBuckets(round_->digests);
+  if (differing.empty()) return false;
+  const int depth = round_->request.depth;
+  DigestRequest next{.urgent = true, .bits = depth};
+  uint64_t keys = 0;
+  report_->keys.clear();
+  for (const auto& [prefix, bucket] : differing) {
+    if (next.prefixes.size() == CheckReport::kKeysMax) break;
+    next.prefixes.push_back(prefix);
+    keys += bucket.keys;
+    if (depth == DigestRequest::kKeyDepth && bucket.keys > 0)
+      report_->keys.push_back({bucket.database, bucket.key});
+  }
+  if (depth == DigestRequest::kKeyDepth) return false;
+  next.depth = keys <= kListedKeysMax ? DigestRequest::kKeyDepth : depth + 8;
+  ++quiet_upto_;
+  BeginRound(std::move(next), now, actions);
+  return true;
+}
+
+void ConsistencyCheck::End(const absl::StatusOr<CheckReport>& result,
+                           MonoTime now, Actions& actions) {
+  for (const Token token : std::exchange(served_, {}))
+    actions.push_back(AnswerCheck{token, result});
+  round_.reset();
+  report_.reset();
+  ended_ = now;
+}
+
+void ConsistencyCheck::Abandon(Actions& actions) {
+  served_.insert(served_.end(), waiting_.begin(), waiting_.end());
+  End(absl::AbortedError("the master changed during the check; try again"),
+      ended_, actions);
+}
+
+}  // namespace vigil::replication

@@ -1,0 +1,129 @@
+#include "replication/protocol/verdict.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/tuple.h"
+
+namespace vigil {
+
+auto TupleMembers(MaybeConst<CopyReport> auto& s) {
+  return std::tie(s.name, s.compared, s.differs, s.keys, s.digest);
+}
+auto TupleMembers(MaybeConst<DifferingKey> auto& s) {
+  return std::tie(s.database, s.key);
+}
+auto TupleMembers(MaybeConst<CheckReport> auto& s) {
+  return std::tie(s.index, s.copies, s.majority, s.keys);
+}
+
+std::vector<std::string> DifferingCopies(const CheckReport& report) {
+  std::vector<std::string> names;
+  for (const CopyReport& copy : report.copies) {
+    if (copy.differs) names.push_back(copy.name);
+  }
+  return names;
+}
+
+std::string ToString(const CheckReport& report) {
+  if (report.index == 0) return "the copies have not been compared yet";
+  const std::vector<std::string> names = DifferingCopies(report);
+  if (names.empty()) {
+    const auto compared =
+        std::ranges::count(report.copies, true, &CopyReport::compared);
+    return absl::StrCat(compared, " of ", report.copies.size(),
+                        " copies were compared at index ", report.index,
+                        ", and none differs");
+  }
+  std::string text = absl::StrCat(
+      absl::StrJoin(names, ", "), names.size() == 1 ? " differs" : " differ",
+      report.majority ? " from the majority" : ", and there is no majority,",
+      " at index ", report.index);
+  for (const DifferingKey& each : report.keys) {
+    absl::StrAppend(&text, &each == &report.keys[0] ? ", in '" : ", '",
+                    absl::Utf8SafeCHexEscape(each.key), "'");
+    if (each.database != 0)
+      absl::StrAppend(&text, " (database ", each.database, ")");
+  }
+  return text;
+}
+
+namespace replication {
+namespace {
+
+// A lone member is a quorum, but one copy does not outvote another.
+std::optional<uint64_t> MajorityOf(const Configuration& group,
+                                   const std::map<NodeId, uint64_t>& sums) {
+  for (const auto& [id, sum] : sums) {
+    const auto agrees = [&sums, of = sum](const Member& member) {
+      const auto it = sums.find(member.id);
+      return it != sums.end() && it->second == of;
+    };
+    if (group.IsCommitQuorum(agrees) &&
+        std::ranges::count_if(group.everybody(), agrees) >= 2)
+      return sum;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+CheckReport Judge(const Configuration& group, uint64_t index,
+                  const Digests& digests, const CheckReport& previous) {
+  std::map<NodeId, uint64_t> sums;
+  std::set<uint64_t> distinct;
+  for (const Member& member : group.everybody()) {
+    if (const auto it = digests.find(member.id); it != digests.end())
+      distinct.insert(sums[member.id] = it->second.sum());
+  }
+  CheckReport report{.index = index, .majority = MajorityOf(group, sums)};
+  const std::vector<std::string> differed = DifferingCopies(previous);
+  for (const Member& member : group.everybody()) {
+    CopyReport& copy = report.copies.emplace_back();
+    copy.name = member.name;
+    copy.compared = sums.contains(member.id);
+    copy.differs = std::ranges::count(differed, member.name) > 0;
+    if (!copy.compared) continue;
+    copy.keys = digests.at(member.id).keys();
+    copy.digest = sums[member.id];
+    copy.differs =
+        report.majority ? copy.digest != *report.majority : distinct.size() > 1;
+  }
+  if (DifferingCopies(report) == differed) report.keys = previous.keys;
+  return report;
+}
+
+std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(
+    const Digests& digests) {
+  std::map<uint64_t, engine::Digest::Bucket> buckets;
+  std::map<std::pair<uint64_t, uint64_t>, size_t> holders;  // by prefix and sum
+  for (const auto& [id, digest] : digests) {
+    for (const engine::Digest::Bucket& bucket : digest.buckets) {
+      ++holders[{bucket.prefix, bucket.sum}];
+      auto& kept = buckets.try_emplace(bucket.prefix, bucket).first->second;
+      if (bucket.keys > kept.keys) kept = bucket;
+    }
+  }
+  std::erase_if(buckets, [&](const auto& each) {
+    return holders[{each.first, each.second.sum}] >= digests.size();
+  });
+  return buckets;
+}
+
+std::string EncodeVerdict(const CheckReport& report) {
+  std::string bytes;
+  internal::TupleWriter(bytes).Add(report);
+  return bytes;
+}
+
+CheckReport DecodeVerdict(std::string_view bytes) {
+  return internal::TupleReader(bytes).Read<CheckReport>();
+}
+
+}  // namespace replication
+}  // namespace vigil
