@@ -70,6 +70,7 @@ void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes,
 struct Engine::Parts {
   const EngineOptions options;
   const Clock& clock;
+  const Logger logger;
   const std::unique_ptr<Storage> storage;  // null: memory only
   const std::unique_ptr<TaskRegistry> tasks;
   const std::unique_ptr<PagePool> pool;
@@ -83,7 +84,7 @@ struct Engine::Parts {
   RunningBodies bodies{data.shards()};
   MemoryLimit memory{
       options.max_memory, options.eviction, data, log, *reclaimer, clock};
-  Persistence persistence{options, data, log, storage.get()};
+  Persistence persistence{options, data, log, storage.get(), logger};
   WritePath writes{{.key_bytes_max = options.key_bytes_max,
                     .value_bytes_max = options.value_bytes_max,
                     .patch_above_bytes = options.patch_above_bytes,
@@ -150,6 +151,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
   return std::unique_ptr<Engine>(new Engine(std::unique_ptr<Parts>(new Parts{
       .options = options,
       .clock = clock,
+      .logger = logger,
       .storage = std::move(storage),
       .tasks = std::move(tasks),
       .pool = std::move(pool),

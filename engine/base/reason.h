@@ -66,14 +66,18 @@ inline Reason ReasonIn(const absl::Status& status) {
   return Reason::kNone;
 }
 
-// A kDataLoss error whose message tells the operator what to do. Applications have no use
+// An error about a data_dir that cannot be used, whose message tells the operator what to do: to
+// restore a backup, or to take the group's data. Applications have no use
 // for that distinction, so it is no Reason, and it does not leave the node.
 inline constexpr char kAdvicePayload[] = "vigil/advice";
 
-inline absl::Status DataLossWithAdvice(const std::string& message) {
-  absl::Status status = absl::DataLossError(message);
+inline absl::Status WithAdvice(absl::Status status) {
   status.SetPayload(kAdvicePayload, absl::Cord("restore-or-resync"));
   return status;
+}
+
+inline absl::Status DataLossWithAdvice(const std::string& message) {
+  return WithAdvice(absl::DataLossError(message));
 }
 
 inline bool HasAdvice(const absl::Status& status) {

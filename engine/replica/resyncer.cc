@@ -145,6 +145,7 @@ absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
   if (absl::Status s = resync_->CommitToStorage(values); !s.ok())
     return log_.FailWith(s);
   meta.Adopt(values);
+  persistence_.OnLogReplaced();
   snapshots_.BeginDataSet();
   log_.MarkVisible(resync_->last_index());
   log_.Replace(resync_->CommitToMemory(data_));

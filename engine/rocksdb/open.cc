@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
@@ -16,6 +17,7 @@
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/format6.h"
+#include "engine/rocksdb/own_files.h"
 #include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
@@ -165,6 +167,16 @@ absl::Status Foreign(const std::string& dir, const std::string& why) {
       absl::StrCat("data_dir '", dir, "' does not belong to a node: ", why));
 }
 
+absl::Status OfUnknownFormat(const std::string& dir,
+                             const std::string& format) {
+  return WithAdvice(absl::FailedPreconditionError(absl::StrCat(
+      "data_dir '", dir, "' is of ", format,
+      ", but this version reads formats ", format6::kFormat, " and ",
+      schema::kFormatNow,
+      " only: open it with the version that wrote it, or give this node an "
+      "empty data_dir and let it synchronise from its group")));
+}
+
 // By one of RocksDB's tools, or from another machine. RocksDB reports its held
 // lock only in the text of its error, so the lock itself is tried.
 bool IsInUse(const std::string& dir) {
@@ -175,16 +187,6 @@ bool IsInUse(const std::string& dir) {
   if (!env->LockFile(path, &lock).ok()) return true;
   env->UnlockFile(lock);
   return false;
-}
-
-// Whether this storage makes files of that name. They may be there
-// before CURRENT is.
-bool IsOurFile(const std::string& name) {
-  return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
-         name == SyncedMark::kFileName || name.starts_with("LOG") ||
-         name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
-         name.ends_with(".log") || name.ends_with(".sst") ||
-         name.ends_with(".dbtmp");
 }
 
 // Whether a file system has that name in its root by itself: ext4, and those with
@@ -217,15 +219,22 @@ bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
 absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
-  if (std::binary_search(names->begin(), names->end(), schema::kBackupFile)) {
+  const auto has = [&](const char* name) {
+    return std::ranges::binary_search(*names, name);
+  };
+  if (has(schema::kBackupFile)) {
     return absl::FailedPreconditionError(
         absl::StrCat("data_dir '", dir, "' is a backup: restore it elsewhere"));
   }
-  if (!std::binary_search(names->begin(), names->end(), "CURRENT")) {
+  if (!has("CURRENT")) {
     bool has_data = false;
+    // Only our own files were set aside.
+    const bool was_ours =
+        has(schema::kDamagedFolder) || has(schema::kDamagedFolderTmp);
     for (const std::string& name : *names) {
       if (IsOfVolume(name)) continue;
-      if (!IsOurFile(name)) return Foreign(dir, "there is a file " + name);
+      if (!IsOurFile(name) && !was_ours)
+        return Foreign(dir, "there is a file " + name);
       // These exist only after CURRENT does.
       has_data = has_data || name.ends_with(".log") || name.ends_with(".sst") ||
                  name == SyncedMark::kFileName;
@@ -245,7 +254,11 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   for (const std::string& family : families) {
     if (family != rocksdb::kDefaultColumnFamilyName &&
         family != schema::kLogFamily && family != schema::kStateFamily) {
-      return Foreign(dir, "a RocksDB database with a column family " + family);
+      return has(SyncedMark::kFileName)
+                 ? OfUnknownFormat(dir,
+                                   "a format with a column family " + family)
+                 : Foreign(dir,
+                           "a RocksDB database with a column family " + family);
     }
   }
   if (families.size() == 3) return absl::OkStatus();
@@ -311,12 +324,7 @@ absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   if (got.ok()) {
     if (format == schema::kFormatNow) return absl::OkStatus();
     if (format == format6::kFormat) return ConvertFormat6(dir, db);
-    return absl::FailedPreconditionError(absl::StrCat(
-        "data_dir '", dir, "' is of format ", format,
-        ", but this version reads formats ", format6::kFormat, " and ",
-        schema::kFormatNow,
-        " only: open it with the version that wrote it, or give this node an "
-        "empty data_dir and let it synchronise from its group"));
+    return OfUnknownFormat(dir, "format " + format);
   }
   if (!got.IsNotFound()) return Damaged(dir, got);
   // A new database has never been synced, and has no rows.

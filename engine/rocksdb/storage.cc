@@ -232,7 +232,7 @@ absl::Status RocksDbStorage::Backup(const std::string& dir,
 absl::Status RocksDbStorage::KeepAsDamaged() {
   const std::string folder = absl::StrCat(dir_, "/", schema::kDamagedFolder);
   RemoveTree(folder).IgnoreError();  // the copy fails, with its own error
-  RemoveTree(folder + ".tmp").IgnoreError();
+  RemoveTree(absl::StrCat(dir_, "/", schema::kDamagedFolderTmp)).IgnoreError();
   // For the full sync, and for the checkpoint after it.
   if (volume_.FreeBytes() <
       2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))

@@ -118,9 +118,15 @@ absl::Status StoredLog::Trim(uint64_t bytes_kept) {
   {
     BlobCursor cursor =
         Blobs();  // it keeps the tables that it sees on the disk
-    const auto first = OldestToKeep(
-        cursor, writer_.superblock()->snapshot.begin_index, end_, bytes_kept);
-    if (!first.ok() || *first == 0) return first.status();
+    const uint64_t checkpoint = writer_.superblock()->snapshot.begin_index;
+    const auto first = OldestToKeep(cursor, checkpoint, end_, bytes_kept);
+    if (absl::IsDataLoss(first.status())) {
+      // Nothing before the checkpoint is needed.
+      cursor.SeekBefore(checkpoint + 1);
+      if (!cursor.Valid()) return cursor.status();
+    } else if (!first.ok() || *first == 0) {
+      return first.status();
+    }
     oldest = cursor.blob();
   }
   // Not a deleted range: its table would overlap all others, and RocksDB would write the whole log

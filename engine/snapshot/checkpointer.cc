@@ -43,7 +43,8 @@ Checkpointer::Suspension Checkpointer::Suspend() {
 
 MonoTime Checkpointer::Run() {
   // The log has a failure of the storage. After other errors the next look tries again.
-  Look(/*demanded=*/false).IgnoreError();
+  const bool demanded = requested_.exchange(false);
+  if (!Look(demanded).ok() && demanded) requested_ = true;
   return Worker::kIdle;
 }
 

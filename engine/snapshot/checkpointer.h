@@ -54,6 +54,11 @@ class Checkpointer {
   //   kResourceExhausted  the snapshot does not fit on the volume
   //   kCancelled          Stop() was called
   absl::Status RunOnce();
+  // Has the thread do that soon.
+  void Request() {
+    requested_ = true;
+    next_look_ = MonoTime{};
+  }
 
   // Gives up the running snapshot, and begins none while the result exists. So its owner may
   // stage other data in the storage, and replace data and log.
@@ -83,6 +88,7 @@ class Checkpointer {
   Mutex turn_;  // held during Look(), although that uses the disk
   DiskBudget budget_ ABSL_GUARDED_BY(turn_);
   std::atomic<int> suspensions_{0};
+  std::atomic<bool> requested_{false};
   std::atomic<bool> stopping_{false};
   std::atomic<MonoTime> next_look_{};
   // Last: it uses all of the above.

@@ -1,13 +1,16 @@
 #include "engine/snapshot/persistence.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 
 namespace vigil::engine {
 
 Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
-                         Storage* storage)
+                         Storage* storage, Logger logger)
     : log_(log),
       storage_(storage),
+      logger_(std::move(logger)),
       opened_syncing_each_(options.fsync == Fsync::kAlways),
       syncs_each_write_(opened_syncing_each_) {
   if (storage == nullptr) return;
@@ -109,16 +112,37 @@ absl::Status Persistence::Checkpoint() {
   return checkpointer_->RunOnce();
 }
 
-absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from,
-                                              size_t bytes_max) const {
+absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from, size_t bytes_max) {
   if (from > log_.last_index()) return LogSlice{};
   LogSlice slice = log_.Read(from, bytes_max);
   if (slice.first != 0) return slice;
-  if (storage_ == nullptr || from == 0) {
-    return absl::OutOfRangeError(
-        absl::StrCat("the log no longer has record ", from));
+  if (storage_ != nullptr && from > unreadable_)
+    return ReadStoredLog(from, bytes_max);
+  return absl::OutOfRangeError(
+      absl::StrCat("the log no longer has record ", from));
+}
+
+absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from,
+                                                    size_t bytes_max) {
+  absl::StatusOr<LogSlice> read = storage_->ReadLog(from, bytes_max);
+  if (read.ok() || absl::IsOutOfRange(read.status())) return read;
+  if (bytes_max > 1)
+    return ReadStoredLog(from, 1);  // this record may be intact
+  uint64_t before = unreadable_;
+  while (before < from && !unreadable_.compare_exchange_weak(before, from)) {
   }
-  return storage_->ReadLog(from, bytes_max);
+  if (from > storage_->checkpoint()) checkpointer_->Request();
+  if (before == 0) {
+    const std::string_view why(read.status().message().data(),
+                               read.status().message().size());
+    LogMessage(
+        logger_, LogSeverity::kWarning,
+        absl::StrCat("record ", from,
+                     " of the log on disk cannot be read. A replica that "
+                     "needs it gets a full sync. Check the disk: ",
+                     std::string(why.substr(0, why.find("; restore")))));
+  }
+  return ReadLog(from, bytes_max);
 }
 
 }  // namespace vigil::engine

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/base/logger.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/limit.h"
 #include "engine/keyspace/data_set.h"
@@ -36,7 +37,7 @@ class Persistence {
  public:
   // `storage` may be null.
   Persistence(const EngineOptions& options, DataSet& data, Log& log,
-              Storage* storage);
+              Storage* storage, Logger logger);
 
   // If it was made with Fsync::kAlways, it goes on syncing each record: the member state
   // on disk promises that.
@@ -68,8 +69,10 @@ class Persistence {
 
   // Returns about `bytes_max` of records from `from` on, from memory or else
   // from disk. An empty slice: `from` is not written yet. kOutOfRange: the log
-  // no longer holds it.
-  absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) const;
+  // no longer holds it. A record that cannot be read from the disk counts as that, and so do all
+  // before it from then on. That is logged, and a checkpoint soon makes them needless.
+  absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max);
+  void OnLogReplaced() { unreadable_ = 0; }
 
   Storage* storage() const { return storage_; }  // null: memory only
   bool syncs_each_write() const { return syncs_each_write_; }
@@ -77,12 +80,15 @@ class Persistence {
  private:
   bool MayRunShort();
   absl::Status AwaitLogWriter(uint64_t index);
+  absl::StatusOr<LogSlice> ReadStoredLog(uint64_t from, size_t bytes_max);
 
   Log& log_;
   Storage* const storage_;
+  const Logger logger_;
   const bool opened_syncing_each_;
   std::atomic<bool> syncs_each_write_;
   std::atomic<MonoTime> had_room_at_{};
+  std::atomic<uint64_t> unreadable_{0};  // the newest such record
   // These exist only with a storage, and the log writer only after Start().
   std::optional<BlobWriter> blobs_;
   std::optional<Syncer> syncer_;

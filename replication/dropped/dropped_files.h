@@ -45,8 +45,9 @@ namespace vigil::replication {
 inline constexpr char kDroppedMeta[] = "dropped";
 
 // Where the files are, and how the names of those end whose records are lost for good.
+inline constexpr char kDroppedFolder[] = "dropped";
 inline std::string DroppedDirIn(const std::string& data_dir) {
-  return data_dir + "/dropped";
+  return data_dir + "/" + kDroppedFolder;
 }
 inline constexpr char kSettledExtension[] = ".log";
 

@@ -163,6 +163,17 @@ class DataThatAreThere(Test):
         (server.folder / "own.rdb").write_text("REDIS")
         self.assertEqual(server.start().wait(), 1)
 
+    @unittest.skipUnless(MAY_FORK, "SAVE forks")
+    def test_a_lone_server_with_a_damaged_directory_loads_its_dump(self):
+        server = self.server().start().ready()
+        server.redis.set("saved", "value")
+        server.redis.save()
+        server.stop(signal.SIGTERM)
+        for log in server.folder.glob("vigil-*/**/*.log"):
+            log.unlink()
+        self.assertEqual(server.start().ready().redis.get("saved"), "value")
+        self.assertIn("lacks all later writes", self.deployment.logs())
+
     def test_another_port_and_a_neighbour_in_one_dir(self):
         old = self.server().start().ready()
         old.redis.set("key", "value")

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "engine/base/reason.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/snapshot.h"
@@ -133,7 +134,14 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
     if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok())
       return s;
   }
-  return OpenWith(std::move(options), dump, loading);
+  auto node = OpenWith(options, dump, loading);
+  if (!engine::HasAdvice(node.status())) return node;
+  if (options.auto_repair &&
+      placement_->FindMaster(std::bind_front(&Membership::Look, this)))
+    return OpenWith(OptionsFor(config), dump, loading);
+  const absl::Status replaced =
+      ReplaceDamagedData(options, placement_state, node.status(), loading);
+  return replaced.ok() ? OpenWith(options, dump, loading) : replaced;
 }
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(

@@ -289,6 +289,29 @@ absl::Status AdoptRedisFiles(const Options& node,
   return found.has_data ? absl::OkStatus() : saved;
 }
 
+absl::Status ReplaceDamagedData(const Options& node,
+                                const PlacementState& placement_state,
+                                const absl::Status& damage,
+                                const LoadContext& context) {
+  const std::string& dump = context.config.Text("dbfilename");
+  std::error_code none;
+  if (!absl::IsDataLoss(damage) || !placement_state.founds() ||
+      !fs::exists(dump, none))
+    return damage;
+  // With appendonly, or in a group, its data may be far newer than the file.
+  if (!node.auto_repair || placement_state.voted ||
+      context.config.Flag("appendonly")) {
+    return absl::DataLossError(
+        absl::StrCat(damage.message(), ". To start with the keys of ", dump,
+                     " instead, and lose all later writes, move ",
+                     fs::path(node.data_dir).parent_path().string(), " away"));
+  }
+  context.process.Warn(absl::StrCat(
+      "The server starts with the keys of ", dump,
+      ", and lacks all later writes. The cause: ", damage.message()));
+  return MakeDataDir(node, /*replaces=*/true, context);
+}
+
 absl::Status LoadIntoMemory(Node& node, const std::string& file,
                             const LoadContext& context) {
   if (std::error_code none; !fs::exists(file, none)) return absl::OkStatus();

@@ -36,6 +36,14 @@ absl::Status AdoptRedisFiles(const Options& node,
                              const PlacementState& placement_state,
                              const LoadContext& context);
 
+// Call it if that node could not be opened, with the error `damage`. A server that is alone, and for
+// which Redis would load the RDB file, sets the data_dir aside for that file. Otherwise it returns
+// `damage`, with advice.
+absl::Status ReplaceDamagedData(const Options& node,
+                                const PlacementState& placement_state,
+                                const absl::Status& damage,
+                                const LoadContext& context);
+
 // For a node without a data_dir that has just founded a group. A missing RDB file is no error.
 absl::Status LoadIntoMemory(Node& node, const std::string& file,
                             const LoadContext& context);

@@ -35,6 +35,8 @@ inline constexpr char kBackupFile[] = "BACKUP";
 
 // The folder in a data_dir that has the last data which were found damaged.
 inline constexpr char kDamagedFolder[] = "damaged";
+inline constexpr char kDamagedFolderTmp[] =
+    "damaged.tmp";  // while it is filled
 
 // How the names of a snapshot's files begin, until they are tables of the database.
 inline constexpr char kStagedPrefix[] = "staged-";

@@ -7,12 +7,16 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/input_file.h"
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "engine/keyspace/key_waiters.h"
+#include "engine/rocksdb/own_files.h"
+#include "engine/snapshot/recovery.h"
 #include "engine/storage/shortage.h"
 #include "replication/identity.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/control/group_probe.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/watch/dropped_feed.h"
 #include "vigil/internal/write/write_errors.h"
@@ -139,7 +143,14 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   auto read = SecurityOf(options.security);
   if (!read.ok()) return read.status();
   security.emplace(options.security, *std::move(read), clock, callbacks.logger);
-  if (absl::Status s = OpenEngine(open_storage, limit); !s.ok()) return s;
+  absl::Status loaded =
+      engine::WithRecoveryHint(OpenEngine(open_storage, limit));
+  if (engine::HasAdvice(loaded) && options.auto_repair &&
+      !options.is_private()) {
+    loaded = SetDamagedDataAside(loaded, limit);
+    if (loaded.ok()) loaded = OpenEngine(open_storage, limit);
+  }
+  if (!loaded.ok()) return loaded;
   if (absl::Status s = OpenNetwork(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
@@ -286,6 +297,35 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
   return absl::OkStatus();
 }
 
+absl::Status NodeParts::SetDamagedDataAside(const absl::Status& damage,
+                                            const Limit& limit) {
+  MakeNetwork();
+  const absl::Status agreed =
+      AwaitQuorumWithoutSelf(options, network->to_sentinels(), limit);
+  if (!agreed.ok()) {
+    return engine::WithAdvice(
+        {damage.code(), absl::StrCat(damage.message(),
+                                     ". It does not do so by itself, because ",
+                                     agreed.message())});
+  }
+  const absl::StatusOr<std::string> folder = engine::SetDamagedFilesAside(
+      options.data_dir, replication::kDroppedFolder);
+  if (!folder.ok()) return folder.status();
+  repaired_at_start_ = true;
+  LogMessage(callbacks.logger, LogSeverity::kWarning,
+             absl::StrCat("this node begins empty, and takes the data of its "
+                          "group. Its old files are in '",
+                          *folder, "', which you may remove. The cause: ",
+                          damage.message()));
+  return absl::OkStatus();
+}
+
+void NodeParts::MakeNetwork() {
+  if (network) return;
+  network = MakeGrpcNetwork(options, security->credentials(), clock,
+                            callbacks.logger, shared_port.get());
+}
+
 // Binds the port before any part is told this node's address.
 absl::Status NodeParts::OpenNetwork() {
   if (options.is_private()) return absl::OkStatus();
@@ -296,9 +336,7 @@ absl::Status NodeParts::OpenNetwork() {
     const auto expected = PortOf(replication::ExpectedAddress(*engine));
     listen = WithPort(listen, expected.value_or(0));
   }
-  if (!network)
-    network = MakeGrpcNetwork(options, security->credentials(), clock,
-                              callbacks.logger, shared_port.get());
+  MakeNetwork();
   if (absl::Status s = network->Bind(listen); !s.ok()) return s;
   // With a port of 0, this node is the only one in the list.
   if (any_port) options.members[0].address = WithPort(own, network->port());
@@ -529,7 +567,7 @@ void NodeParts::PublishRole() {
   admin_server.polls().OnChange();
   engine->waiters()->WakeAll();
   role_published_.Notify();
-  check_events_.Update(status.check, status.counters.repairs,
+  check_events_.Update(status.check, CountRepairs(status),
                        std::bind_front(&NodeParts::Announce, this));
 }
 

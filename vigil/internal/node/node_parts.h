@@ -128,6 +128,10 @@ class NodeParts {
   absl::Status AwaitReady(absl::Duration timeout);
   // The error that names the master.
   absl::Status NotMaster() const;
+  // With that of the start.
+  uint64_t CountRepairs(const replication::ReplicatorStatus& status) const {
+    return status.counters.repairs + repaired_at_start_;
+  }
 
   // In the order of construction. Each uses only those above it, except through
   // the replicator's callbacks, so once stopped they are destroyed in reverse.
@@ -167,6 +171,9 @@ class NodeParts {
  private:
   absl::Status StopOnce();
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
+  absl::Status SetDamagedDataAside(const absl::Status& damage,
+                                   const Limit& limit);
+  void MakeNetwork();
   absl::Status OpenNetwork();
   absl::Status OpenReplicator();
   void OpenOperations();
@@ -186,6 +193,7 @@ class NodeParts {
   std::once_flag stop_once_;              // exit() may come during Close()
   absl::Status stopped_;
   bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup
+  bool repaired_at_start_ = false;
   absl::Duration drained_for_;
   Signal role_published_;
   CheckEvents check_events_;  // of PublishRole()

@@ -236,6 +236,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
                     !parts.commands->admission().suspended() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
+  to.repairs = parts.CountRepairs(from);
   to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";
   parts.policy->Report(to);

@@ -50,6 +50,15 @@ Placement::Step Placement::FoundOrJoin(Look look, absl::Duration waited) {
   return founds ? Join("") : Step{};
 }
 
+bool Placement::FindMaster(Look look) {
+  if (!state_.founds()) return false;
+  return std::ranges::any_of(settings_.hints, [&](const std::string& hint) {
+    const auto master = MasterBehind(look(hint), look);
+    if (master && master->Lists(state_.name)) state_.master = master->address;
+    return !state_.master.empty();
+  });
+}
+
 // One stale address may be a stranger's by now.
 bool Placement::IsHintedGroup(const std::string& hint,
                               const ServerFacts& other) const {

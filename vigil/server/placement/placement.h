@@ -83,6 +83,9 @@ class Placement {
   // For a server without a directory, before its node is opened.
   void Begin(Look look);
   void OnOpened(MonoTime now);
+  // For a server whose directory is damaged, and that names no master through which its node could
+  // find its group. Returns whether it names one now.
+  bool FindMaster(Look look);
 
   // REPLICAOF; empty: NO ONE. `watched`: a sentinel monitors this server.
   void OnOrder(const std::string& master, MonoTime now, bool watched = true);

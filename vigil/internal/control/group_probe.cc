@@ -1,0 +1,84 @@
+#include "vigil/internal/control/group_probe.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sentinel/failover/rejoin.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/tasks/one_shot.h"
+
+namespace vigil {
+namespace {
+
+using replication::MemberView;
+
+// For DNS, TLS and authentication.
+constexpr absl::Duration kFirstAnswerWithin = absl::Seconds(2);
+constexpr absl::Duration kPause = absl::Milliseconds(100);
+// No node can have this name, so the ping changes nobody's opinion of one.
+constexpr char kCaller[] = "(damaged)";
+
+std::vector<MemberView> Ping(const std::set<std::string>& addresses,
+                             const std::string& group,
+                             sentinel::Transport& transport,
+                             const Limit& limit) {
+  std::vector<std::shared_ptr<OneShot<sentinel::AskResult>>> results;
+  for (const std::string& address : addresses) {
+    const auto result =
+        results.emplace_back(std::make_shared<OneShot<sentinel::AskResult>>());
+    transport.Ask(
+        address, {.group = group, .from = kCaller, .body = sentinel::Ping{}},
+        kFirstAnswerWithin,
+        [result](sentinel::AskResult got) { result->Set(std::move(got)); });
+  }
+  std::vector<MemberView> views;
+  for (const auto& result : results) {
+    if (!result->Await(limit) || !result->Get().answer.ok()) continue;
+    if (const auto* pong = std::get_if<sentinel::Pong>(&*result->Get().answer))
+      views.push_back(pong->view);
+  }
+  return views;
+}
+
+}  // namespace
+
+absl::Status AwaitQuorumWithoutSelf(const Options& options,
+                                    sentinel::Transport& transport,
+                                    const Limit& limit) {
+  std::set<std::string> addresses(options.join.begin(), options.join.end());
+  for (const MemberAddress& member : options.members)
+    addresses.insert(member.address);
+  const MonoTime began = SystemClock().Mono();
+  bool answered = false;
+  for (absl::Duration patience = kFirstAnswerWithin;;) {
+    for (const std::string& seed : options.join) {
+      for (const std::string& listed : transport.List(seed))
+        addresses.insert(listed);
+    }
+    addresses.erase(AddressOf(options, options.node_id));
+    const std::vector<MemberView> views =
+        Ping(addresses, options.group, transport, limit);
+    if (sentinel::HasQuorumWithout(options.node_id, views))
+      return absl::OkStatus();
+    const size_t asked = addresses.size();
+    for (const MemberView& view : views) {
+      answered = true;
+      patience = 2 * kFirstAnswerWithin + 2 * options.sentinel.down_after;
+      for (const replication::Member& member : view.configuration.voters()) {
+        if (member.name != options.node_id) addresses.insert(member.address);
+      }
+    }
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
+    if (addresses.empty() || SystemClock().Mono() - began >= patience) break;
+    if (addresses.size() == asked)
+      OneShot<bool>().Await(Limit::In(kPause, limit.stop));
+  }
+  return absl::UnavailableError(
+      answered ? "its group has no master with a quorum of the other members"
+               : "no other node of its group answers");
+}
+
+}  // namespace vigil
