@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/base/random.h"
 #include "engine/housekeeping/housekeeper.h"
 #include "engine/keyspace/data_set.h"
@@ -115,6 +116,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     const EngineOptions& options, std::unique_ptr<Storage> storage,
     const Clock& clock, const Logger& logger,
     TaskRegistry::Listener on_progress, const Limit& limit) {
+  OutOfMemoryError().IgnoreError();
   auto tasks = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>(options.max_memory);
@@ -172,6 +174,7 @@ Engine::Engine(std::unique_ptr<Parts> parts)
       reads_(parts_->data, parts_->stats, parts_->clock),
       scanner_(parts_->data, parts_->stats, parts_->clock),
       writes_(parts_->writes) {
+  parts_->data.OnTear([this] { FailForLackOfMemory(); });
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
@@ -220,6 +223,8 @@ const std::shared_ptr<KeyWaiters>& Engine::waiters() const {
 }
 
 void Engine::EndWrites() { parts_->log.EndWaits(); }
+
+void Engine::FailForLackOfMemory() { parts_->log.FailForLackOfMemory(); }
 
 // --- The write gate
 

@@ -17,7 +17,9 @@
 // Errors: once the storage has failed, `persisted` and `durable` never move
 // again, but reads go on. Writes return kInternal with the cause, or go on in
 // memory (EngineOptions::on_storage_failure). A full disk is no failure: writes
-// wait, and resume (storage/shortage.h).
+// wait, and resume (storage/shortage.h). If an allocation fails, a write returns an error
+// (write_path.h). Other methods throw std::bad_alloc; after one of the replica's side or of the
+// gate has, call FailForLackOfMemory().
 #ifndef VIGIL_ENGINE_ENGINE_H_
 #define VIGIL_ENGINE_ENGINE_H_
 
@@ -167,6 +169,9 @@ class Engine {
   // kCancelled; nothing was applied. For a shutdown while other threads may
   // still be writing.
   void EndWrites();
+
+  // As Log::FailForLackOfMemory.
+  void FailForLackOfMemory();
 
   // --- The write gate.
   // Appends `markers`, in order, as the next records, and then lets writers in.

@@ -1,9 +1,13 @@
 #include "replication/core_loop.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
+#include <thread>
 #include <utility>
 #include <variant>
+
+#include "engine/base/out_of_memory.h"
 
 namespace vigil::replication {
 namespace {
@@ -11,6 +15,8 @@ namespace {
 // A network thread must soon read from its link again, so after this many
 // events it leaves the rest to the loop's own thread.
 constexpr int kEventsPerTurnMax = 16;
+
+constexpr std::chrono::milliseconds kRetryWithoutMemory{10};
 
 // For so long a replica that applies `message` counts neither as silent nor as hanging. It is
 // zero for all but large records.
@@ -31,7 +37,10 @@ void CoreLoop::Start(std::function<void()> on_tick,
     const MutexLock turn(turn_);  // links may exist already
     driver_.dropped().Recover();
   }
-  thread_ = Thread("vigil-repl", [this, on_tick] { Run(on_tick); });
+  thread_ = Thread("vigil-repl", [this, on_tick] {
+    while (!HadMemory([&] { Run(on_tick); }))
+      std::this_thread::sleep_for(kRetryWithoutMemory);
+  });
 }
 
 void CoreLoop::Stop() {
@@ -111,7 +120,7 @@ void CoreLoop::TakeTurn() {
 }
 
 // False: nothing is left to do.
-bool CoreLoop::ProcessNext() {
+bool CoreLoop::ProcessNext() try {
   std::optional<Event> event = inbox_.Take();
   driver_.ReportProgress();
   if (!event) return false;
@@ -127,6 +136,9 @@ bool CoreLoop::ProcessNext() {
   }
   driver_.Process(*std::move(event));
   return true;
+} catch (const std::bad_alloc&) {
+  if (engine_.health().ok()) engine_.FailForLackOfMemory();
+  return false;
 }
 
 }  // namespace vigil::replication

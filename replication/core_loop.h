@@ -15,6 +15,8 @@
 //
 // If there is no replica, and nobody watches the commits, records do not wake it.
 //
+// An allocation that fails in a step may leave the core half changed, so the node fails then.
+//
 // Thread-safe. The arguments of the constructor must outlive it.
 #ifndef VIGIL_REPLICATION_CORE_LOOP_H_
 #define VIGIL_REPLICATION_CORE_LOOP_H_

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "sentinel/discovery.h"
 
 namespace vigil::sentinel {
@@ -135,9 +136,15 @@ absl::Status Monitor::TakeOver(MonoTime deadline) {
 
 void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_.wake())) {
-    StepAndExecute(*event);
-    pending_->Expire(ports_.clock.Mono(),
-                     absl::DeadlineExceededError("the member did not answer"));
+    const bool done = HadMemory([&] {
+      StepAndExecute(*event);
+      pending_->Expire(ports_.clock.Mono(), absl::DeadlineExceededError(
+                                                "the member did not answer"));
+    });
+    if (done) continue;
+    // It may have decided on a vote, and not saved it. This text needs no allocation.
+    save_failure_ = "out of memory";
+    if (ports_.on_out_of_memory) ports_.on_out_of_memory();
   }
 }
 

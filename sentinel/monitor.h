@@ -43,6 +43,8 @@ class Monitor final : public Answerer {
     std::function<absl::Status(const std::string& bytes)> save;
     // Called on the monitor's thread; must not block or call the monitor.
     std::function<void(const SentinelEvent&)> announce;
+    // An allocation has failed in a step, so the sentinel votes no more. May be empty.
+    std::function<void()> on_out_of_memory = nullptr;
   };
 
   // `state` is what was last saved under this identity, {} at the first start.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/thread.h"
@@ -34,7 +35,9 @@ class WitnessLoop {
   ~WitnessLoop() { Stop(); }
 
   absl::Status Start() {
-    auto thread = Thread::Start("vigil-witness", [this] { Run(); });
+    auto thread = Thread::Start("vigil-witness", [this] {
+      while (!HadMemory([this] { Run(); })) continue;  // it has no vote to lose
+    });
     if (!thread.ok()) return thread.status();
     thread_ = *std::move(thread);
     return absl::OkStatus();

@@ -5,12 +5,13 @@
 #include <signal.h>
 
 #include <chrono>
+#include <exception>
 #include <memory>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 
 namespace vigil {
 namespace {
@@ -38,15 +39,17 @@ class SignalsBlocked {
 
 // The result is not joinable if the system has refused; then `body` is kept.
 std::thread Spawn(const std::string& name, std::function<void()>& body) {
-  const auto held = std::make_shared<std::function<void()>>(std::move(body));
+  std::shared_ptr<std::function<void()>> held;
   const SignalsBlocked inherited;
   try {
+    held = std::make_shared<std::function<void()>>(std::move(body));
     return std::thread([name = name.substr(0, 15), held] {
       pthread_setname_np(pthread_self(), name.c_str());
-      std::exchange(*held, nullptr)();
+      // The last resort. A body that has more to do catches it itself.
+      HadMemory(std::exchange(*held, nullptr));
     });
-  } catch (const std::system_error&) {
-    body = std::move(*held);
+  } catch (const std::exception&) {
+    if (held != nullptr) body = std::move(*held);
     return {};
   }
 }

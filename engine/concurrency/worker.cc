@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil {
 namespace {
 
 thread_local const Worker* current_worker = nullptr;
+
+constexpr absl::Duration kRetryWithoutMemory = absl::Milliseconds(10);
 
 }  // namespace
 
@@ -34,7 +38,9 @@ bool Worker::IsCurrent() const { return current_worker == this; }
 bool Worker::Start() {
   MutexLock lock(mu_);
   if (running_ || stopped_) return true;
-  if (auto started = Thread::Start(name_, [this] { Run(); }); started.ok()) {
+  absl::StatusOr<Thread> started;
+  HadMemory([&] { started = Thread::Start(name_, [this] { Run(); }); });
+  if (started.ok()) {
     thread_ = *std::move(started);
     running_ = true;
   }
@@ -47,7 +53,9 @@ void Worker::Run() {
   for (;;) {
     const uint64_t seen = wakeup_.Seen();
     if (stopped_) break;
-    const MonoTime next = step_();
+    MonoTime next;
+    if (!HadMemory([&] { next = step_(); }))
+      next = SystemClock().Mono() + kRetryWithoutMemory;
     // Not beyond kLinger: what `next` was for may end without a Wake().
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
     if (!wakeup_.WaitPast(seen, until) && next == kIdle && Retire(seen)) break;

@@ -80,7 +80,9 @@ bool Expirer::DeleteSome(WallTime now) {
             const bool own = cell.database() == kOwnDatabase;
             record.index = log_.Append(record);
             open = record.index != 0;
-            const bool erased = open && shard.Apply(hash, record);
+            const bool erased = open && data_.MustFinish([&] {
+              return shard.Apply(hash, record);
+            });
             deleted += erased;
             internal += erased && own;
             return open;

@@ -1,6 +1,10 @@
 #include "engine/housekeeping/housekeeper.h"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "engine/base/out_of_memory.h"
 
 namespace vigil::engine {
 namespace {
@@ -18,7 +22,10 @@ constexpr int64_t kTickNs = 100'000'000;
 }  // namespace
 
 void Housekeeper::Start(std::function<void()> on_tick) {
-  thread_ = Thread("vigil-keep", [this, on_tick] { Run(on_tick); });
+  thread_ = Thread("vigil-keep", [this, on_tick] {
+    while (!HadMemory([&] { Run(on_tick); }))
+      std::this_thread::sleep_for(std::chrono::nanoseconds(kTickNs));
+  });
 }
 
 void Housekeeper::Stop() {

@@ -102,8 +102,10 @@ bool LazyFree::FreeSomeIn(Shard& shard) {
   RecordView record{.type = RecordType::kBatch, .value = effects};
   record.index = log_.Append(record);
   if (record.index == 0) return false;
-  ForEachEffect(record, [&](const RecordView& effect) {
-    shard.Apply(data_.Hash(database, effect.key), effect);
+  data_.MustFinish([&] {
+    ForEachEffect(record, [&](const RecordView& effect) {
+      shard.Apply(data_.Hash(database, effect.key), effect);
+    });
   });
   return true;
 }

@@ -60,14 +60,16 @@ DataSet::Effects DataSet::EffectsOf(const RecordView& record) const {
 
 bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
                             CellDraft* large) {
-  bool found_bases = true;
-  for (auto [effect, hash] : effects.with_hashes) {
-    effect.index = index;
-    found_bases &=
-        Apply(effect, at_.Find(hash, effect.database, effect.key), large);
-    if (large != nullptr) ++large;
-  }
-  return found_bases;
+  return data_.MustFinish([&] {
+    bool found_bases = true;
+    for (auto [effect, hash] : effects.with_hashes) {
+      effect.index = index;
+      found_bases &=
+          Apply(effect, at_.Find(hash, effect.database, effect.key), large);
+      if (large != nullptr) ++large;
+    }
+    return found_bases;
+  });
 }
 
 [[gnu::noinline, gnu::cold]] void DataSet::Commit::ApplyToDatabases(
@@ -89,11 +91,41 @@ void DataSet::Commit::Restore(const RecordView& entry) {
   });
 }
 
+// In this order: whoever finds an empty shard can tell why.
+[[gnu::noinline, gnu::cold]] void DataSet::Tear() {
+  absent_ |= kTorn;
+  if (on_tear_) on_tear_();
+  Array& array = *present_;
+  for (size_t i = 0; i < shards_; ++i) array.shards[i].live = false;
+  used_ = flushed_ = orphans_ = 0;
+}
+
+[[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(
+    const Array& array,
+    GuardedShard& guarded) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  if (!torn() || &array != present_) return false;
+  if (!guarded.emptied) guarded.shard.emplace(options_, pool_);
+  guarded.live = false;  // Tear() may not have come to it yet
+  return guarded.emptied = true;
+}
+
+[[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(
+    const At& at, absl::Span<const size_t> shards) const {
+  absl::Cleanup unlock = [&] { at.Unlock(shards); };
+  for (const size_t i : shards) {
+    if (!EmptyIfTorn(*at.array_, at.array_->shards[i])) return false;
+  }
+  std::move(unlock).Cancel();
+  return true;
+}
+
 void DataSet::SetEviction(Eviction policy) {
   const MutexLock no_replace(replace_mu_);
   if (eviction_.exchange(policy) == policy) return;
   for (size_t i = 0; i < shards_; ++i)
-    Write(i, [&](Shard& shard) { shard.SetEviction(policy); });
+    Write(i, [&](Shard& shard) {
+      MustFinish([&] { shard.SetEviction(policy); });
+    });
 }
 
 void DataSet::BeginMetering() {

@@ -6,6 +6,9 @@
 // old array. A thread that has read the pointer before the switch finds its
 // shard retired and tries again.
 //
+// A change that fails for lack of memory after its record is in the log leaves the data set *torn*.
+// From then on it is empty and unloaded: whoever locks a shard first drops its keys.
+//
 // Thread-safety: thread-safe. A lock is held for one lookup or a small group of
 // lookups. A thread that needs several shards at once locks them in ascending
 // order, so that it sees a batch whole or not at all.
@@ -17,6 +20,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -62,6 +66,7 @@ class DataSet {
       : shards_(shard_set.size()),
         seed_(shard_set.seed()),
         options_(shard_set[0].options()),
+        pool_(shard_set[0].pool()),
         eviction_(options_.eviction),
         metered_(metered),
         arrays_{Array(shards_), Array(shards_)},
@@ -149,7 +154,7 @@ class DataSet {
       GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
       LockOne(guarded.mu, on_wait);
       FairLock lock(guarded.mu, FairLock::Held());
-      if (!guarded.shard.has_value() || array.map.Get(database) != physical)
+      if (!IsUsable(array, guarded) || array.map.Get(database) != physical)
         continue;
       return use(*guarded.shard, Location{physical, hash});
     }
@@ -158,6 +163,21 @@ class DataSet {
   auto ReadKey(int database, std::string_view key, Use use) const {
     return ReadKey(database, key, use, [] {});
   }
+
+  // Returns change(), which changes locked shards and cannot be taken back. If it throws, the data
+  // set is torn before they are unlocked.
+  template <typename Change>
+  auto MustFinish(Change change) {
+    try {
+      return change();
+    } catch (...) {
+      Tear();
+      throw;
+    }
+  }
+  bool torn() const { return (absent_ & kTorn) != 0; }
+  // `call` must not throw. Set it before another thread uses this object.
+  void OnTear(std::function<void()> call) { on_tear_ = std::move(call); }
 
   // Whether a thread is waiting for any shard.
   bool contended() const {
@@ -224,13 +244,14 @@ class DataSet {
     // Set before any reader finds the new data set, and reset when none finds
     // the old one any more.
     if (unloaded) absent_ |= kUnloaded;
+    const std::string map = OwnValueIn(shard_set, kMapKey);
     const ExternalReplicaPhase phase =
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
     if (phase == ExternalReplicaPhase::kLoading)
       external_replica_phase_ = phase;
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
-    next.map.Set(OwnValueIn(shard_set, kMapKey));
+    next.map.Set(map);
     int64_t used = 0;
     int64_t flushed = 0;
     for (size_t i = 0; i < shards_; ++i) {
@@ -239,12 +260,14 @@ class DataSet {
       orphans_ += std::ssize(shard_set[i].orphans());
       FairLock lock(next.shards[i].mu);
       next.shards[i].shard.emplace(std::move(shard_set[i]));
+      next.shards[i].live = true;
     }
     present_ = &next;
     for (size_t i = 0; i < shards_; ++i) {
       std::optional<Shard> freed;  // destroyed after the lock is released
       GuardedShard& guarded = old.shards[i];
       FairLock lock(guarded.mu);
+      guarded.live = guarded.emptied = false;
       if (!guarded.shard.has_value()) continue;
       used -= static_cast<int64_t>(guarded.shard->bytes().used());
       flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
@@ -258,7 +281,7 @@ class DataSet {
     if (!unloaded) absent_ &= ~kUnloaded;
     options_.observer->OnAnyChange();
   }
-  bool unloaded() const { return (absent_ & kUnloaded) != 0; }
+  bool unloaded() const { return (absent_ & (kUnloaded | kTorn)) != 0; }
   // The keys were dropped, and the log has not brought them back yet.
   void SetDiscarded(bool discarded) {
     discarded ? absent_ |= kDiscarded : absent_ &= ~kDiscarded;
@@ -272,12 +295,13 @@ class DataSet {
   }
 
  private:
-  enum Absence { kUnloaded = 1, kDiscarded = 2 };
+  enum Absence { kUnloaded = 1, kDiscarded = 2, kTorn = 4 };
 
   // Each shard has its own cache line: neighbours would slow each other down.
   struct alignas(64) GuardedShard {
     FairMutex mu;
-    // None: retired.
+    std::atomic<bool> live{false};             // neither retired nor torn
+    bool emptied ABSL_GUARDED_BY(mu) = false;  // since it was torn
     std::optional<Shard> shard ABSL_GUARDED_BY(mu);
   };
   struct Array {
@@ -325,6 +349,16 @@ class DataSet {
         std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
   }
 
+  void Tear();
+  // False: it is retired. REQUIRES: it is locked.
+  bool IsUsable(const Array& array, GuardedShard& guarded) const {
+    return guarded.live.load(std::memory_order_relaxed) ||
+           EmptyIfTorn(array, guarded);
+  }
+  bool EmptyIfTorn(const Array& array, GuardedShard& guarded) const;
+  // Unlocks them unless it returns true.
+  bool EmptyIfTorn(const At& at, absl::Span<const size_t> shards) const;
+
   void BackOff(size_t shard_id) const {
     constexpr std::chrono::microseconds kPollInterval{20};
     constexpr int kPollsMax = 20;
@@ -348,11 +382,11 @@ class DataSet {
   template <typename Use>
   auto Locked(size_t number, Use use) const {
     for (;;) {
-      GuardedShard& guarded =
-          present_.load(std::memory_order_acquire)->shards[number];
+      Array& array = *present_.load(std::memory_order_acquire);
+      GuardedShard& guarded = array.shards[number];
       LockOne(guarded.mu, [] {});
       FairLock lock(guarded.mu, FairLock::Held());
-      if (!guarded.shard.has_value()) continue;
+      if (!IsUsable(array, guarded)) continue;
       return use(*guarded.shard);
     }
   }
@@ -378,6 +412,7 @@ class DataSet {
 
    private:
     friend class Commit;
+    friend class DataSet;
     Array* array_ = nullptr;
     size_t shards_ = 0;
   };
@@ -404,11 +439,10 @@ class DataSet {
       bool retired = false;
       for (const size_t i : shards) {
         LockOne(array.shards[i].mu, on_wait);
-        retired |= !array.shards[i].shard.has_value();
+        retired |= !array.shards[i].live.load(std::memory_order_relaxed);
       }
       const At at(array, shards_);
-      if (!retired) return at;
-      at.Unlock(shards);
+      if (!retired || EmptyIfTorn(at, shards)) return at;
     }
   }
 
@@ -443,6 +477,8 @@ class DataSet {
   const size_t shards_;
   const uint64_t seed_;
   const ShardOptions options_;  // but for the eviction policy
+  PageSource& pool_;
+  std::function<void()> on_tear_;
   // Keeps Replace() and changes of the next two apart. Taken before any shard.
   Mutex replace_mu_;
   std::atomic<Eviction> eviction_;

@@ -298,15 +298,19 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     const uint64_t hash = HashKey(cell->database(), cell->key(), seed_);
     halves[(hash & (kPositionEnd - 1)) >= middle][i] = slots[i];
   }
-  for (const bool upper : {false, true}) {
-    const std::vector<uint64_t>& half = halves[upper];
+  const auto segment_of = [&](const std::vector<uint64_t>& half) {
     const auto empty = std::count(half.begin(), half.end(), 0u);
     Segment* fresh = Filled(
         half, RoomFor(half.size() - static_cast<size_t>(empty)), segment);
     if (fresh == nullptr) fresh = Copied(half, segment);
     fresh->depth = static_cast<uint8_t>(depth);
-    Point(upper ? middle : begin, fresh);
-  }
+    return fresh;
+  };
+  // Both first: the table must stay whole if there is no memory for the second.
+  Segment* const lower = segment_of(halves[0]);
+  Segment* const upper = segment_of(halves[1]);
+  Point(begin, lower);
+  Point(middle, upper);
   heap_.Free(&segment);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/container/inlined_vector.h"
 #include "engine/base/small_vector.h"
 #include "engine/record/hash.h"
@@ -221,7 +222,9 @@ Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell,
 [[gnu::noinline]] Cell* Shard::Insert(uint64_t hash, const RecordView& effect,
                                       bool loaded, CellDraft* draft) {
   Cell* const cell = heap_.Make(ContentOf(effect), draft);
+  absl::Cleanup unless_inserted = [&] { heap_.Free(cell); };
   table_.Insert(hash, cell);
+  std::move(unless_inserted).Cancel();
   Count(*cell, true);
   if (PolicyKnows(*cell)) evictor_->Inserted(hash, *cell, loaded, table_);
   return cell;

@@ -156,6 +156,7 @@ class Shard {
   static CellDraft Draft(const RecordView& effect,
                          const std::shared_ptr<LargeMemory>& large_memory);
   const ShardOptions& options() const { return options_; }
+  PageSource& pool() const { return pool_; }
   // So many keys are going to be loaded (HashTable::Expect).
   void Expect(size_t keys) { table_.Expect(keys); }
   // Inserts an entry of a snapshot. No observer is told.

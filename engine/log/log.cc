@@ -18,6 +18,12 @@ Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
       shrinks_(shrinks),
       memory_(std::move(memory)),
       shortage_(shortage),
+      out_of_memory_(WithReason(
+          Reason::kOutOfMemory,
+          absl::InternalError(
+              "the node has failed, because its process ran out of memory. Set "
+              "max_memory, or raise the limit of the process, and open it "
+              "again"))),
       ring_(std::move(ring)),
       marks_(ring_.last_index()) {
   ring_.AllocateFrom(memory_);
@@ -27,7 +33,9 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
   std::optional<WaitMeter::Wait> wait;
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    if (!gate_open_) return GateClosedError();
+    if (!gate_open_)
+      return failed_ && health() == out_of_memory_ ? health()
+                                                   : GateClosedError();
     if (ending_) return absl::CancelledError("the node is being destroyed");
     if (!accepts()) return health();
     if (HasCapacity(adds)) return absl::OkStatus();
@@ -178,7 +186,7 @@ uint64_t Log::OpenGate(const std::vector<RecordView>& markers) {
   {
     FairLock lock(mu_);
     for (const RecordView& marker : markers) AppendLocked(marker, nullptr);
-    gate_open_ = true;
+    gate_open_ = health_ != out_of_memory_;
     ++gate_;
   }
   Announce();
@@ -311,6 +319,20 @@ void Log::Fail(const absl::Status& cause) {
         absl::StrCat("the storage failed: ", cause.ToString()));
     failed_ = true;
   }
+  AnnounceFailure();
+}
+
+void Log::FailForLackOfMemory() {
+  {
+    FairLock lock(mu_);
+    health_ = out_of_memory_;
+    continue_in_memory_ = gate_open_ = false;
+    failed_ = true;
+  }
+  AnnounceFailure();
+}
+
+void Log::AnnounceFailure() {
   if (shortage_ != nullptr) shortage_->EndWaits();
   appended_.Notify();
   NotifyAll();

@@ -161,6 +161,9 @@ class Log {
   void Fail(const absl::Status& cause);
   // Likewise, and returns health().
   absl::Status FailWith(const absl::Status& cause);
+  // An allocation has failed where nothing can be taken back. As Fail(), but no writer is admitted
+  // again. It allocates nothing.
+  void FailForLackOfMemory();
 
   // Waits until `index` is persisted, the storage fails, or `limit` is reached.
   absl::Status AwaitPersisted(uint64_t index, const Limit& limit = {});
@@ -220,6 +223,7 @@ class Log {
   absl::Status WhyNoCapacity() const;
   void WakeWriter();
   void NotifyAll();
+  void AnnounceFailure();
   // Records up to here need not stay in memory for the disk.
   uint64_t droppable_index() const {
     return failed_ ? last_index() : persisted_index();
@@ -231,10 +235,11 @@ class Log {
 
   const size_t memory_bytes_;
   const bool memory_only_;
-  const bool continue_in_memory_;
+  std::atomic<bool> continue_in_memory_;
   const bool shrinks_;
   const std::shared_ptr<LargeMemory> memory_;
   Shortage* const shortage_;
+  const absl::Status out_of_memory_;
 
   mutable FairMutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil::engine {
 
 LogSlice LogRing::View::Slice() const {
@@ -20,14 +22,15 @@ LogRing::Draft::Draft(size_t capacity, std::shared_ptr<LargeMemory> memory)
 }
 
 LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
-  if (!chunks_.empty()) {
-    Chunk& full = *chunks_.back();
-    full.unused = full.bytes.room();
-    bytes_ += full.unused;
+  Chunk* const full = chunks_.empty() ? nullptr : chunks_.back().get();
+  Chunk& newest = *chunks_.emplace_back(std::move(chunk));
+  if (full != nullptr) {
+    full->unused = full->bytes.room();
+    bytes_ += full->unused;
   }
-  chunk->first = last_ + 1;
-  largest_ = std::max(largest_, chunk->bytes.capacity());
-  return *chunks_.emplace_back(std::move(chunk));
+  newest.first = last_ + 1;
+  largest_ = std::max(largest_, newest.bytes.capacity());
+  return newest;
 }
 
 LogRing::Chunk& LogRing::Reserve(size_t bytes) {
@@ -43,7 +46,12 @@ LogRing::Chunk& LogRing::Reserve(size_t bytes) {
 }
 
 size_t LogRing::Appended(Chunk& chunk, size_t offset) {
-  chunk.offsets.push_back(static_cast<uint32_t>(offset));
+  try {
+    chunk.offsets.push_back(static_cast<uint32_t>(offset));
+  } catch (const std::bad_alloc&) {
+    chunk.bytes.Truncate(offset);
+    throw;
+  }
   ++last_;
   const size_t added = chunk.bytes.size() - offset;
   bytes_ += added + sizeof(chunk.offsets[0]);
@@ -163,11 +171,11 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   }
   while (counted > bytes_max && may_drop()) {
     const Chunk& oldest = *chunks_.front();
+    if (!HadMemory([&] { dropped.push_back(chunks_.front()); })) break;
     counted -= oldest.held() - uncounted(oldest);
     bytes_ -= oldest.held();
     if (trimmed_ != nullptr)
       trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Slice());
-    dropped.push_back(std::move(chunks_.front()));
     chunks_.pop_front();
   }
   return dropped;

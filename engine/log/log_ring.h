@@ -9,6 +9,7 @@
 //
 // Thread-safety: thread-compatible. The bytes of a View may be read at any
 // time.
+// Errors: an append that throws std::bad_alloc has changed nothing. Trim() does not throw.
 #ifndef VIGIL_ENGINE_LOG_LOG_RING_H_
 #define VIGIL_ENGINE_LOG_LOG_RING_H_
 
@@ -129,7 +130,9 @@ class LogRing {
  private:
   struct Chunk {
     Chunk(size_t capacity, std::shared_ptr<LargeMemory> memory)
-        : bytes(capacity, std::move(memory)) {}
+        : bytes(capacity, std::move(memory)) {
+      offsets.reserve(1);  // so that no chunk is left without a record
+    }
 
     uint64_t first = 0;
     Buffer bytes;

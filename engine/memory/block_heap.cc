@@ -83,6 +83,7 @@ void* BlockHeap::TryAllocate(size_t bytes, bool& was_clean) {
     // It coalesces with what the last run has left, so blocks lie end to end.
     dirty_.Add(run);
     block = dirty_.Take(bytes, bytes);
+    if (block.empty()) return nullptr;
     was_clean = true;
   }
   used_bytes_ += bytes;

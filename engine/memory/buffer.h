@@ -42,6 +42,8 @@ class Buffer {
   }
   // Appends the `bytes` that the caller has written at end().
   void Extend(size_t bytes) { size_ += bytes; }
+  // REQUIRES: nobody has read beyond `size`.
+  void Truncate(size_t size) { size_ = size; }
 
   char* data() { return data_; }
   char* end() { return data_ + size_; }

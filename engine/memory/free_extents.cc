@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil::engine {
 
 Extent FreeExtents::PagesIn(Extent extent) const {
@@ -12,12 +14,15 @@ Extent FreeExtents::PagesIn(Extent extent) const {
 
 void FreeExtents::Insert(Extent extent) {
   if (extent.empty()) return;
-  ends_.emplace(extent.begin, extent.end);
-  by_size_.emplace(extent.bytes(), extent.begin);
   const Extent pages = PagesIn(extent);
-  if (!pages.empty()) with_pages_.insert(extent.begin);
   bytes_ += extent.bytes();
   page_bytes_ += pages.bytes();
+  const bool noted = HadMemory([&] {
+    ends_.emplace(extent.begin, extent.end);
+    by_size_.emplace(extent.bytes(), extent.begin);
+    if (!pages.empty()) with_pages_.insert(extent.begin);
+  });
+  if (!noted) Erase(extent);
 }
 
 void FreeExtents::Erase(Extent extent) {

@@ -1,6 +1,7 @@
 // FreeExtents: a set of free ranges of addresses, for a best-fit allocator.
 //
 // Pure: it never touches the memory. Every call takes logarithmic time.
+// Errors: none, since destructors call it. An extent that it has no memory to note is lost.
 // Thread-safety: thread-compatible.
 // Invariant: no two extents are adjacent; Add() coalesces them.
 #ifndef VIGIL_ENGINE_MEMORY_FREE_EXTENTS_H_

@@ -145,16 +145,16 @@ void* PagePool::Take() {
   bool low = false;
   {
     MutexLock lock(mu_);
-    ++used_;
     if (auto& given = idle_.empty() ? cold_ : idle_; !given.empty()) {
+      ++used_;
       page = given.back();
       given.pop_back();
       return page;
     }
-    if (present_.empty()) {
-      NextChunk();
-      low = Low();
-    }
+    const bool used_up = present_.empty();
+    if (used_up) NextChunk();
+    ++used_;
+    low = used_up && Low();
     page = present_.begin;
     present_.begin += kPageBytes;
   }
@@ -167,7 +167,11 @@ void PagePool::Give(void* page) {
   {
     MutexLock lock(mu_);
     --used_;
-    idle_.push_back(page);
+    try {
+      idle_.push_back(page);
+    } catch (const std::bad_alloc&) {
+      // Destructors call this. Better to lose the page.
+    }
     many = idle_.size() == IdleMax() + kReturnedAtOnce;
   }
   if (many) wakeup_.Notify();
@@ -184,11 +188,10 @@ void PagePool::ReturnIdle() {
       MutexLock lock(mu_);
       // The store has shrunk, and will use its cold pages first.
       if (ready_.size() > AheadMax() && !cold_.empty()) {
-        for (char* at = ready_.back().begin; at < ready_.back().end;
-             at += kPageBytes) {
-          idle_.push_back(at);
-        }
+        const Chunk chunk = ready_.back();
         ready_.pop_back();
+        for (char* at = chunk.begin; at < chunk.end; at += kPageBytes)
+          idle_.push_back(at);
       }
       const size_t surplus = idle_.size() - std::min(idle_.size(), IdleMax());
       if (surplus == 0) return;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/record/databases.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/rewind.h"
@@ -193,7 +194,8 @@ void Resyncer::Reload(Storage& storage) {
   stop_load_ = std::stop_source();
   const auto load = [this, &storage,
                      limit = Limit{.stop = stop_load_.get_token()}] {
-    const absl::Status loaded = Load(storage, limit);
+    const absl::Status loaded =
+        CatchOutOfMemory([&] { return Load(storage, limit); });
     // Cancelled: by the next full sync, or because the engine ends.
     if (!loaded.ok() && !absl::IsCancelled(loaded)) log_.Fail(loaded);
   };

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil::engine {
 
 RocksDbWriter::RocksDbWriter(const std::string& dir, RocksDb& db,
@@ -39,7 +41,13 @@ absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch,
   ballast_.Cover(batch.GetDataSize());
   batch.PutLogData(stamps_.Encode(synced_.sequence()));
   // Not WriteOptions::sync, which does not tell up to which number it has synced.
-  if (absl::Status s = Keep(db_->Write({}, &batch)); !s.ok()) return s;
+  rocksdb::Status written;
+  // RocksDB is not made for exceptions: the next write would wait for this one for ever.
+  if (!HadMemory([&] { written = db_->Write({}, &batch); })) {
+    MutexLock lock(mu_);
+    return failure_ = out_of_memory_;
+  }
+  if (absl::Status s = Keep(written); !s.ok()) return s;
   MutexLock lock(mu_);
   last_index_ = last_index.value_or(last_index_);
   return absl::OkStatus();

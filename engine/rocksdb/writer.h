@@ -56,6 +56,8 @@ class RocksDbWriter {
   Ballast ballast_;
   SyncedMark synced_;
   const WalStamps stamps_;
+  const absl::Status out_of_memory_ =
+      absl::InternalError("RocksDB ran out of memory during a write");
   // Held while a superblock is written, so that they reach the disk in their order.
   Mutex commit_mu_ ABSL_ACQUIRED_BEFORE(mu_);
   mutable Mutex mu_;

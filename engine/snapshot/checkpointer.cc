@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/time/clock.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/snapshot/snapshot_iterator.h"
 
 namespace vigil::engine {
@@ -83,7 +84,8 @@ absl::Status Checkpointer::Look(bool demanded) {
         "or delete keys");
   }
   budget_.BeginSnapshot();
-  absl::Status written = WriteSnapshot();
+  absl::Status written = CatchOutOfMemory(
+      [this]() ABSL_NO_THREAD_SAFETY_ANALYSIS { return WriteSnapshot(); });
   budget_.EndSnapshot();
   if (!written.ok()) Stored(storage_.DropStaging()).IgnoreError();
   written.Update(Stored(budget_.Renew()));

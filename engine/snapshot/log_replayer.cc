@@ -48,8 +48,10 @@ LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads)
     Part& part = *parts_.back();
     part.begin = i * shards / threads;
     part.end = (i + 1) * shards / threads;
-    part.thread = Thread("vigil-load", [this, &part] { Work(part); });
   }
+  // Last: if this constructor threw, nobody would end them.
+  for (const auto& part : parts_)
+    part->thread = Thread("vigil-load", [this, &each = *part] { Work(each); });
 }
 
 void LogReplayer::Add(std::shared_ptr<const Run> run) {

@@ -49,10 +49,12 @@ class StagedRewind final : public Resync {
     // With all shards locked, so that no reader sees half a batch.
     data.ReadMany(data.AllShards(), [&](DataSet::At at) {
       DataSet::Commit commit(data, at);
-      rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
-        if (of_tail) return commit.Restore(effect);
-        // A flush may have taken a patch's base.
-        commit.Apply(data.EffectsOf(effect), effect.index);
+      data.MustFinish([&] {
+        rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
+          if (of_tail) return commit.Restore(effect);
+          // A flush may have taken a patch's base.
+          commit.Apply(data.EffectsOf(effect), effect.index);
+        });
       });
     });
     return rewind_.TakeRing();

@@ -1,5 +1,6 @@
 #include "engine/stats/operation_timer.h"
 
+#include <new>
 #include <string>
 
 namespace vigil::engine {
@@ -17,7 +18,7 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
   slow.Trim(length);
 }
 
-[[gnu::noinline]] void OperationTimer::Finish() {
+[[gnu::noinline]] void OperationTimer::Finish() try {
   // A forked child may go on reading in its transaction. These locks may be held there for ever.
   if (stats_.process.forked()) return;
   const int64_t took_ns = clock_.Mono().ns - began_.ns;
@@ -35,6 +36,7 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
                     stats_.slow_length_max);
   }
   if (sampled_ && !key_.empty()) stats_.hot.Sample(database_, key_);
+} catch (const std::bad_alloc&) {  // in a destructor; one sample is missing
 }
 
 }  // namespace vigil::engine

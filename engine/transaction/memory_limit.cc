@@ -217,7 +217,8 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     record.index = log_.Append(record);
     if (record.index == 0) return false;
     recorded = true;
-    return shard.Apply(shard.HashOf(*victim), record);
+    return data_.MustFinish(
+        [&] { return shard.Apply(shard.HashOf(*victim), record); });
   };
   bool freed = false;
   do {

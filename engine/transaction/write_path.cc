@@ -1,8 +1,9 @@
-// Run() is the picture of write_path.h. Its steps follow it in their order, and the two kinds
+// RunSteps() is the picture of write_path.h. Its steps follow it in their order, and the two kinds
 // of writes come last.
 #include "engine/transaction/write_path.h"
 
 #include <memory>
+#include <new>
 #include <optional>
 #include <string>
 #include <utility>
@@ -108,8 +109,41 @@ struct WritePath::Write {
   bool appended = false;
 };
 
+WritePath::WritePath(const WriteLimits& limits, DataSet& data, Log& log,
+                     MemoryLimit& memory, RunningBodies& bodies, Stats& stats,
+                     const Clock& clock)
+    : limits_(limits),
+      data_(data),
+      log_(log),
+      memory_(memory),
+      bodies_(bodies),
+      stats_(stats),
+      clock_(clock),
+      not_applied_(WithReason(
+          Reason::kOutOfMemory,
+          absl::ResourceExhaustedError(
+              "the process is out of memory; nothing was applied. Set "
+              "max_memory, or raise the limit of the process"))),
+      outcome_unknown_(absl::DeadlineExceededError(
+          "the process ran out of memory while the write was applied, so this "
+          "node has failed. It is unknown whether the write will be kept")) {}
+
 template <typename KindOfWrite>
 absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
+  try {
+    return RunSteps(write);
+  } catch (const std::bad_alloc&) {
+    return OutOfMemory(write);
+  }
+}
+
+[[gnu::noinline]] absl::Status WritePath::OutOfMemory(
+    const Write& write) const {
+  return write.appended && data_.torn() ? outcome_unknown_ : not_applied_;
+}
+
+template <typename KindOfWrite>
+absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
   // Last, so that the threads that it wakes find no shard locked.
   const absl::Cleanup announce = [&] {
     if (write.appended) log_.Announce(write.scope.manual_flush);
@@ -232,7 +266,9 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
     if (changes || dedup->always)
       draft.Attach(dedup->key, value, dedup->expires_at);
   }
-  if (draft.empty()) return IndexOrError(0, verdict);
+  // The rules may have seen a data set that has lost its keys.
+  if (draft.empty())
+    return data_.torn() ? OutOfMemory(write) : IndexOrError(0, verdict);
 
   const uint64_t index = Append(write, draft);
   if (index == 0) return GateClosedError();
@@ -261,9 +297,11 @@ uint64_t WritePath::Append(Write& write, const Draft& draft) {
 }
 
 void WritePath::Apply(Write& write, Draft& draft, uint64_t index) {
-  draft.Apply(data_, index, write.copies ? write.copies->cells() : nullptr);
-  if (write.scope.from_source) memory_.AcceptSurplus();
   write.appended = true;
+  data_.MustFinish([&] {
+    draft.Apply(data_, index, write.copies ? write.copies->cells() : nullptr);
+  });
+  if (write.scope.from_source) memory_.AcceptSurplus();
 }
 
 // --- A command

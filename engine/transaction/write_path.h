@@ -17,15 +17,17 @@
 // write itself has an error.
 //
 // Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
-// Errors: nothing was applied.
+// Errors: nothing was applied, except after the last.
 //   kFailedPrecondition  the gate is closed: this node is not the master
 //   kAborted             see TransactionScope::read_at
-//   kResourceExhausted   memory is full and eviction cannot help; or
+//   kResourceExhausted   memory is full and eviction cannot help; an allocation failed; or
 //                        back-pressure lasted until `deadline`
 //   kUnavailable         the data are an external replica; or the body was revoked
 //                        (running_bodies.h)
 //   kInternal            the storage failed
 //   others               those of the rule, or of the body
+//   kDeadlineExceeded    an allocation failed after the append, so the data set is torn
+//                        (data_set.h), and the outcome unknown
 #ifndef VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
 #define VIGIL_ENGINE_TRANSACTION_WRITE_PATH_H_
 
@@ -61,14 +63,7 @@ class WritePath {
  public:
   WritePath(const WriteLimits& limits, DataSet& data, Log& log,
             MemoryLimit& memory, RunningBodies& bodies, Stats& stats,
-            const Clock& clock)
-      : limits_(limits),
-        data_(data),
-        log_(log),
-        memory_(memory),
-        bodies_(bodies),
-        stats_(stats),
-        clock_(clock) {}
+            const Clock& clock);
 
   // Runs `body` under the locks of `scope`, and applies what it wrote as one
   // record, unless it fails (transaction.h). It runs again if memory had to be
@@ -100,6 +95,9 @@ class WritePath {
 
   template <typename KindOfWrite>
   absl::StatusOr<uint64_t> Run(KindOfWrite& write);
+  template <typename KindOfWrite>
+  absl::StatusOr<uint64_t> RunSteps(KindOfWrite& write);
+  absl::Status OutOfMemory(const Write& write) const;
   // Its steps.
   absl::Status Admit(Write& write);
   absl::Status AwaitAdmission(Write& write);
@@ -126,6 +124,9 @@ class WritePath {
   RunningBodies& bodies_;
   Stats& stats_;
   const Clock& clock_;
+  // Made while there is memory for them.
+  const absl::Status not_applied_;
+  const absl::Status outcome_unknown_;
 };
 
 }  // namespace vigil::engine

@@ -165,7 +165,7 @@ void ReplicationCore::On(const GateClosed& event, MonoTime) {
 void ReplicationCore::On(const StorageFailed&, MonoTime) {
   // This member can no longer hold records or make promises, so it must not be
   // master. Reads go on.
-  if (!healthy_) return;
+  if (!healthy_ && !master_ && !replica_.following()) return;
   healthy_ = false;
   StepDown("the storage failed");
   replica_.Stop("the storage failed", actions_);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/fork.h"
 #include "replication/dns/address.h"
@@ -39,7 +40,9 @@ Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets,
       take_(std::move(take)),
       logger_(std::move(logger)),
       wake_(eventfd(0, EFD_CLOEXEC)),
-      thread_("vigil-accept", [this] { Run(); }) {}
+      thread_("vigil-accept", [this] {
+        while (!HadMemory([this] { Run(); })) poll(nullptr, 0, kPauseMs);
+      }) {}
 
 Acceptor::~Acceptor() {
   stopped_ = true;

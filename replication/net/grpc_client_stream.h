@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_connection.h"
@@ -116,7 +117,8 @@ class GrpcClientStream {
 
   void OnRead(bool ok) {
     if (ok) {
-      error_ = handler_.OnMessage(std::move(in_));
+      error_ = CatchOutOfMemory(
+          [this] { return handler_.OnMessage(std::move(in_)); });
       in_.Clear();
       if (error_.ok()) return Read();
     }
@@ -139,7 +141,7 @@ class GrpcClientStream {
   void End(const absl::Status& why) {
     writer_.Close();
     if (!has_begun_ && !absl::IsUnauthenticated(why)) connection_.Failed();
-    handler_.OnEnd(connection_.Explain(why));
+    HadMemory([&] { handler_.OnEnd(connection_.Explain(why)); });
     // Hold the lock to the end: the destructor may go on as soon as it is free.
     MutexLock lock(mu_);
     ended_ = true;

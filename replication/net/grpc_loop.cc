@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/clock.h"
 #include "replication/net/grpc_service.h"
 
@@ -46,6 +47,7 @@ GrpcLoop::GrpcLoop()
         RunPosted();
       }} {
   MutexLock lock(mu_);
+  threads_.reserve(2);
   threads_.emplace_back("vigil-net", [this] { Run(/*polls=*/true); });
   threads_.emplace_back("vigil-net", [this] { Run(/*polls=*/false); });
 }
@@ -104,12 +106,12 @@ void GrpcLoop::RunPosted() {
     MutexLock lock(mu_);
     posted.swap(posted_);
   }
-  for (const auto& work : posted) work();
+  for (const auto& work : posted) HadMemory(std::cref(work));
 }
 
 void GrpcLoop::Run(bool polls) {
-  if (polls) Poll();
-  while (RunWatchdog()) Poll();
+  // Without memory one event is lost, and its call ends by a time-out. The others go on.
+  while (polls || RunWatchdog()) polls = !HadMemory([this] { Poll(); });
 }
 
 // Returns when another thread has taken over, or when the queue has ended.
@@ -123,7 +125,7 @@ void GrpcLoop::Poll() {
       MutexLock lock(mu_);
       if (watchdog_sleeps_.exchange(false)) changed_.NotifyAll();
     }
-    static_cast<GrpcEvent*>(tag)->done(ok);
+    HadMemory([&] { static_cast<GrpcEvent*>(tag)->done(ok); });
     if (!handoff_.End(work)) return;
   }
   MutexLock lock(mu_);

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/mutex.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
@@ -95,12 +96,13 @@ class GrpcServerStream
   void OnRead(bool ok) {
     absl::Status status;
     if (ok) {
-      status = OnMessage(std::move(call_->in));
+      status =
+          CatchOutOfMemory([this] { return OnMessage(std::move(call_->in)); });
       call_->in.Clear();
       if (status.ok())
         return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
     }
-    OnEnd(status);
+    HadMemory([&] { OnEnd(status); });
     writer_.Finish(
         [this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
   }

@@ -15,6 +15,7 @@
 #define VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 
 #include <memory>
+#include <new>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -71,7 +72,7 @@ class AckSender {
   void Close() { link_->Close(); }
 
  private:
-  MonoTime Run() {
+  MonoTime Run() try {
     std::vector<Message> requests;
     std::optional<ReplicaAck> ack;
     {
@@ -92,6 +93,9 @@ class AckSender {
     const MonoTime now = SystemClock().Mono();
     return ack_ || now < repeats_until_ ? now + keepalive_period_
                                         : Worker::kIdle;
+  } catch (const std::bad_alloc&) {
+    Close();
+    return Worker::kIdle;
   }
 
   const absl::Duration keepalive_period_;

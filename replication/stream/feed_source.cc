@@ -70,6 +70,7 @@ FeedSource::Progress FeedSource::SendSnapshot(const Wanted& wanted, Send send) {
     return send(EntriesEnd{engine_.visible_index()}) ? kBehind : kEnded;
   }
   std::string records = snapshot_->Next(message_bytes_);
+  if (engine_.loading()) return kEnded;  // the keys are gone
   if (!records.empty() &&
       !send(Entries{std::move(records), snapshot_->at(), snapshot_->floor()}))
     return kEnded;
@@ -87,7 +88,8 @@ bool FeedSource::AnswerKeys(const RewindKeys& keys, Send send) {
       engine_.LookUp(keys.records, message_bytes_, [&](std::string records) {
         return sent = send(Entries{std::move(records)});
       });
-  return found.ok() && sent && send(EntriesEnd{engine_.visible_index()});
+  return found.ok() && sent && !engine_.loading() &&
+         send(EntriesEnd{engine_.visible_index()});
 }
 
 // --- The log

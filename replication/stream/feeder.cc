@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil::replication {
 namespace {
 
@@ -14,6 +16,14 @@ constexpr uint64_t kUnseenMax = 4;
 
 // With `message_bytes` of the log, it fits into the room that a link promises.
 constexpr size_t kAttachmentBytesMax = 256 << 10;
+
+// A message that was not sent for lack of memory would be a gap, so the stream ends.
+template <typename Step>
+FeedSource::Progress OrEnded(Step step) {
+  FeedSource::Progress progress = FeedSource::kEnded;
+  HadMemory([&] { progress = step(); });
+  return progress;
+}
 
 }  // namespace
 
@@ -49,8 +59,10 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
   FeedSource::Progress progress = FeedSource::kBehind;
   if (attachment.size() <= kAttachmentBytesMax && turn_.TryLock()) {
     if (source_.follows_log() && link_->HasRoom())
-      progress =
-          source_.SendRecent({.read = read_mark(), .heartbeat = true}, send);
+      progress = OrEnded([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+        return source_.SendRecent({.read = read_mark(), .heartbeat = true},
+                                  send);
+      });
     turn_.Unlock();
   }
   if (progress == FeedSource::kEnded) Close();
@@ -122,10 +134,12 @@ void Feeder::SendIfDue() {
   FeedSource::Progress progress = FeedSource::kLevel;
   while (progress == FeedSource::kLevel && IsDue()) {
     if (!turn_.TryLock()) return;
-    progress = source_.follows_log() && link_->HasRoom()
-                   ? source_.SendRecent(TakeWanted(),
-                                        std::bind_front(&Feeder::Send, this))
-                   : FeedSource::kBehind;
+    progress = OrEnded([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      return source_.follows_log() && link_->HasRoom()
+                 ? source_.SendRecent(TakeWanted(),
+                                      std::bind_front(&Feeder::Send, this))
+                 : FeedSource::kBehind;
+    });
     turn_.Unlock();
   }
   if (progress == FeedSource::kBehind) worker_.Wake();
@@ -133,7 +147,7 @@ void Feeder::SendIfDue() {
 }
 
 // The step of the feeder's own thread.
-MonoTime Feeder::CatchUp() {
+MonoTime Feeder::CatchUp() try {
   const auto send = std::bind_front(&Feeder::Send, this);
   std::optional<RewindKeys> keys;
   {
@@ -152,6 +166,9 @@ MonoTime Feeder::CatchUp() {
     if (progress == FeedSource::kEnded) Close();
   }
   SendIfDue();
+  return Worker::kIdle;
+} catch (const std::bad_alloc&) {
+  Close();
   return Worker::kIdle;
 }
 

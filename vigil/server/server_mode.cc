@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/net/server.h"
@@ -156,6 +157,10 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   process.Ready();
 
   do {
+    // Only a restart gives it its keys back.
+    if (absl::Status s = Hooks(node).Health();
+        ReasonOf(s) == Reason::kOutOfMemory)
+      return s;
     membership.Tick(service);
     saves.tick(service);
   } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));

@@ -1,6 +1,7 @@
 #include "vigil/internal/forward/forwarder.h"
 
 #include <future>
+#include <new>
 #include <variant>
 #include <vector>
 
@@ -175,7 +176,7 @@ bool Forwarder::TakeLeftActions() {
   return std::exchange(by_thread_, false);
 }
 
-void Forwarder::CarryOut(size_t actions_max) {
+void Forwarder::CarryOut(size_t actions_max) try {
   for (size_t i = 0;; ++i) {
     std::optional<ForwardCore::Action> action;
     {
@@ -191,6 +192,10 @@ void Forwarder::CarryOut(size_t actions_max) {
     }
     std::visit([this](auto& each) { Execute(each); }, *action);
   }
+} catch (const std::bad_alloc&) {
+  // A batch that was not sent is like one that was lost.
+  MutexLock lock(mu_);
+  LeaveToThread();
 }
 
 void Forwarder::Execute(ForwardCore::Send& send) {

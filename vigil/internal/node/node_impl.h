@@ -105,6 +105,7 @@ class NodeImpl final : public HookedNode {
     if (!guard_.refuses()) parts_->commands->Suspend(suspended);
   }
   absl::StatusOr<uint64_t> Digest() const override;
+  absl::Status Health() const override { return parts_->engine->health(); }
   bool SyncsEachWrite() const override {
     return parts_->commands->writer().sync_all();
   }

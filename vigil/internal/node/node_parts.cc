@@ -484,7 +484,10 @@ absl::Status NodeParts::OpenMonitor() {
                                            .member = *replicator,
                                            .clock = clock,
                                            .save = save,
-                                           .announce = announce});
+                                           .announce = announce,
+                                           .on_out_of_memory = [this] {
+                                             engine->FailForLackOfMemory();
+                                           }});
   return absl::OkStatus();
 }
 

@@ -110,7 +110,8 @@ std::string UnavailableReasonOfNode(const NodeParts& parts,
                                     const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
     if (!from.view.healthy)
-      return "this node has a failed disk, or a transaction or a thread of it "
+      return "this node has a failed disk, has run out of memory, or a "
+             "transaction or a thread of it "
              "hangs";
     return from.master_address.empty() ? "this node follows no master yet" : "";
   }

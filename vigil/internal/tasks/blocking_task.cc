@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/thread.h"
 
 namespace vigil {
@@ -47,7 +48,7 @@ bool BlockingTask::running() {
 }
 
 void BlockingTask::Run(Work work, std::function<void()> undo) {
-  const absl::Status result = work(limit_);
+  const absl::Status result = CatchOutOfMemory([&] { return work(limit_); });
   if (!result_.Set(result) && result.ok() && undo) undo();
   work = nullptr;
   undo = nullptr;

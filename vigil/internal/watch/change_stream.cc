@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/signal.h"
 #include "engine/concurrency/worker.h"
@@ -29,6 +30,9 @@ struct ChangeStream::Watcher {
   std::atomic<uint64_t> gaps{0};
   // A group waits for the callback, or is in it. Guarded by State::mu.
   bool in_flight = false;
+  // Only the stream's thread: a batch is on its way from the reader, or was lost there for lack of
+  // memory.
+  bool undelivered = false;
 };
 
 struct ChangeStream::State {
@@ -191,8 +195,17 @@ MonoTime ChangeStream::Run() {
 
 // Returns false if there is nothing to do for it now.
 bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
-  ChangeReader::Progress progress = watcher->reader.Step();
+  const LogPosition at = watcher->reader.position();
+  ChangeReader::Progress progress;
+  if (std::exchange(watcher->undelivered, true) &&
+      at.index > watcher->delivered) {
+    progress.batch = {.gap = ChangeGap{watcher->delivered + 1, at.index},
+                      .position = at};
+  } else {
+    progress = watcher->reader.Step();
+  }
   if (progress.batch) Deliver(watcher, *std::move(progress.batch));
+  watcher->undelivered = false;
   return progress.moved;
 }
 
@@ -207,12 +220,16 @@ bool ChangeStream::Step(const std::shared_ptr<ChangePoll>& poll) {
 
 void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
                            ChangeBatch batch) {
-  watcher->delivered = batch.position.index;
-  if (batch.gap) ++watcher->gaps;
-  {
+  const auto set = [&](uint64_t delivered, bool in_flight) {
+    watcher->delivered = delivered;
     MutexLock lock(state_->mu);
-    watcher->in_flight = true;
-  }
+    watcher->in_flight = in_flight;
+  };
+  absl::Cleanup unless_posted = [&, before = watcher->delivered.load()] {
+    set(before, /*in_flight=*/false);
+  };
+  set(batch.position.index, /*in_flight=*/true);
+  if (batch.gap) ++watcher->gaps;
   executor_.Post([state = state_, watcher,
                   group = std::make_shared<ChangeBatch>(std::move(batch))] {
     watcher->gate.Pass([&] { watcher->callback(*group); });
@@ -220,6 +237,7 @@ void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
     watcher->in_flight = false;
     state->Wake();
   });
+  std::move(unless_posted).Cancel();
 }
 
 }  // namespace vigil
