@@ -97,8 +97,8 @@ function(vigil_pch name)
   target_link_libraries(${name} PRIVATE absl::strings vigil_warnings)
   target_precompile_headers(${name} PRIVATE
     <algorithm> <atomic> <condition_variable> <deque> <filesystem> <functional> <map> <memory>
-    <mutex> <optional> <set> <string> <thread> <variant> <vector>
-    <absl/container/flat_hash_map.h> <absl/container/flat_hash_set.h> <absl/status/statusor.h>
+    <mutex> <optional> <set> <string> <thread> <unordered_map> <variant> <vector>
+    <absl/status/statusor.h>
     <absl/strings/str_cat.h> <absl/strings/str_format.h> <absl/time/time.h> ${ARGN})
   # clang also keeps the templates that these instantiate, which saves it a quarter. The price:
   # a change to any of them compiles the whole tree again.

@@ -1,5 +1,5 @@
-set(absl_parts status statusor time core_headers btree cleanup cord flat_hash_map flat_hash_set
-  function_ref hash strings)
+set(absl_parts status statusor time core_headers cleanup cord function_ref
+  hash strings)
 list(TRANSFORM absl_parts PREPEND absl::)
 
 # What the Redis port and the programs may use, too. A shared libvigil hides it, so they link a

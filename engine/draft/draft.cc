@@ -31,18 +31,12 @@ size_t StoredSize(const CellRef& stored) {
 // --- The changes
 
 [[gnu::noinline]] Draft::Change* Draft::FindIndexed(const KeyRef& key) {
-  auto& index = rare().index;
-  while (index.size() < changes_.size()) {
-    const size_t place = index.size();
-    for (uint64_t hash = changes_[place].stored.hash;
-         !index.try_emplace(hash, place).second;)
-      ++hash;
-  }
-  for (uint64_t hash = key.stored.hash;; ++hash) {
-    const auto found = index.find(hash);
-    if (found == index.end()) return nullptr;
-    if (Is(changes_[found->second], key)) return &changes_[found->second];
-  }
+  ChangeIndex& index = rare().index;
+  index.GrowTo(changes_.size(),
+               [&](size_t at) { return changes_[at].stored.hash; });
+  const uint32_t found = index.Find(
+      key.stored.hash, [&](size_t at) { return Is(changes_[at], key); });
+  return found == ChangeIndex::kNone ? nullptr : &changes_[found];
 }
 
 void Draft::Count(const Change& change, size_t sign) {
@@ -244,7 +238,7 @@ void Draft::Flush(uint8_t database) {
     return true;
   };
   changes_.EraseFrom(std::remove_if(changes_.begin(), changes_.end(), dropped));
-  rare_->index.clear();
+  rare_->index.Clear();
   DropReports(0, database, std::nullopt);
   PutOwn(FlushKey(database), {});
 }
@@ -300,13 +294,8 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
 }
 
 [[gnu::noinline]] void Draft::RollBackToSavepoint() {
-  auto& index = rare().index;
-  while (index.size() > savepoint_->changes) {
-    const size_t place = index.size() - 1;
-    uint64_t hash = changes_[place].stored.hash;
-    while (index.at(hash) != place) ++hash;
-    index.erase(hash);
-  }
+  rare().index.ShrinkTo(savepoint_->changes,
+                        [&](size_t at) { return changes_[at].stored.hash; });
   changes_.EraseFrom(changes_.begin() + savepoint_->changes);
   for (auto& [place, saved] : rare_->undo) changes_[place] = std::move(saved);
   record_.resize(savepoint_->reports);
@@ -358,7 +347,7 @@ bool Draft::Adds() const {
     const bool own = change.effect.database == kOwnDatabase;
     return std::pair(!own, own && change.effect.key != kMapKey);
   });
-  rare_->index.clear();
+  rare_->index.Clear();
   std::string own;
   for (const Change& change : changes_) {
     if (change.effect.database == kOwnDatabase)

@@ -29,8 +29,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "engine/base/small_vector.h"
+#include "engine/draft/change_index.h"
 #include "engine/draft/limits.h"
 #include "engine/draft/lock_plan.h"
 #include "engine/draft/memory_need.h"
@@ -232,9 +232,7 @@ class Draft {
   };
   // What only some drafts need.
   struct Rare {
-    // The places of the changes, by hash; after a collision, by the next number. The next
-    // search brings it up to date.
-    absl::flat_hash_map<uint64_t, size_t> index;
+    ChangeIndex index;  // the next search brings it up to date
     std::forward_list<std::string> keys;  // for which the arena had no room
     std::string messages;                 // encoded effects
     std::bitset<256> flushed;

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <atomic>
 #include <new>
+#include <unordered_map>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "engine/base/out_of_memory.h"
 
 namespace vigil::engine {
@@ -68,7 +68,7 @@ class Digester::Sink final : public DigestSink {
 
  private:
   Mutex mu_;
-  absl::flat_hash_map<uint64_t, Digest::Bucket> buckets_ ABSL_GUARDED_BY(mu_);
+  std::unordered_map<uint64_t, Digest::Bucket> buckets_ ABSL_GUARDED_BY(mu_);
   bool overflowed_ ABSL_GUARDED_BY(mu_) = false;
 };
 

@@ -13,8 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-
-#include "absl/container/flat_hash_map.h"
+#include <unordered_map>
 
 namespace vigil::engine {
 
@@ -24,8 +23,8 @@ class KeyWatches {
 
   Token Add(uint64_t hash) {
     if (tokens_.size() >= purge_at_) {
-      absl::erase_if(tokens_,
-                     [](const auto& each) { return each.second.expired(); });
+      std::erase_if(tokens_,
+                    [](const auto& each) { return each.second.expired(); });
       purge_at_ = 2 * tokens_.size() + kPurgedAtLeast;
     }
     Token token = tokens_[hash].lock();
@@ -48,7 +47,7 @@ class KeyWatches {
  private:
   static constexpr size_t kPurgedAtLeast = 16;
 
-  absl::flat_hash_map<uint64_t, Token::weak_type> tokens_;
+  std::unordered_map<uint64_t, Token::weak_type> tokens_;
   size_t purge_at_ = kPurgedAtLeast;
 };
 

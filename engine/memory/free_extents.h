@@ -9,10 +9,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 #include <utility>
-
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 
 namespace vigil::engine {
 
@@ -50,9 +49,9 @@ class FreeExtents {
   void Erase(Extent extent);
 
   const uintptr_t page_mask_;
-  absl::btree_map<uintptr_t, uintptr_t> ends_;             // by begin
-  absl::btree_set<std::pair<size_t, uintptr_t>> by_size_;  // size, begin
-  absl::btree_set<uintptr_t> with_pages_;  // begins of those with a whole page
+  std::map<uintptr_t, uintptr_t> ends_;             // by begin
+  std::set<std::pair<size_t, uintptr_t>> by_size_;  // size, begin
+  std::set<uintptr_t> with_pages_;  // begins of those with a whole page
   size_t bytes_ = 0;
   size_t page_bytes_ = 0;
 };

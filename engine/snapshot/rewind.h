@@ -24,12 +24,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -105,7 +105,7 @@ class Rewind {
   size_t bytes_ = 0;  // of effects_
   size_t tail_keys_ = 0;
   // Sorted, so that Keys() depends on nothing but the tail.
-  absl::btree_map<Key, Effect> effects_;
+  std::map<Key, Effect> effects_;
   size_t log_bytes_ = 0;  // of all records of the group's log
   LogRing ring_;
 };

@@ -17,9 +17,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
-
-#include "absl/container/flat_hash_map.h"
 
 namespace vigil::engine {
 
@@ -61,7 +60,7 @@ class SpaceSaving {
   std::vector<uint64_t> counts_;
   std::vector<uint64_t> hashes_;
   std::vector<Counter> counters_;
-  absl::flat_hash_map<uint64_t, size_t> index_;  // by hash
+  std::unordered_map<uint64_t, size_t> index_;  // by hash
 };
 
 }  // namespace vigil::engine

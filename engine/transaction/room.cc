@@ -1,9 +1,9 @@
 #include "engine/transaction/room.h"
 
+#include <set>
 #include <string_view>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
 #include "engine/base/reason.h"
 
 namespace vigil::engine {
@@ -42,7 +42,7 @@ absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
                         MonoTime deadline) const {
   if (absl::Status s = memory.Admit(deadline, adds_); !s.ok()) return s;
   std::vector<KeyName> exempt(declared.begin(), declared.end());
-  absl::flat_hash_set<std::pair<int, std::string_view>> collections;
+  std::set<std::pair<int, std::string_view>> collections;
   for (const ChangedKey& key : changed_) {
     exempt.push_back({key.name, {key.database}});
     if (key.grows) collections.emplace(key.database, key.name);

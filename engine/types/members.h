@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <unordered_map>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/record/glob.h"
@@ -68,7 +68,7 @@ struct Sample {
       for (uint64_t rank = 0; rank < size && !op.out.full(); ++rank) take(rank);
       return;
     }
-    absl::flat_hash_map<uint64_t, uint64_t> moved;
+    std::unordered_map<uint64_t, uint64_t> moved;
     const auto rank_at = [&](uint64_t place) {
       const auto found = moved.find(place);
       return found == moved.end() ? place : found->second;

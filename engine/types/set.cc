@@ -5,10 +5,10 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "engine/types/members.h"
 
 namespace vigil::engine {
@@ -112,7 +112,7 @@ void IntersectSets(SetOperands sets, Tree::Visitor visit) {
 }
 
 void UniteSets(SetOperands sets, Tree::Visitor visit) {
-  absl::flat_hash_set<std::string_view> seen;
+  std::unordered_set<std::string_view> seen;
   bool more = true;
   for (size_t i = 0; more && i < sets.size(); ++i) {
     SetTree(*sets[i]).Visit([&](const Element& member) {
@@ -124,7 +124,7 @@ void UniteSets(SetOperands sets, Tree::Visitor visit) {
 // Each of the other sets is read or probed, whichever takes fewer steps.
 void SubtractSets(SetOperands sets, Tree::Visitor visit) {
   const Tree first = SetTree(*sets[0]);
-  absl::flat_hash_set<std::string_view> excluded;
+  std::unordered_set<std::string_view> excluded;
   std::vector<Tree> probed;
   for (size_t i = 1; i < sets.size(); ++i) {
     if (const Tree other = SetTree(*sets[i]); other.size() >= first.size()) {
@@ -149,7 +149,7 @@ void SubtractSets(SetOperands sets, Tree::Visitor visit) {
 void CombineSets(Invocation& op, SetOperator combine, size_t first,
                  Tree::Visitor visit) {
   SetOperands sets;
-  absl::flat_hash_set<Collection*> others;  // to repeat one changes no result
+  std::unordered_set<Collection*> others;  // to repeat one changes no result
   for (size_t i = first; i < op.key_count(); ++i) {
     Collection* const set = op.Open(ValueType::kSet, op.key(i));
     if (set == nullptr) return;

@@ -1,6 +1,6 @@
 vigil_library(vigil_mutation SOURCES mutation.cc LINK vigil_engine)
 vigil_library(vigil_memory_storage SOURCES fakes/memory_storage.cc LINK vigil_mutation)
-vigil_library(vigil_collection_checks SOURCES collections/*.cc LINK vigil_mutation)
+vigil_library(vigil_collection_checks SOURCES collections/*.cc LINK vigil_mutation absl::flat_hash_set)
 if(VIGIL_SANITIZE MATCHES "address")
   add_library(vigil_thread_arguments OBJECT thread_arguments.cc)
 endif()

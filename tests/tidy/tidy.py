@@ -100,6 +100,10 @@ NOT_IN_THE_LIBRARY = [
      r"|\babsl::(Mutex|CondVar|\w*MutexLock)\b"),
     ("a thread without a name (use vigil::Thread)", ("engine/concurrency/thread.",),
      r"\bstd::(thread|jthread|async)\b(?!::id)"),
+    # The two exceptions are filled once, and are read for each command.
+    ("it is corrupt after a failed allocation (use a standard container)",
+     ("vigil/redis/dispatch/command_table.", "vigil/redis/acl/request."),
+     r"\babsl::((flat|node)_hash|btree)_\w+"),
     ("the process belongs to the application", TOOLS,
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
      r"|\bstd::(cout|cerr|clog|exit)\b|\b(printf|fprintf|puts)\s*\("),

@@ -3,7 +3,7 @@
 
 # What the headers of the API include, and what else the layers use.
 set(absl_public status statusor time)
-set(absl_private btree cleanup cord flat_hash_map flat_hash_set hash str_format strings)
+set(absl_private cleanup cord flat_hash_map hash str_format strings)
 list(TRANSFORM absl_public PREPEND absl:: OUTPUT_VARIABLE public)
 list(TRANSFORM absl_private PREPEND absl:: OUTPUT_VARIABLE private)
 

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <unordered_map>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "engine/types/sorted_set/sorted_set.h"
 
 namespace vigil::engine {
@@ -94,7 +94,7 @@ class ScoredCombination {
   }
 
   void Unite(SortedSet::Visitor visit) const {
-    absl::flat_hash_map<std::string_view, double> scores;
+    std::unordered_map<std::string_view, double> scores;
     for (const ScoredOperand& operand : operands_) {
       operand.Visit([&](const SortedSet::Entry& entry) {
         const double score = Defined(entry.score * operand.weight);

@@ -1,6 +1,7 @@
 #include "vigil/redis/lua/catalog.h"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -28,7 +29,7 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
                              const rdb::Libraries& added,
                              TransactionHost& host) {
   Loaded libraries;
-  absl::flat_hash_map<std::string, Entry> functions;
+  std::unordered_map<std::string, Entry> functions;
   const auto add = [&](const std::string& name, const std::string& source) {
     auto& library = libraries[name];
     absl::Status status;

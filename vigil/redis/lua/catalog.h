@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
-#include "absl/container/flat_hash_map.h"
 #include "vigil/redis/lua/transaction_host.h"
 #include "vigil/redis/rdb/libraries.h"
 
@@ -46,8 +46,8 @@ class Catalog {
  private:
   lua::Interpreter& interpreter_;
   Loaded libraries_;
-  absl::flat_hash_map<std::string, Entry> functions_;  // in lower case
-  std::optional<std::string> checksum_;                // of the store's value
+  std::unordered_map<std::string, Entry> functions_;  // in lower case
+  std::optional<std::string> checksum_;               // of the store's value
   uint64_t loads_ = 0;
 };
 

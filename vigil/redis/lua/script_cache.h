@@ -13,9 +13,9 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/redis/lua/script.h"
 
@@ -42,7 +42,7 @@ class ScriptCache {
   const size_t bytes_max_;
   mutable Mutex mutex_;
   Scripts scripts_ ABSL_GUARDED_BY(mutex_);
-  absl::flat_hash_map<std::string, Scripts::iterator> by_sha_
+  std::unordered_map<std::string, Scripts::iterator> by_sha_
       ABSL_GUARDED_BY(mutex_);
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t added_ ABSL_GUARDED_BY(mutex_) = 0;

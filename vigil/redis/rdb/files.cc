@@ -4,10 +4,10 @@
 #include <filesystem>
 #include <system_error>
 #include <tuple>
+#include <unordered_set>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
@@ -99,7 +99,7 @@ absl::Status AddKeys(Store& store, int database,
 
 absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   // A scan may repeat a key, and Redis refuses a file that does.
-  absl::flat_hash_set<std::string> seen;
+  std::unordered_set<std::string> seen;
   absl::Status added;
   const absl::Status scanned = store.Scan(
       {.count = 100, .database = database}, [&](std::vector<std::string> keys) {
