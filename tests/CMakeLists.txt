@@ -113,6 +113,7 @@ foreach(folder IN ITEMS support engine replication sentinel vigil simulation ben
   add_subdirectory(${folder})
 endforeach()
 if(NOT VIGIL_SANITIZE STREQUAL "thread")
+  add_subdirectory(allocation)
   add_subdirectory(model)
 endif()
 if(VIGIL_BUILD_REDIS)

@@ -1,0 +1,92 @@
+// Allocations that fail on the nodes' own threads.
+#include "tests/support/group.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/allocation/failing_allocations.h"
+
+namespace vigil::test {
+namespace {
+
+class FailedAllocationInAGroup : public ::testing::Test {
+ protected:
+  static Batch Transfer(uint64_t text_bytes) {
+    Batch batch;
+    batch.Increment("from", -1);
+    batch.Set("text", std::string(text_bytes, 't'));
+    batch.Increment("to", 1);
+    return batch;
+  }
+  // Returns how many nodes had failed.
+  int RestartFailedNodes() {
+    int failed = 0;
+    for (int i = 0; i < group_.size(); ++i) {
+      if (group_[i].status().health.ok()) continue;
+      ++failed;
+      EXPECT_FALSE(group_[i].Set("k", "v", {.timeout = kShort}).ok());
+      group_.Restart(i);
+    }
+    return failed;
+  }
+  // A node that fails late is restarted late.
+  int ExpectRecovery() {
+    int failed = 0;
+    EXPECT_TRUE(Eventually([&] {
+      failed += RestartFailedNodes();
+      for (int i = 0; i < group_.size(); ++i) {
+        if (group_[i].status().kind != MemberKind::kMember ||
+            !group_[i].Get("to", Freshness::Linearizable(), {}, kShort).ok())
+          return false;
+      }
+      return true;
+    }));
+    for (int i = 0; i < group_.size(); ++i) {
+      const auto values = group_[i].GetMany({"from", "to"});
+      if (!values.ok()) continue;
+      EXPECT_EQ((*values)[0]->data, "-" + std::string((*values)[1]->data));
+    }
+    return failed;
+  }
+
+  static constexpr absl::Duration kShort = absl::Milliseconds(300);
+  Group group_;
+};
+
+TEST_F(FailedAllocationInAGroup, AReplicaFailsAndTheOthersGoOn) {
+  ASSERT_TRUE(
+      Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
+  Batch batch = Transfer(1);
+  batch.SetRange("text", 8'000'000, "y");
+  {
+    const FailingAllocations failing(
+        {.bytes_min = 8'000'000, .spares_this_thread = true});
+    EXPECT_TRUE(Master(group_).Write(batch, {.ack = Ack::kQuorum}).ok());
+    ASSERT_TRUE(Eventually(FailingAllocations::happened));
+  }
+  ExpectRecovery();
+}
+
+// Which allocation is the nth depends on the threads' timing.
+TEST_F(FailedAllocationInAGroup, NoThreadEndsTheProcess) {
+  ASSERT_TRUE(
+      Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
+  for (int n = 0; n < 300 && !HasFailure(); ++n) {
+    SCOPED_TRACE(n);
+    group_.WaitForMaster();
+    {
+      const FailingAllocations failing(
+          {.after = n, .spares_this_thread = true});
+      while (!FailingAllocations::happened()) {
+        Replica(group_)
+            .Write(Transfer(3000), {.ack = Ack::kQuorum, .timeout = kShort})
+            .IgnoreError();
+      }
+    }
+    ExpectRecovery();
+  }
+}
+
+}  // namespace
+}  // namespace vigil::test
