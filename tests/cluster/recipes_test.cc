@@ -20,6 +20,7 @@
 #include "absl/strings/str_split.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/program_run.h"
+#include "tests/support/damage.h"
 #include "tests/support/process/free_port.h"
 #include "vigil/vigil.h"
 
@@ -195,12 +196,31 @@ TEST_F(Recipe, AMemberIsDownAndWillReturn) {
   Await("top", Says("\nc .* replica +ok +[0-9]+ +[0-9]+ +0 +2 "), {"-n", "1"});
 }
 
-TEST_F(Recipe, AMemberHasLostItsDiskOrOpenSaysKDataLoss) {
+TEST_F(Recipe, AMemberHasLostItsDisk) {
   group_.Close(kC);
   Wipe(kC);
   group_.Open(kC);
   Await("status", Says("\nc +[^ ]+ +member +[a-z]+ +ok "));
   EXPECT_TRUE(IsMemberWith(node(kC), "k"));
+}
+
+TEST_F(Recipe, CopiesDiffer) {
+  group_.Close(kC);
+  group_.options(kC).auto_repair = false;
+  group_.Open(kC);
+  ASSERT_TRUE(node(kA).Set("big", std::string(3000, 'v')).ok());
+  ASSERT_TRUE(IsMemberWith(node(kC), "big"));
+  Await("check", Says("3 of 3 copies were compared"));
+  FlipBit(node(kC), "big");
+  EXPECT_THAT(Cli("check"),
+              Says("\nc differs from the majority .* in 'big'", 1));
+  EXPECT_THAT(Cli("status"), Says("\nc +[^ ]+ +member +replica +differs ", 1));
+  EXPECT_THAT(Metrics(node(kA).status()),
+              ContainsRegex("\nvigil_differing_copies[^ ]* 1\n"));
+  group_.Close(kC);
+  group_.options(kC).auto_repair = true;
+  group_.Open(kC);
+  Await("check", Says("3 of 3 copies were compared"));
 }
 
 TEST_F(Recipe, AMembersMachineIsGoneForGood) {
