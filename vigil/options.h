@@ -320,7 +320,8 @@ struct Options {
   // Zero: it follows the data. It is twice their size, between 16 and 64 MiB (or two
   // of the longest values); with a max_memory at most a sixteenth of that, but 4 MiB at least.
   // And two seconds after most of the data are gone, as after FlushAll, the log
-  // up to there leaves memory, too, if it is larger than what is left of them.
+  // up to there leaves memory, too, if it is larger than what is left of them. With a data_dir, so
+  // does all of it after five seconds without a write.
   size_t log_memory_bytes = 0;
 
   // Size of the part of the log that is kept on disk, so that a replica that

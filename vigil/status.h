@@ -151,7 +151,7 @@ struct CheckReport {
   // The record of the log at which they were compared; 0: there has been no check.
   uint64_t index = 0;
   std::vector<CopyReport> copies = {};  // of the members and read replicas
-  // The digest of a majority of the members, which is at least two copies.
+  // The digest of a majority (docs/guarantees.md, "Damage").
   std::optional<uint64_t> majority = {};
   std::vector<DifferingKey> keys = {};  // some of those that differ
 };
@@ -264,7 +264,7 @@ struct MemoryStatus {
   // All of the above and unfreed_bytes: about what the node adds to its
   // process. Not included: messages on their way to other nodes, outstanding
   // asynchronous operations, the slow log and the histograms, thread stacks,
-  // and what the application holds.
+  // free memory that malloc keeps, and what the application holds.
   uint64_t total_bytes = 0;
   // Deleted large values, whose memory is returned to the system in the
   // background: not yet returned, and returned since the node started.

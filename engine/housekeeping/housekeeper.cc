@@ -100,7 +100,8 @@ bool Housekeeper::Round(MonoTime deadline) {
   const uint64_t outlived =
       log_shrinker_.Update({.data_bytes = sweeper_.data_bytes(),
                             .log_bytes = log_.bytes(),
-                            .last_index = log_.last_index()},
+                            .last_index = log_.last_index(),
+                            .on_disk = log_.is_on_disk()},
                            stopwatch_.Mono());
   if (outlived != 0) log_.Shrink(outlived);
   log_.FitTo(sweeper_.data_bytes());

@@ -3,7 +3,8 @@
 //
 // That is when the data set has lost half of its size, and is smaller than the
 // log. A replica that needs the dropped records reads them from disk, or gets a
-// full sync, which is then the shorter way.
+// full sync, which is then the shorter way. A log that is on disk, too, is also dropped when
+// the writes have paused.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_LOG_SHRINKER_H_
@@ -12,6 +13,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
@@ -22,6 +24,7 @@ class LogShrinker {
  public:
   // Time for replicas and subscribers that are connected to read the records.
   static constexpr absl::Duration kGrace = absl::Seconds(2);
+  static constexpr absl::Duration kIdle = absl::Seconds(5);
   // A smaller loss of data is not worth it.
   static constexpr size_t kLostBytesMin = 4 << 20;
 
@@ -29,10 +32,16 @@ class LogShrinker {
     size_t data_bytes = 0;
     size_t log_bytes = 0;
     uint64_t last_index = 0;
+    bool on_disk = false;
   };
 
   // Returns the index up to which the log is to be dropped now; 0: nothing.
   uint64_t Update(const Sizes& sizes, MonoTime now) {
+    if (std::exchange(last_index_, sizes.last_index) != sizes.last_index)
+      written_at_ = now;
+    if (sizes.on_disk && sizes.log_bytes >= kLostBytesMin &&
+        now - written_at_ >= kIdle)
+      return last_index_;
     const size_t data = sizes.data_bytes;
     peak_bytes_ = std::max(peak_bytes_, data);
     if (peak_bytes_ >= data + std::max(data, kLostBytesMin)) {
@@ -49,6 +58,8 @@ class LogShrinker {
   size_t peak_bytes_ = 0;  // of the data set, since it last lost half
   uint64_t upto_ = 0;
   MonoTime due_ = MonoTime::InfiniteFuture();
+  uint64_t last_index_ = 0;
+  MonoTime written_at_;
 };
 
 }  // namespace vigil::engine

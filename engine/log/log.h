@@ -143,6 +143,7 @@ class Log {
   void MarkPersisted(const LogSlice& slice);
   // Drops the records up to `index` from memory, as far as they are persisted.
   void Shrink(uint64_t index);
+  bool is_on_disk() const { return !memory_only_ && !failed_; }
   // Keeps no more in memory from now on than twice the data. A replica that needs more reads it
   // from disk, or gets a full sync, which is then the shorter way.
   void FitTo(size_t data_bytes);

@@ -166,6 +166,20 @@ TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
   EXPECT_EQ(pin.value(), value(1));
 }
 
+TEST(LogShrinker, DropsALogThatIsOnDiskWhenTheWritesPause) {
+  for (const bool on_disk : {false, true}) {
+    LogShrinker shrinker;
+    const auto update = [&](uint64_t index, int seconds) {
+      return shrinker.Update({100 << 20, 64 << 20, index, on_disk},
+                             MonoTime{} + absl::Seconds(seconds));
+    };
+    EXPECT_EQ(update(10, 100), 0u);
+    EXPECT_EQ(update(11, 104), 0u);
+    EXPECT_EQ(update(11, 108), 0u);
+    EXPECT_EQ(update(11, 109), on_disk ? 11u : 0u);
+  }
+}
+
 TEST(LogShrinker, DropsTheLogAWhileAfterMostOfTheDataAreGone) {
   const struct {
     size_t mib_before, mib_after;

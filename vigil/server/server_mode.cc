@@ -15,6 +15,7 @@
 #include "vigil/server/membership.h"
 #include "vigil/server/modes.h"
 #include "vigil/server/process/metrics_port.h"
+#include "vigil/server/process/system.h"
 #include "vigil/server/redis_files.h"
 #include "vigil/server/seen_files.h"
 #include "vigil/server/snapshot.h"
@@ -23,6 +24,8 @@ namespace vigil::redis {
 namespace {
 
 constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
+// Pages that are still in use cost a fault each, so not more often.
+constexpr uint64_t kTicksPerTrim = 25;
 // For the last replies, before the connections are cut.
 constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
 
@@ -156,7 +159,9 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   const Subscription demotions = DisconnectClientsOnDemotion(node, service);
   process.Ready();
 
+  uint64_t ticks = 0;
   do {
+    if (++ticks % kTicksPerTrim == 0) ReturnFreeMemory();
     // Only a restart gives it its keys back.
     if (absl::Status s = Hooks(node).Health();
         ReasonOf(s) == Reason::kOutOfMemory)

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <ifaddrs.h>
+#include <malloc.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <sys/stat.h>
@@ -187,6 +188,12 @@ std::string PrimaryHost() {
   }
   freeifaddrs(all);
   return host;
+}
+
+void ReturnFreeMemory() {
+#ifdef __GLIBC__
+  malloc_trim(0);
+#endif
 }
 
 }  // namespace vigil::redis

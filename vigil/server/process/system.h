@@ -43,6 +43,9 @@ std::string PrimaryHost();
 std::string LocalHostTowards(const Endpoint& to);
 std::string MachineName();
 
+// Gives the system the free pages that malloc keeps, as after a burst of messages.
+void ReturnFreeMemory();
+
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_PROCESS_SYSTEM_H_
