@@ -20,6 +20,7 @@ void ConsistencyCheck::OnOwnDigest(engine::TakenDigest taken, MonoTime now) {
   if (!round_ || taken.request.round != round_->request.round) return;
   round_->index = taken.index;
   round_->digests[state_.id] = std::move(taken.digest);
+  if (state_.unverified) round_->unverified.insert(state_.id);
   round_->deadline =
       now + std::max(5 * options_.link_timeout, 2 * (now - round_->began));
 }
@@ -29,9 +30,11 @@ void ConsistencyCheck::OnReport(NodeId sender, const DigestReport& report) {
   if (!round_ || report.epoch != master_.epoch() ||
       report.round != round_->request.round || report.id == state_.id)
     return;
-  if (group().IsReader(report.id) ||
-      (report.id == sender && master_.Votes(sender)))
-    round_->digests[report.id] = engine::DecodeDigest(report.digest);
+  if (!group().IsReader(report.id) &&
+      (report.id != sender || !master_.Votes(sender)))
+    return;
+  round_->digests[report.id] = engine::DecodeDigest(report.digest);
+  if (report.unverified) round_->unverified.insert(report.id);
 }
 
 std::optional<CheckReport> ConsistencyCheck::Advance(
@@ -41,6 +44,9 @@ std::optional<CheckReport> ConsistencyCheck::Advance(
       !waiting_.empty() && !(round_ && round_->request.urgent);
   if (is_asked || (!round_ && IsDue(last, previous, now))) {
     served_.swap(waiting_);
+    std::erase_if(to_verify_, [&](NodeId id) {
+      return IsReady(id) || !master_.replicas().contains(id);
+    });
     BeginRound({.urgent = is_asked || AwaitsRepair(previous)}, now, actions);
   }
   if (!round_ || !HasEnded(now)) return std::nullopt;
@@ -50,7 +56,8 @@ std::optional<CheckReport> ConsistencyCheck::Advance(
     return std::nullopt;
   }
   if (!report_) {
-    report_ = Judge(group(), round_->index, round_->digests, previous);
+    report_ = Judge(group(), round_->index, round_->digests, round_->unverified,
+                    previous);
     quiet_upto_ = round_->index + 1;
     repeated_ = DifferingCopies(*report_) == DifferingCopies(previous);
   }
@@ -60,6 +67,13 @@ std::optional<CheckReport> ConsistencyCheck::Advance(
   actions.push_back(AppendVerdict{EncodeVerdict(report)});
   End(report, now, actions);
   return report;
+}
+
+// Whether it would take part in a check.
+bool ConsistencyCheck::IsReady(NodeId id) const {
+  const auto it = master_.replicas().find(id);
+  return it != master_.replicas().end() && it->second.linked &&
+         it->second.formed && group().Names(id);
 }
 
 bool ConsistencyCheck::AwaitsRepair(const CheckReport& previous) const {
@@ -76,9 +90,13 @@ bool ConsistencyCheck::IsDue(uint64_t last, const CheckReport& previous,
     return each.second.linked && !each.second.formed;
   };
   const bool may_be_repaired =
-      AwaitsRepair(previous) && now - ended_ >= kRecheckAfter &&
+      AwaitsRepair(previous) &&
       std::ranges::none_of(master_.replicas(), is_syncing);
-  return (now - ended_ >= period || may_be_repaired) &&
+  const bool may_be_verified =
+      options_.check_period != absl::InfiniteDuration() &&
+      std::ranges::any_of(to_verify_, [&](NodeId id) { return IsReady(id); });
+  const bool is_early = may_be_repaired || may_be_verified;
+  return now - ended_ >= std::min(period, is_early ? kRecheckAfter : period) &&
          group().everybody().size() > 1;
 }
 
@@ -93,9 +111,8 @@ bool ConsistencyCheck::HasEnded(MonoTime now) const {
   if (!round_->deadline) return false;
   const auto is_awaited = [&](const Member& member) {
     if (round_->digests.contains(member.id)) return false;
-    const auto it = master_.replicas().find(member.id);
-    if (it == master_.replicas().end()) return true;  // it may be chained
-    return it->second.linked && it->second.formed;
+    // One that is not known may be chained.
+    return IsReady(member.id) || !master_.replicas().contains(member.id);
   };
   return round_->index == 0 || now >= *round_->deadline ||
          std::ranges::none_of(group().everybody(), is_awaited);

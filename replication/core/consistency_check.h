@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "engine/concurrency/clock.h"
@@ -34,6 +35,8 @@ class ConsistencyCheck {
 
   // The caller gets the report of a check that begins after this call.
   void Request(Token token) { waiting_.push_back(token); }
+  // That replica is unverified (MemberState), or will be. A check follows soon.
+  void OnUnverified(NodeId id) { to_verify_.insert(id); }
   void OnOwnDigest(engine::TakenDigest taken, MonoTime now);
   // `sender` is the node on the stream that has brought it.
   void OnReport(NodeId sender, const DigestReport& report);
@@ -49,12 +52,14 @@ class ConsistencyCheck {
     engine::DigestRequest request;
     MonoTime began;
     Digests digests = {};
+    std::set<NodeId> unverified = {};
     // Set when this node's own digest has ended. Slower nodes are waited for until then.
     std::optional<MonoTime> deadline = {};
     uint64_t index = 0;  // as in TakenDigest
   };
 
   const Configuration& group() const { return state_.configurations.newest(); }
+  bool IsReady(NodeId id) const;
   bool AwaitsRepair(const CheckReport& previous) const;
   bool IsDue(uint64_t last, const CheckReport& previous, MonoTime now) const;
   void BeginRound(engine::DigestRequest request, MonoTime now,
@@ -69,6 +74,7 @@ class ConsistencyCheck {
   const MasterCore& master_;
   std::vector<Token> waiting_;  // for the next check
   std::vector<Token> served_;   // by this one
+  std::set<NodeId> to_verify_;
   uint64_t rounds_ = 0;
   std::optional<Round> round_;
   std::optional<CheckReport> report_;  // once its first round has ended

@@ -117,11 +117,6 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
   // With nothing in common, a rewind has nothing to keep.
   const bool rewind =
       held && !continues && !resumed && common > 0 && !hello.no_rewind;
-  if (facts.damaged && !continues) {
-    return Refused{.promise = mine.promise,
-                   .why = absl::StrCat("'", mine.name,
-                                       "' is about to repair its own data")};
-  }
   return Welcome{.epoch = facts.epoch,
                  .lineage = mine.lineage,
                  .history = mine.history,
@@ -132,7 +127,8 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
                  .nonce = hello.nonce,
-                 .dispensable = !continues && !rewind && facts.dispensable};
+                 .dispensable = !continues && !rewind && facts.dispensable,
+                 .takes_digests = true};
 }
 
 }  // namespace vigil::replication

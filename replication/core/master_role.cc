@@ -93,7 +93,9 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
   }
   links_[link] = {
       {hello.name, hello.address, hello.id}, hello.opened, hello.protocol};
-  core_.OnLinked(hello.id, now, /*continues=*/!welcome.full && !welcome.rewind);
+  const bool continues = !welcome.full && !welcome.rewind;
+  core_.OnLinked(hello.id, now, continues);
+  if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }
 
 void MasterRole::Unlink(LinkId link, bool silent) {

@@ -92,7 +92,8 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .chained = !resync_ && MayChain(last, now),
               .options = options_.shared_options,
               .opened = options_.opened_with(),
-              .damaged = needs_repair()};
+              .damaged = needs_repair(),
+              .unverified = state_.unverified};
   stream_.asked_for_repair = hello.damaged;
   if (resync_) hello.staged = resync_->ResumePoint();
   phase_ = Phase::kDialled;
@@ -229,6 +230,7 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
 void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
                             const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
+  stream_.takes_digests = welcome.takes_digests;
   if (!Fits(welcome, progress.last))
     return Abort("a welcome that does not fit", now, actions);
   refusal_ = MembersMismatch(state_.configurations.At(progress.last),
@@ -281,7 +283,9 @@ void ReplicaCore::BeginResync(const Welcome& welcome, bool lacks_room,
   const bool repairs = welcome.full && needs_repair();
   // Without a disk, that is the only way not to serve damaged data.
   const bool would_discard = lacks_room || (repairs && options_.memory_only);
-  if (would_discard && welcome.dispensable && last > 0) Discard(last, actions);
+  // The master does not know what an observer has acknowledged.
+  if (would_discard && welcome.dispensable && !observer() && last > 0)
+    Discard(last, actions);
   resync_->Begin(repairs, actions);
 }
 
@@ -292,6 +296,11 @@ void ReplicaCore::Discard(uint64_t last, Actions& actions) {
   state_.configurations = Configuration(state_.configurations.At(last));
   ReplaceData(/*whole=*/true);
   actions.push_back(DiscardData{state_});
+}
+
+void ReplicaCore::SendDigest(DigestReport report, Actions& actions) const {
+  if (linked() && stream_.takes_digests)
+    actions.push_back(SendToMaster{link(), std::move(report)});
 }
 
 void ReplicaCore::ReplaceData(bool whole) {
@@ -314,6 +323,7 @@ void ReplicaCore::OnApplyFailed(std::string_view why, MonoTime now,
 
 void ReplicaCore::CommitResync(Actions& actions) {
   state_.formed |= !observer();
+  state_.unverified = true;
   resync_->Commit(state_, actions);
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", master().master_name,

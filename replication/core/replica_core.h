@@ -146,6 +146,7 @@ class ReplicaCore {
   // The last message, also of a stream that has ended, had records and was late; or the next is overdue.
   bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
+  void SendDigest(DigestReport report, Actions& actions) const;
   SelfCheck& self_check() { return self_check_; }
   const SelfCheck& self_check() const { return self_check_; }
   bool needs_repair() const {
@@ -173,6 +174,7 @@ class ReplicaCore {
     bool owes_ack = false;   // it holds more than it has acknowledged
     uint64_t acked_durable = 0;
     bool asked_for_repair = false;  // a master of version 0.3 does not obey
+    bool takes_digests = false;     // as in Welcome
     QueueingDelay delay;
   };
 

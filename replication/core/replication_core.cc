@@ -405,22 +405,23 @@ void ReplicationCore::On(const CheckAsked& event, MonoTime now) {
 void ReplicationCore::On(DigestTaken& event, MonoTime now) {
   engine::TakenDigest& taken = event.taken;
   replica_.self_check().OnDigest(taken);
+  NoteIfVerified();
   // The rounds of another epoch have the same numbers, and its master may not know the message.
   const bool is_current =
       taken.index == 0 || state_.history.EpochAt(taken.index) == epoch();
   if (!is_current) return;
   if (master_) return master_->check().OnOwnDigest(std::move(taken), now);
-  if (taken.index == 0 || !replica_.linked() || replica_.observer()) return;
-  actions_.push_back(SendToMaster{
-      replica_.link(), DigestReport{epoch(), taken.request.round, state_.id,
-                                    engine::EncodeDigest(taken.digest)}});
+  if (taken.index == 0 || replica_.observer()) return;
+  replica_.SendDigest({epoch(), taken.request.round, state_.id,
+                       engine::EncodeDigest(taken.digest), state_.unverified},
+                      actions_);
 }
 
 void ReplicationCore::OnDigestReport(LinkId link, DigestReport report) {
   if (IsDownstream(link))
     return master_->check().OnReport(master_->links().at(link).id, report);
   if (relay_.Has(link) && report.epoch == epoch())
-    actions_.push_back(SendToMaster{replica_.link(), std::move(report)});
+    replica_.SendDigest(std::move(report), actions_);
 }
 
 void ReplicationCore::AdvanceCheck(MonoTime now) {
@@ -429,10 +430,18 @@ void ReplicationCore::AdvanceCheck(MonoTime now) {
   if (auto verdict =
           master_->check().Advance(log_.last, own.report(), now, actions_))
     own.OnVerdict(*std::move(verdict));
+  NoteIfVerified();
 }
 
 void ReplicationCore::On(const VerdictApplied& event, MonoTime) {
   replica_.self_check().OnVerdict(DecodeVerdict(event.verdict));
+  NoteIfVerified();
+}
+
+void ReplicationCore::NoteIfVerified() {
+  if (!state_.unverified || !replica_.self_check().confirmed()) return;
+  state_.unverified = false;
+  actions_.push_back(Persist{state_});
 }
 
 // --- Streams
@@ -500,7 +509,6 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
        .options = options_.shared_options,
        .may_move = master_ && master_->MayHaveMoved(hello),
        .refuses_newcomers = master_ && master_->witnessed() && commit() == 0,
-       .damaged = replica_.needs_repair(),
        .dispensable = IsDispensable(hello)});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(

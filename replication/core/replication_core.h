@@ -132,6 +132,7 @@ class ReplicationCore {
   void Unlink(LinkId link);
   void OnDigestReport(LinkId link, DigestReport report);
   void AdvanceCheck(MonoTime now);
+  void NoteIfVerified();
   bool IsDispensable(const Hello& hello) const;
 
   void RaisePromise(const Epoch& epoch, std::string_view why);

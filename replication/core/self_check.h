@@ -27,21 +27,26 @@ class SelfCheck {
   }
   void OnVerdict(CheckReport report) {
     report_ = std::move(report);
+    judged_at_ = report_.majority ? report_.index : 0;
     Compare();
   }
   // After a rewind the same index may be another record. A full sync also ends the damage.
   void OnResync(bool full) {
     index_ = 0;
+    judged_at_ = 0;
     outvoted_ &= !full;
   }
 
   bool outvoted() const { return outvoted_; }
+  // A majority has had its digest, since its last resync.
+  bool confirmed() const { return IsJudged() && !outvoted_; }
   // The newest verdict, with this node's digest even if that came too late for the master.
   const CheckReport& report() const { return report_; }
 
  private:
+  bool IsJudged() const { return index_ != 0 && index_ == judged_at_; }
   void Compare() {
-    if (index_ == 0 || index_ != report_.index || !report_.majority) return;
+    if (!IsJudged()) return;
     outvoted_ = own_.digest != *report_.majority;
     own_.compared = true;
     own_.differs = outvoted_;
@@ -53,6 +58,7 @@ class SelfCheck {
   CopyReport own_;
   uint64_t index_ = 0;  // at which own_ was taken
   CheckReport report_;
+  uint64_t judged_at_ = 0;  // the index of its majority, in the present log
   bool outvoted_ = false;
 };
 

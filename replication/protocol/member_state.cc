@@ -42,6 +42,8 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
     state.old_copy = state.expelled = value == "1";
   } else if (word == "expelled") {
     state.expelled = value == "1";
+  } else if (word == "unverified") {
+    state.unverified = value == "1";
   } else if (word == "promise") {
     const auto epoch = ParseEpoch(value);
     if (!epoch) return false;
@@ -102,6 +104,7 @@ std::string EncodeMemberState(const MemberState& state) {
   absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
   if (state.old_copy)
     absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
+  if (state.unverified) absl::StrAppend(&text, "\nunverified 1");
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
     absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",

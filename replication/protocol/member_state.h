@@ -43,6 +43,9 @@ struct MemberState {
   // Its group was recovered without it. It is an old copy, but does not follow: its data may
   // be the only ones with writes of a quorum.
   bool expelled = false;
+  // It has copied keys from another node's memory, and no check has confirmed them since. It would
+  // have that node's damage, so it does not count as a second opinion.
+  bool unverified = false;
   // The boot of the machine during which unsynced data may have been written;
   // "-" if everything is synced (after a clean close, or because every write
   // is).

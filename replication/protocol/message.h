@@ -52,7 +52,8 @@ struct Hello {
   std::optional<StagedSync> staged;  // a full sync that it can resume
   SharedOptions options;             // the replica's
   OpenedWith opened = {};
-  bool damaged = false;  // it asks for a full sync, whatever its log has
+  bool damaged = false;     // it asks for a full sync, whatever its log has
+  bool unverified = false;  // see MemberState
 };
 
 struct ReplicaAck {
@@ -75,7 +76,8 @@ struct DigestReport {
   Epoch epoch;  // of the request's record
   uint64_t round = 0;
   NodeId id;
-  std::string digest;  // encoded
+  std::string digest;       // encoded
+  bool unverified = false;  // see MemberState
 };
 
 struct Welcome {
@@ -94,6 +96,7 @@ struct Welcome {
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
   // Full sync: no quorum write depends on the replica's old data, so it may discard them.
   bool dispensable = false;
+  bool takes_digests = false;  // version 0.3 ends a stream that brings one
 };
 
 struct Refused {

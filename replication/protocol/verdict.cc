@@ -56,32 +56,45 @@ std::string ToString(const CheckReport& report) {
 namespace replication {
 namespace {
 
-// A lone member is a quorum, but one copy does not outvote another.
+// A lone member is a quorum, but one copy does not outvote another. Where the members cannot
+// tell, their read replicas may.
 std::optional<uint64_t> MajorityOf(const Configuration& group,
                                    const std::map<NodeId, uint64_t>& sums) {
+  const std::vector<Member> all = group.everybody();
+  std::optional<uint64_t> of_all;
   for (const auto& [id, sum] : sums) {
     const auto agrees = [&sums, of = sum](const Member& member) {
       const auto it = sums.find(member.id);
       return it != sums.end() && it->second == of;
     };
-    if (group.IsCommitQuorum(agrees) &&
-        std::ranges::count_if(group.everybody(), agrees) >= 2)
-      return sum;
+    const auto copies = std::ranges::count_if(all, agrees);
+    if (copies < 2) continue;
+    if (group.IsCommitQuorum(agrees)) return sum;
+    if (2 * copies > std::ssize(all)) of_all = sum;
   }
-  return std::nullopt;
+  return of_all;
 }
 
 }  // namespace
 
 CheckReport Judge(const Configuration& group, uint64_t index,
-                  const Digests& digests, const CheckReport& previous) {
+                  const Digests& digests, const std::set<NodeId>& unverified,
+                  const CheckReport& previous) {
   std::map<NodeId, uint64_t> sums;
   std::set<uint64_t> distinct;
   for (const Member& member : group.everybody()) {
     if (const auto it = digests.find(member.id); it != digests.end())
       distinct.insert(sums[member.id] = it->second.sum());
   }
-  CheckReport report{.index = index, .majority = MajorityOf(group, sums)};
+  const bool is_unanimous =
+      distinct.size() == 1 && group.IsAll([&](const Member& member) {
+        return sums.contains(member.id);
+      });
+  std::map<NodeId, uint64_t> votes = sums;
+  if (!is_unanimous) {
+    for (const NodeId id : unverified) votes.erase(id);
+  }
+  CheckReport report{.index = index, .majority = MajorityOf(group, votes)};
   const std::vector<std::string> differed = DifferingCopies(previous);
   for (const Member& member : group.everybody()) {
     CopyReport& copy = report.copies.emplace_back();

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -18,8 +19,10 @@ namespace vigil::replication {
 using Digests = std::map<NodeId, engine::Digest>;
 
 // `digests` are of all keys at `index`. A node without one keeps what `previous` says of it.
+// `unverified` (MemberState) count towards a majority only if nobody is left to contradict them.
 CheckReport Judge(const Configuration& group, uint64_t index,
-                  const Digests& digests, const CheckReport& previous);
+                  const Digests& digests, const std::set<NodeId>& unverified,
+                  const CheckReport& previous);
 
 // The buckets that are not the same in all `digests`, by prefix. Each is that with the most keys.
 std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(

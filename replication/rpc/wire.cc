@@ -25,11 +25,12 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord),
                    F(options, ReadSharedOptions), AS(listed, opened.listed),
                    AS(memory_only, opened.memory_only),
                    AS(autopilot, opened.autopilot), AS(policy, opened.policy),
-                   F(damaged))
+                   F(damaged), F(unverified))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round),
                    F(read), F(seen))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
-VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest))
+VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest),
+                   F(unverified))
 VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello),
                    ONE_OF(ack, value, ReplicaAck),
                    ONE_OF(rewind_keys, value, RewindKeys),
@@ -38,7 +39,7 @@ VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello),
 VIGIL_PROTO_FIELDS(v1::Welcome, F(epoch), F(lineage), F(history),
                    F(configurations), F(full), F(resumed), F(rewind), F(from),
                    F(target), F(nonce), F(keys), AS(walk_begin, snapshot_begin),
-                   F(hash_seed), F(dispensable))
+                   F(hash_seed), F(dispensable), F(takes_digests))
 VIGIL_PROTO_FIELDS(v1::Refused, F(promise), F(why), F(old_copy))
 VIGIL_PROTO_FIELDS(v1::Entries, F(records), F(at), F(floor))
 VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))

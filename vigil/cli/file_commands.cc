@@ -144,10 +144,9 @@ Answer CheckCopies(Client& client, const Arguments& arguments) {
   if (DifferingCopies(*report).empty())
     return std::ranges::all_of(report->copies, &CopyReport::compared);
   std::cout << (report->majority
-                    ? "A node that differs repairs itself, unless its "
-                      "auto_repair is off.\n"
-                    : "Nothing is overwritten. Stop the node whose data are "
-                      "wrong, empty its data_dir, and start it.\n");
+                    ? "A node that differs repairs itself, unless its auto_repair is off, or it is master and has no successor."
+                    : "Nothing is overwritten.")
+            << "\nTo mend a node by hand, see \"When copies differ\" in recovery.md. Never empty the master's data_dir.\n";
   return false;
 }
 

@@ -19,7 +19,8 @@ Digest Sum(uint64_t sum, uint64_t keys = 1) {
 
 // A digit of `sums` for each member, and then for each read replica; '-': it has no digest.
 CheckReport Judged(int members, std::string_view sums,
-                   const CheckReport& previous = {}) {
+                   const CheckReport& previous = {},
+                   const std::set<NodeId>& unverified = {}) {
   Configuration group = Group(static_cast<int>(sums.size()));
   group.readers.assign(group.members.begin() + members, group.members.end());
   group.members.resize(static_cast<size_t>(members));
@@ -28,10 +29,10 @@ CheckReport Judged(int members, std::string_view sums,
     if (sums[i] != '-')
       digests[NodeId{i + 1}] = Sum(static_cast<uint64_t>(sums[i] - '0'));
   }
-  return Judge(group, 9, digests, previous);
+  return Judge(group, 9, digests, unverified, previous);
 }
 
-TEST(Verdict, AMajorityIsAQuorumOfMembersAndAtLeastTwoCopies) {
+TEST(Verdict, AMajorityIsAQuorumOrElseMostCopiesAndAtLeastTwo) {
   const struct {
     int members;
     const char* sums;
@@ -42,7 +43,7 @@ TEST(Verdict, AMajorityIsAQuorumOfMembersAndAtLeastTwoCopies) {
                 {3, "12-", {}, "ab"},   {3, "1--", {}, ""},
                 {2, "12", {}, "ab"},    {4, "1122", {}, "abcd"},
                 {5, "11122", 1, "de"},  {5, "112--", {}, "abc"},
-                {3, "11222", 1, "cde"}, {3, "12-22", {}, "abde"},
+                {3, "11222", 1, "cde"}, {3, "12-22", 2, "a"}, {3, "12-2", {}, "abd"}, {1, "122", 2, "a"},
                 {1, "12", {}, "ab"},    {1, "112", 1, "c"}};
   for (const auto& each : kCases) {
     const CheckReport report = Judged(each.members, each.sums);
@@ -57,6 +58,14 @@ TEST(Verdict, ACopyThatDiffersIsNotClearedByItsAbsence) {
   EXPECT_THAT(DifferingCopies(Judged(3, "11-", before)),
               testing::ElementsAre("c"));
   EXPECT_THAT(DifferingCopies(Judged(3, "111", before)), testing::IsEmpty());
+}
+
+TEST(Verdict, AFreshCopyCountsOnlyIfNobodyIsLeftToContradictIt) {
+  const std::set<NodeId> c = {IdOf("c")};
+  EXPECT_EQ(Judged(3, "121", {}, c).majority, std::nullopt);
+  EXPECT_EQ(Judged(3, "1-1", {}, c).majority, std::nullopt);
+  EXPECT_EQ(Judged(3, "112", {}, c).majority, 1u);
+  EXPECT_EQ(Judged(3, "111", {}, {IdOf("b"), IdOf("c")}).majority, 1u);
 }
 
 TEST(SelfCheck, IsOutvotedOnlyByAMajorityAtTheIndexOfItsOwnDigest) {
@@ -81,8 +90,11 @@ TEST(SelfCheck, OnlyAFullSyncEndsTheDamage) {
   own.OnResync(/*full=*/false);
   EXPECT_TRUE(own.outvoted());
   own.OnResync(/*full=*/true);
-  own.OnVerdict(Judged(3, "112"));
-  EXPECT_FALSE(own.outvoted());
+  own.OnDigest({.index = 9, .digest = Sum(2)});
+  EXPECT_FALSE(own.outvoted()) << "that verdict was about another log";
+  EXPECT_FALSE(own.confirmed());
+  own.OnVerdict(Judged(3, "222"));
+  EXPECT_TRUE(own.confirmed());
 }
 
 // "a" is the master of b and c.
@@ -142,6 +154,13 @@ TEST_F(Checking, IsDueAfterAPeriodWithWritesOrADayWithout) {
   EXPECT_FALSE(Answer(1, 1, 1));
   ++last_;
   EXPECT_TRUE(After(absl::Minutes(10)));
+}
+
+TEST_F(Checking, FollowsASyncOnce) {
+  check_.OnUnverified(IdOf("b"));
+  EXPECT_TRUE(After(absl::Seconds(3)));
+  EXPECT_FALSE(Answer(1, 1, 1));
+  EXPECT_FALSE(After(absl::Minutes(9)));
 }
 
 TEST_F(Checking, AsksForSmallerBucketsUntilTheyNameKeys) {

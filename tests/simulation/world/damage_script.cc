@@ -27,7 +27,7 @@ void Scripts::Damage(Process& master) {
   if (!AddReaders(master)) return;
   world_.damaged = true;
   if (DamageAMinority() && DamageAMinority() && DamageAMajority() &&
-      (world_.profile.memory_only || DamageFiles()))
+      CopyDamage() && (world_.profile.memory_only || DamageFiles()))
     world_.damaged = false;
 }
 
@@ -39,7 +39,8 @@ bool Scripts::AwaitHealthyCopies() {
       return view.formed && view.exact && !view.damaged &&
              (view.linked || view.role == replication::Role::kMaster) &&
              !ValueOn(*node).empty() && ValueOn(*node) == ValueOn(*All()[0]) &&
-             DifferingCopies(ReportOf(*node)).empty();
+             DifferingCopies(ReportOf(*node)).empty() &&
+             !node->member().core().state().unverified;
     });
   });
 }
@@ -91,7 +92,11 @@ bool Scripts::DamageAMajority() {
   Process* const master = AwaitWrite(All());
   RunFor(world_.profile.down_after);
   if (master == nullptr || !AwaitHealthyCopies()) return false;
-  std::vector<std::string> values;
+  // Between two checks: one that has seen only a part of the damage has a majority.
+  const uint64_t checked_at = ReportOf(*master).index;
+  if (!Await("damage: the checks have ended",
+             [&] { return ReportOf(*master).index != checked_at; }))
+    return false;
   const uint64_t full_syncs = world_.full_syncs;
   const int first = static_cast<int>(world_.random.Uniform(processes_.size()));
   for (int i = 0; i <= world_.profile.members / 2; ++i) {
@@ -108,6 +113,22 @@ bool Scripts::DamageAMajority() {
     world_.checks.Fail("damage: data are overwritten without a majority");
   if (DifferingCopies(ReportOf(*master)).empty())
     world_.checks.Fail("damage: the alarm has ended by itself");
+  return AwaitWrite(All()) != nullptr && AwaitHealthyCopies();
+}
+
+// A replica copies a damaged master before any check. The two must not outvote a sound member.
+bool Scripts::CopyDamage() {
+  Process* const master = AwaitWrite(All());
+  RunFor(world_.profile.down_after);
+  if (master == nullptr || !AwaitHealthyCopies()) return false;
+  const std::string right = ValueOn(*master);
+  world_.Fault("copied_damage", master->name());
+  FlipBit(master->engine(), kKey, 0);
+  Wipe({&After(*master, 1)});
+  RunFor(8 * world_.profile.check_period);
+  if (std::ranges::none_of(
+          All(), [&](Process* node) { return ValueOn(*node) == right; }))
+    world_.checks.Fail("damage: a copy of it has outvoted the sound data");
   return AwaitWrite(All()) != nullptr && AwaitHealthyCopies();
 }
 

@@ -57,6 +57,7 @@ class Scripts {
   void Damage(Process& master);
   bool DamageAMinority();
   bool DamageAMajority();
+  bool CopyDamage();
   bool DamageFiles();
   bool AwaitHealthyCopies();
 

@@ -6,8 +6,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/sprintf.h"
 
 namespace vigil::dashboard {
 namespace {
@@ -133,7 +133,9 @@ std::vector<std::string> Survey::Remarks() const {
   std::vector<std::string> lines;
   std::set<std::string> losses;  // every node knows of the same
   const NodeStatus* const master = Find(topology.master);
-  if (const CheckReport check = LastCheck(); !DifferingCopies(check).empty())
+  CheckReport check = LastCheck();
+  check.keys.clear();  // the status page shows none
+  if (!DifferingCopies(check).empty())
     lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const auto& [name, status] : nodes) {
     const auto remark = [&, &node = name](const auto&... words) {
@@ -177,7 +179,7 @@ std::string Bytes(uint64_t bytes) {
   double amount = static_cast<double>(bytes) / 1024;
   const char* unit = "KMGTPE";
   for (; amount >= 1024; amount /= 1024) ++unit;
-  return absl::StrFormat("%.1f %ciB", amount, *unit);
+  return Sprintf("%.1f %ciB", amount, *unit);
 }
 
 std::string Age(absl::Duration age) {
@@ -196,8 +198,8 @@ std::string JsonString(const std::string& text) {
   for (const unsigned char c : text) {
     const bool plain =
         absl::ascii_isprint(c) && std::strchr("\"\\<>&", c) == nullptr;
-    json += plain ? std::string(1, static_cast<char>(c))
-                  : absl::StrFormat("\\u%04x", c);
+    json +=
+        plain ? std::string(1, static_cast<char>(c)) : Sprintf("\\u%04x", c);
   }
   return json + '"';
 }

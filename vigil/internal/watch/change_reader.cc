@@ -126,7 +126,7 @@ ChangeReader::Progress ChangeReader::Step() {
 // A page and a part of the log take turns, so the log need not outlast the scan.
 ChangeReader::Progress ChangeReader::Load() {
   const replication::LogFacts facts = source_.facts();
-  if (facts.replacing || source_.engine.loading()) {
+  if (facts.replacing || source_.engine.absent() != 0) {
     keys_.reset();
     return {.moved = false};
   }
