@@ -30,14 +30,13 @@ bool IsOurFile(const std::string& name) {
          name.ends_with(".dbtmp");
 }
 
-absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir,
-                                                 const std::string& also) {
+absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   const absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
   if (!lock.ok()) return lock.status();
   absl::StatusOr<std::vector<std::string>> names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   std::erase_if(*names, [&](const std::string& name) {
-    return !IsOurFile(name) && name != "CURRENT" && name != also;
+    return !IsOurFile(name) && name != "CURRENT";
   });
   std::ranges::stable_sort(*names, {}, RankOf);
 

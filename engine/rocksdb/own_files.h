@@ -11,12 +11,11 @@ namespace vigil::engine {
 // Whether a storage makes files of that name. They may be there before CURRENT is.
 bool IsOurFile(const std::string& name);
 
-// Moves the storage's files in `dir`, and its entry `also`, into its folder `damaged`, in place of
+// Moves the storage's files in `dir` into its folder `damaged`, in place of
 // what that had. `dir` itself may be a mount point. Afterwards it opens as an empty one. After a
 // crash it is that, or still damaged, and the next call goes on. Returns the folder.
 // Errors: as DirectoryLock::Acquire; kInternal.
-absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir,
-                                                 const std::string& also);
+absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir);
 
 }  // namespace vigil::engine
 

@@ -128,11 +128,7 @@ absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from,
   if (read.ok() || absl::IsOutOfRange(read.status())) return read;
   if (bytes_max > 1)
     return ReadStoredLog(from, 1);  // this record may be intact
-  uint64_t before = unreadable_;
-  while (before < from && !unreadable_.compare_exchange_weak(before, from)) {
-  }
-  if (from > storage_->checkpoint()) checkpointer_->Request();
-  if (before == 0) {
+  if (!warned_of_log_.exchange(true)) {
     const std::string_view why(read.status().message().data(),
                                read.status().message().size());
     LogMessage(
@@ -142,6 +138,11 @@ absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from,
                      "needs it gets a full sync. Check the disk: ",
                      std::string(why.substr(0, why.find("; restore")))));
   }
+  if (!absl::IsDataLoss(read.status())) return read;  // it may pass
+  uint64_t before = unreadable_;
+  while (before < from && !unreadable_.compare_exchange_weak(before, from)) {
+  }
+  if (from > storage_->checkpoint()) checkpointer_->Request();
   return ReadLog(from, bytes_max);
 }
 

@@ -89,6 +89,7 @@ class Persistence {
   std::atomic<bool> syncs_each_write_;
   std::atomic<MonoTime> had_room_at_{};
   std::atomic<uint64_t> unreadable_{0};  // the newest such record
+  std::atomic<bool> warned_of_log_{false};
   // These exist only with a storage, and the log writer only after Start().
   std::optional<BlobWriter> blobs_;
   std::optional<Syncer> syncer_;

@@ -30,7 +30,21 @@ uint64_t NumberOf(const std::string& name) {
   return end < 19 ? ParseNumber(name.substr(0, end)).value_or(0) : 0;
 }
 
+// Under its own name, a file that is not listed is taken for that of a switch that never happened.
+void KeepUnlisted(const fs::path& file) {
+  const std::string name = file.filename().string();
+  std::error_code failed;
+  if (NumberOf(name) != 0)
+    fs::rename(file, file.parent_path() / ("unreadable." + name), failed);
+}
+
 }  // namespace
+
+void KeepPendingFiles(const std::string& dir) {
+  std::error_code none;
+  for (const auto& file : fs::directory_iterator(dir, none))
+    KeepUnlisted(file.path());
+}
 
 struct DroppedFiles::Losses {
   DroppedTail lost;  // without records that came back or are in an earlier item
@@ -87,13 +101,7 @@ void DroppedFiles::Recover() {
     const auto tail = DroppedReader(SourceOf(item)).ReadHead();
     if (!tail.ok()) {
       Warn(tail.status());
-      // Its own name would be taken below for that of a switch that never
-      // happened.
-      if (NumberOf(item.name) != 0) {
-        std::error_code failed;
-        fs::rename(PathOf(item.name), PathOf("unreadable." + item.name),
-                   failed);
-      }
+      KeepUnlisted(PathOf(item.name));
       continue;
     }
     item.tail = *tail;

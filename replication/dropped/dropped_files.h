@@ -71,6 +71,9 @@ struct DroppedOptions {
   std::function<bool(const engine::RecordView& record)> done_again;
 };
 
+// Call it before the storage that lists the files in `dir` is given up. The next start then deletes none.
+void KeepPendingFiles(const std::string& dir);
+
 class DroppedFiles {
  public:
   DroppedFiles(engine::Engine& engine, DroppedOptions options, Logger logger);

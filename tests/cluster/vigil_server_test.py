@@ -173,6 +173,17 @@ class DataThatAreThere(Test):
             log.unlink()
         self.assertEqual(server.start().ready().redis.get("saved"), "value")
         self.assertIn("lacks all later writes", self.deployment.logs())
+        replica = self.replica(server).start().ready()  # it would have newer data than the file
+        until(lambda: "replicated" in (server.folder / f"vigil-{server.port}/placement").read_text())
+        server.stop(signal.SIGTERM)
+        for log in server.folder.glob("vigil-*/data/*.log"):
+            log.unlink()
+        self.assertEqual(server.start().wait(), 1)
+        replica.redis.execute_command("REPLICAOF", "NO", "ONE")  # as its error advises
+        until(lambda: replica.redis.role()[0] == "master")
+        server.command += ["--replicaof", "127.0.0.1", str(replica.port)]
+        server.start().ready()
+        until(lambda: server.redis.get("saved") == "value")
 
     def test_another_port_and_a_neighbour_in_one_dir(self):
         old = self.server().start().ready()

@@ -245,7 +245,8 @@ absl::Status AdoptRedisFiles(const Options& node,
   const auto has_group = [&] {
     const absl::Status s =
         OpenAlone(node.data_dir, node, context.process).status();
-    return absl::IsFailedPrecondition(s) || (!s.ok() && placement_state.voted);
+    return absl::IsFailedPrecondition(s) ||
+           (!s.ok() && (placement_state.voted || placement_state.replicated));
   };
   const std::string folder = fs::path(node.data_dir).parent_path();
   switch (found.Decide(placement_state, has_group)) {
@@ -295,12 +296,16 @@ absl::Status ReplaceDamagedData(const Options& node,
                                 const LoadContext& context) {
   const std::string& dump = context.config.Text("dbfilename");
   std::error_code none;
-  if (!absl::IsDataLoss(damage) || !placement_state.founds() ||
-      !fs::exists(dump, none))
-    return damage;
-  // With appendonly, or in a group, its data may be far newer than the file.
-  if (!node.auto_repair || placement_state.voted ||
-      context.config.Flag("appendonly")) {
+  if (!absl::IsDataLoss(damage) || !placement_state.founds()) return damage;
+  if (placement_state.voted || placement_state.replicated) {
+    return absl::DataLossError(absl::StrCat(
+        damage.message(),
+        ". But this server has replicas, which would follow it if it started without its data. First make one of them "
+        "master, with REPLICAOF NO ONE unless sentinels have done so. Then start this server with replicaof"));
+  }
+  if (!fs::exists(dump, none)) return damage;
+  // With appendonly its data may be far newer than the file.
+  if (!node.auto_repair || context.config.Flag("appendonly")) {
     return absl::DataLossError(
         absl::StrCat(damage.message(), ". To start with the keys of ", dump,
                      " instead, and lose all later writes, move ",

@@ -8,6 +8,7 @@
 
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/support/group.h"
+#include "tests/cluster/live_group.h"
 
 namespace vigil::test::damage_test {
 namespace {
@@ -50,7 +51,12 @@ TEST_F(NodeDamage, ADirectoryIsSetAsideInPlaceOfTheLastOne) {
   for (const std::string key : {"first", "second"}) {
     ASSERT_TRUE(Master(group_).Set(key, "v", {.ack = Ack::Replicas(2)}).ok());
     StopAndDeleteLogs(victim_);
+    fs::create_directory(DirOf(victim_) / "dropped");
+    engine::Overwrite(DirOf(victim_) / "dropped" /
+                          (key == "first" ? "1.pending" : "2.pending"),
+                      "");
     group_.Restart(victim_);
+    EXPECT_TRUE(fs::exists(DirOf(victim_) / "dropped/unreadable.1.pending"));
     EXPECT_TRUE(Has(victim_, key));
     EXPECT_EQ(group_[victim_].status().repairs, 1u);
     EXPECT_THAT(group_.log(victim_), HasSubstr("Its old files are in"));
@@ -58,6 +64,17 @@ TEST_F(NodeDamage, ADirectoryIsSetAsideInPlaceOfTheLastOne) {
     EXPECT_FALSE(fs::exists(DirOf(victim_) / "damaged/note"));
     engine::Overwrite(DirOf(victim_) / "damaged/note", "");
   }
+}
+
+TEST(NodeDamageOverGrpc, AMasterWaitsForItsSuccessorAndRejoins) {
+  LiveGroup group(3);
+  ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  const size_t victim = group.master_index();
+  group.Close(victim);
+  fs::remove(group.options(victim).data_dir + "/CURRENT");
+  group.Open(victim);
+  EXPECT_TRUE(Eventually([&] { return group.live(victim)->Exists("k").value_or(false); }));
+  EXPECT_EQ(group.live(victim)->status().repairs, 1u);
 }
 
 TEST_F(NodeDamage, ADirectoryStaysWithoutTheOptionOrWithoutAQuorum) {

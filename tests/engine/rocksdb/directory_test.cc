@@ -15,6 +15,7 @@
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/writer_process.h"
 #include "tests/support/temp_dir.h"
+#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {
@@ -193,6 +194,7 @@ TEST(RocksDbDirectory, OfAnotherFormatIsRefused) {
   }
   const absl::Status s = Open(temp.path());
   EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(HasAdvice(s)) << "so a member may set it aside";
   EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path()), HasSubstr("format 1"),
                                  HasSubstr("formats 6 and 7")));
 }

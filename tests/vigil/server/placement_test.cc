@@ -221,9 +221,19 @@ TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
 }
 
 TEST(PlacementState, IsReadAsItWasWritten) {
-  const PlacementState placement_state{"b-1", "b:1", "a:1", "c:1",
-                                       true,  true,  true,  true,
-                                       true,  true,  "d:1", absl::Seconds(25)};
+  const PlacementState placement_state{"b-1",
+                                       "b:1",
+                                       "a:1",
+                                       "c:1",
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       true,
+                                       "d:1",
+                                       absl::Seconds(25)};
   EXPECT_EQ(PlacementState::Decode({"", placement_state.Encode()}).value(),
             placement_state);
 }

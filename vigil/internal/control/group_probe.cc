@@ -17,9 +17,9 @@ using replication::MemberView;
 
 // For DNS, TLS and authentication.
 constexpr absl::Duration kFirstAnswerWithin = absl::Seconds(2);
-constexpr absl::Duration kPause = absl::Milliseconds(100);
-// No node can have this name, so the ping changes nobody's opinion of one.
-constexpr char kCaller[] = "(damaged)";
+constexpr absl::Duration kBetweenProbes = absl::Milliseconds(100);
+// Not this node's name, so the ping changes nobody's opinion of it.
+constexpr char kCaller[] = "_damaged_";
 
 std::vector<MemberView> Ping(const std::set<std::string>& addresses,
                              const std::string& group,
@@ -74,7 +74,7 @@ absl::Status AwaitQuorumWithoutSelf(const Options& options,
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     if (addresses.empty() || SystemClock().Mono() - began >= patience) break;
     if (addresses.size() == asked)
-      OneShot<bool>().Await(Limit::In(kPause, limit.stop));
+      OneShot<bool>().Await(Limit::In(kBetweenProbes, limit.stop));
   }
   return absl::UnavailableError(
       answered ? "its group has no master with a quorum of the other members"

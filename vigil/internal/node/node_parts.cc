@@ -308,8 +308,10 @@ absl::Status NodeParts::SetDamagedDataAside(const absl::Status& damage,
                                      ". It does not do so by itself, because ",
                                      agreed.message())});
   }
-  const absl::StatusOr<std::string> folder = engine::SetDamagedFilesAside(
-      options.data_dir, replication::kDroppedFolder);
+  replication::KeepPendingFiles(
+      absl::StrCat(options.data_dir, "/", replication::kDroppedFolder));
+  const absl::StatusOr<std::string> folder =
+      engine::SetDamagedFilesAside(options.data_dir);
   if (!folder.ok()) return folder.status();
   repaired_at_start_ = true;
   LogMessage(callbacks.logger, LogSeverity::kWarning,

@@ -114,6 +114,7 @@ Placement::Step Placement::Decide(const ServerFacts& own, Look look,
   if (state_.ordered && state_.master.empty()) return Promote(own);
   if (own.lineage.empty()) return Seek(own, look, now);
   state_.voted |= own.SharesVotes();
+  state_.replicated = own.members.size() > 1;
   if (state_.ordered) return ObeyOrder(own, look, now);
   if (now >= suspected_until_) suspected_until_.reset();
   if (!claimed_by.empty() && ObeysClaim(own, claimed_by, look, now))
@@ -249,7 +250,8 @@ std::optional<Placement::Step> Placement::DecideAboutRedis(
 
 Placement::Step Placement::Join(const std::string& master) {
   state_.master = master;
-  state_.voted = state_.undecided = state_.follows_redis = false;
+  state_.voted = state_.replicated = state_.undecided = state_.follows_redis =
+      false;
   state_.established = state_.detached = keeps_keys_ = false;
   state_.superseded_by.clear();
   suspected_until_.reset();

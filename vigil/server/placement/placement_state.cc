@@ -20,6 +20,7 @@ constexpr std::pair<const char*, std::string PlacementState::*> kTexts[] = {
 constexpr std::pair<const char*, bool PlacementState::*> kFlags[] = {
     {"ordered", &PlacementState::ordered},
     {"voted", &PlacementState::voted},
+    {"replicated", &PlacementState::replicated},
     {"undecided", &PlacementState::undecided},
     {"detached", &PlacementState::detached},
     {"follows-redis", &PlacementState::follows_redis},

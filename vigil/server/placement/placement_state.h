@@ -23,6 +23,8 @@ struct PlacementState {
       false;  // `master` is an operator's order, which is not fulfilled yet
   bool voted = false;  // it has been one of several voters in this group
 
+  bool replicated = false;  // its group has other nodes
+
   // It is empty and has no `master`, but other servers may know a group for it.
   bool undecided = false;
 
