@@ -174,7 +174,7 @@ Engine::Engine(std::unique_ptr<Parts> parts)
       reads_(parts_->data, parts_->stats, parts_->clock),
       scanner_(parts_->data, parts_->stats, parts_->clock),
       writes_(parts_->writes) {
-  parts_->data.OnTear([this] { FailForLackOfMemory(); });
+  parts_->data.OnTear([this] { parts_->log.FailForLackOfMemory(); });
   if (!parts_->options.background) return;
   parts_->persistence.Start();
   parts_->housekeeper.Start([this] { parts_->persistence.Tick(); });
@@ -224,7 +224,7 @@ const std::shared_ptr<KeyWaiters>& Engine::waiters() const {
 
 void Engine::EndWrites() { parts_->log.EndWaits(); }
 
-void Engine::FailForLackOfMemory() { parts_->log.FailForLackOfMemory(); }
+void Engine::FailForLackOfMemory() { parts_->data.Tear(); }
 
 // --- The write gate
 

@@ -170,7 +170,7 @@ class Engine {
   // still be writing.
   void EndWrites();
 
-  // As Log::FailForLackOfMemory.
+  // Drops the keys, and fails as Log::FailForLackOfMemory says.
   void FailForLackOfMemory();
 
   // --- The write gate.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "replication/identity.h"
 
@@ -184,9 +185,14 @@ class ActionExecutor {
     engine::MetaMap meta = dropped_.MetaOfSwitch();
     meta.merge(MemberMeta(state));
     publisher_.snapshot().CountSwitch();
-    const absl::Status switched = replace(meta);
-    if (switched.ok()) publisher_.snapshot().SetHistory(state.history);
-    publisher_.snapshot().CountSwitch();
+    absl::Status switched;
+    {
+      const absl::Cleanup count_end = [&] {
+        publisher_.snapshot().CountSwitch();
+      };
+      switched = replace(meta);
+      if (switched.ok()) publisher_.snapshot().SetHistory(state.history);
+    }
     if (CheckBarrier(switched)) dropped_.Switched();
   }
 

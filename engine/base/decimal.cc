@@ -9,7 +9,7 @@
 #include <iterator>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 
 namespace vigil {
 namespace {
@@ -42,7 +42,7 @@ std::optional<long double> ParseDecimal(std::string_view text) {
 }
 
 std::string FormatDecimal(long double number) {
-  std::string text = absl::StrFormat("%.17f", number);
+  std::string text = Sprintf("%.17f", number);
   text.erase(text.find_last_not_of('0') + 1);
   if (text.back() == '.') text.pop_back();
   return text == "-0" ? "0" : text;

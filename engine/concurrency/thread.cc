@@ -61,11 +61,18 @@ Thread::Thread(const std::string& name, std::function<void()> body) {
     std::this_thread::sleep_for(kStartAgainAfter);
 }
 
+bool Thread::Launch(const std::string& name, std::function<void()> body) {
+  std::thread spawned = Spawn(name, body);
+  if (!spawned.joinable()) return false;
+  Join();
+  thread_ = std::move(spawned);
+  return true;
+}
+
 absl::StatusOr<Thread> Thread::Start(const std::string& name,
                                      std::function<void()> body) {
   Thread started;
-  started.thread_ = Spawn(name, body);
-  if (started.thread_.joinable()) return started;
+  if (started.Launch(name, std::move(body))) return started;
   return absl::ResourceExhaustedError(absl::StrCat(
       "the system refuses another thread (", name,
       "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));

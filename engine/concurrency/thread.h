@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "absl/status/statusor.h"
+#include "engine/base/out_of_memory.h"
 
 namespace vigil {
 
@@ -25,6 +26,12 @@ class Thread {
   // Returns kResourceExhausted instead. For work whose caller can be told.
   static absl::StatusOr<Thread> Start(const std::string& name,
                                       std::function<void()> body);
+  // For work that the caller can do itself, if this returns false. It does not throw.
+  bool TryStart(const auto& name, const auto& body) {
+    bool started = false;
+    HadMemory([&] { started = Launch(name, body); });
+    return started;
+  }
   ~Thread() { Join(); }
   Thread(Thread&&) = default;
   Thread& operator=(Thread&& other) noexcept {
@@ -52,6 +59,8 @@ class Thread {
   }
 
  private:
+  bool Launch(const std::string& name, std::function<void()> body);
+
   std::thread thread_;
 };
 

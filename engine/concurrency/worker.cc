@@ -38,12 +38,7 @@ bool Worker::IsCurrent() const { return current_worker == this; }
 bool Worker::Start() {
   MutexLock lock(mu_);
   if (running_ || stopped_) return true;
-  absl::StatusOr<Thread> started;
-  HadMemory([&] { started = Thread::Start(name_, [this] { Run(); }); });
-  if (started.ok()) {
-    thread_ = *std::move(started);
-    running_ = true;
-  }
+  running_ = thread_.TryStart(name_, [this] { Run(); });
   refused_ = !running_;
   return running_;
 }

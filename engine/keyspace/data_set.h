@@ -175,6 +175,7 @@ class DataSet {
       throw;
     }
   }
+  void Tear();
   bool torn() const { return (absent_ & kTorn) != 0; }
   // `call` must not throw. Set it before another thread uses this object.
   void OnTear(std::function<void()> call) { on_tear_ = std::move(call); }
@@ -349,7 +350,6 @@ class DataSet {
         std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
   }
 
-  void Tear();
   // False: it is retired. REQUIRES: it is locked.
   bool IsUsable(const Array& array, GuardedShard& guarded) const {
     return guarded.live.load(std::memory_order_relaxed) ||

@@ -50,12 +50,18 @@ LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads)
     part.end = (i + 1) * shards / threads;
   }
   // Last: if this constructor threw, nobody would end them.
-  for (const auto& part : parts_)
-    part->thread = Thread("vigil-load", [this, &each = *part] { Work(each); });
+  for (const auto& part : parts_) {
+    part->has_thread = part->thread.TryStart(
+        "vigil-load", [this, &each = *part] { Work(each); });
+  }
 }
 
 void LogReplayer::Add(std::shared_ptr<const Run> run) {
   for (const auto& part : parts_) {
+    if (!part->has_thread) {
+      Apply(*run, *part);
+      continue;
+    }
     MutexLock lock(part->mu);
     while (part->runs.size() >= kRunsMax) part->moved.Wait(part->mu);
     part->runs.push_back(run);
@@ -78,7 +84,6 @@ absl::Status LogReplayer::Finish() {
 }
 
 void LogReplayer::Work(Part& part) {
-  Group group;
   for (;;) {
     std::shared_ptr<const Run> run;
     {
@@ -91,13 +96,14 @@ void LogReplayer::Work(Part& part) {
     }
     if (!part.applied.ok()) continue;  // Add() waits for room in the queue
     part.applied = CatchOutOfMemory([&] {
-      Apply(*run, part, group);
+      Apply(*run, part);
       return absl::OkStatus();
     });
   }
 }
 
-void LogReplayer::Apply(const Run& run, const Part& part, Group& group) {
+void LogReplayer::Apply(const Run& run, const Part& part) {
+  Group group;
   for (const EncodedRecord& each : run.records) {
     ForEachEffect(each.record, [&](const RecordView& effect) {
       const uint64_t hash =

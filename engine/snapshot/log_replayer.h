@@ -60,6 +60,7 @@ class LogReplayer {
     bool finished ABSL_GUARDED_BY(mu) = false;
     absl::Status applied;  // of the thread, until it is joined
     Thread thread;
+    bool has_thread = false;  // else the caller of Add() does its work
   };
   struct Effect {
     uint64_t hash;
@@ -69,7 +70,7 @@ class LogReplayer {
   class Group;
 
   void Work(Part& part);
-  void Apply(const Run& run, const Part& part, Group& group);
+  void Apply(const Run& run, const Part& part);
 
   ShardSet& shard_set_;
   std::vector<std::unique_ptr<Part>> parts_;

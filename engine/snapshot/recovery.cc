@@ -62,9 +62,11 @@ class Loader {
           });
     };
     for (size_t nth = 0; nth < parts.size(); ++nth) {
-      parts[nth].thread = Thread("vigil-load", [&, nth] {
+      const auto work = [&, nth] {
         parts[nth].status = CatchOutOfMemory([&] { return load(nth); });
-      });
+      };
+      // Without a thread, or the memory for one, it takes longer.
+      if (!parts[nth].thread.TryStart("vigil-load", work)) work();
     }
     absl::Status status;
     SnapshotSums loaded;
@@ -95,9 +97,9 @@ class Loader {
   absl::StatusOr<Recovered> Finish() {
     if (!ring_.has_value()) ring_.emplace(checkpoint_);
     if (snapshot_.end_index > ring_->last_index()) {
-      return absl::DataLossError(
+      return WithRecoveryHint(absl::DataLossError(
           absl::StrCat("the snapshot knows of record ", snapshot_.end_index,
-                       ", but the log ends at ", ring_->last_index()));
+                       ", but the log ends at ", ring_->last_index())));
     }
     return Recovered{std::move(shard_set_), *std::move(ring_)};
   }
@@ -162,9 +164,8 @@ absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set,
   // It is synced, because everything that was recovered counts as
   // durable from now on.
   if (absl::Status synced = storage.SyncLog(); !synced.ok()) return synced;
-  absl::StatusOr<Recovered> recovered = loader.Finish();
-  if (!recovered.ok()) return WithRecoveryHint(recovered.status());
-  return recovered;
+  // Not through a variable: to move a deque allocates, and StatusOr's move must not throw.
+  return loader.Finish();
 }
 
 }  // namespace vigil::engine

@@ -6,10 +6,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 
 #define XXH_INLINE_ALL
+#include "engine/base/sprintf.h"
 #include "xxhash.h"
 
 namespace vigil::engine {
@@ -21,7 +21,7 @@ constexpr std::string_view kMagic = "vigil-backup ";
 constexpr std::string_view kFormatLine = "vigil-backup 1\n";
 constexpr size_t kEndBytes = 4 + 16 + 1;
 
-std::string Hex(uint64_t value) { return absl::StrFormat("%016x", value); }
+std::string Hex(uint64_t value) { return Sprintf("%016x", value); }
 
 std::string Escape(std::string_view raw) {
   std::string out;
@@ -29,7 +29,7 @@ std::string Escape(std::string_view raw) {
     if (c > ' ' && c <= '~' && c != '%') {
       out += c;
     } else {
-      absl::StrAppendFormat(&out, "%%%02X", static_cast<uint8_t>(c));
+      out += Sprintf("%%%02X", static_cast<uint8_t>(c));
     }
   }
   return out;

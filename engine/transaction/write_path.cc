@@ -389,7 +389,8 @@ absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
 // returned, and Run() deals with it.
 [[gnu::flatten]] std::optional<uint64_t> WritePath::CommitAndContinue(
     Write& write, Transaction& transaction) {
-  if (data_.contended() || !transaction.status().ok()) return std::nullopt;
+  if (data_.contended() || data_.torn() || !transaction.status().ok())
+    return std::nullopt;
   uint64_t index = 0;
   if (Draft& draft = transaction.draft(); !draft.empty()) {
     if (!memory_.Admits(/*adds=*/false) || !Fits(write, transaction))

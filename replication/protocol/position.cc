@@ -3,22 +3,22 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 
 namespace vigil {
 
-std::string ToString(NodeId id) { return absl::StrFormat("%016x", id.value); }
+std::string ToString(NodeId id) { return Sprintf("%016x", id.value); }
 
 std::string ToString(Lineage lineage) {
-  return absl::StrFormat("%016x", lineage.value);
+  return Sprintf("%016x", lineage.value);
 }
 
 std::string ToString(const Epoch& epoch) {
-  return absl::StrFormat("%d.%s", epoch.number, ToString(epoch.leader));
+  return Sprintf("%d.%s", epoch.number, ToString(epoch.leader));
 }
 
 std::string ToString(const Position& at) {
-  return absl::StrFormat("%d/%d", at.epoch.number, at.index);
+  return Sprintf("%d/%d", at.epoch.number, at.index);
 }
 
 History::History(std::vector<Entry> entries) {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/sprintf.h"
 
 namespace vigil::sentinel {
 
@@ -32,7 +32,7 @@ std::string Encode(const PersistentState& state) {
   std::string text = absl::StrCat(
       kMagic, "\nowner ", ToString(state.owner), "\nepoch ", state.epoch,
       "\nvote ", state.vote.number, " ", ToString(state.vote.candidate), "\n");
-  absl::StrAppendFormat(&text, "sum %016x\n", Checksum(text));
+  text += Sprintf("sum %016x\n", Checksum(text));
   return text;
 }
 
@@ -43,7 +43,7 @@ absl::StatusOr<PersistentState> DecodePersistentState(std::string_view bytes) {
   const size_t sum_at = bytes.rfind("sum ");
   if (sum_at == std::string_view::npos) return damaged("no checksum");
   const std::string expected =
-      absl::StrFormat("sum %016x\n", Checksum(bytes.substr(0, sum_at)));
+      Sprintf("sum %016x\n", Checksum(bytes.substr(0, sum_at)));
   if (bytes.substr(sum_at) != expected) return damaged("wrong checksum");
 
   const std::vector<absl::string_view> lines =

@@ -174,6 +174,18 @@ TEST_F(FailedAllocation, InAnEvictionLeavesTheKeysAsTheLogSays) {
   EXPECT_LT(engine_->KeyCount(), 16u);
 }
 
+// The body was admitted before the node failed, and finds no keys.
+TEST_F(FailedAllocation, ElsewhereMakesNoTransactionAnswerFromAnEmptyStore) {
+  OpenMasterInMemory();
+  const auto body = [&](Transaction* t) {
+    engine_->FailForLackOfMemory();
+    EXPECT_FALSE(t->CommitAndContinue().has_value());
+    return absl::NotFoundError("no such account");
+  };
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      engine_->Transact({.all_keys = true}, body).status()));
+}
+
 TEST_F(FailedAllocation, OnAReplicaLeavesWholeRecordsOrNoKeys) {
   OpenMasterInMemory();
   const std::vector<RawCells> states = RunWorkload(/*seed=*/2, /*writes=*/60);

@@ -51,7 +51,8 @@ class FailedAllocationInAGroup : public ::testing::Test {
   }
 
   static constexpr absl::Duration kShort = absl::Milliseconds(300);
-  Group group_;
+  Group group_{
+      3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); })};
 };
 
 TEST_F(FailedAllocationInAGroup, AReplicaFailsAndTheOthersGoOn) {

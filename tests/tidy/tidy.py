@@ -104,6 +104,8 @@ NOT_IN_THE_LIBRARY = [
     ("it is corrupt after a failed allocation (use a standard container)",
      ("vigil/redis/dispatch/command_table.", "vigil/redis/acl/request."),
      r"\babsl::((flat|node)_hash|btree)_\w+"),
+    ("it ends the process if an allocation fails (use Sprintf)", TOOLS,
+     r"\babsl::Str(Append)?Format\b"),
     ("the process belongs to the application", TOOLS,
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
      r"|\bstd::(cout|cerr|clog|exit)\b|\b(printf|fprintf|puts)\s*\("),

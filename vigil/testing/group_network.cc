@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/base/out_of_memory.h"
 #include "vigil/internal/rpc/admin_server.h"
 
 namespace vigil {
@@ -55,8 +56,9 @@ class ForwardCalls final : public ForwardTransport {
     const auto serve = [batch, &listener](const Handlers& node,
                                           Respond respond) {
       // The call ends when the master has nothing more to say.
-      const std::shared_ptr<void> end(
-          nullptr, [respond](void*) { respond([] {}, /*last=*/true); });
+      const std::shared_ptr<void> end(nullptr, [respond](void*) {
+        HadMemory([&] { respond([] {}, /*last=*/true); });
+      });
       node.forwarding.Serve(
           batch, [respond, end, &listener](ForwardAnswer answer) {
             respond([&listener,

@@ -5,6 +5,7 @@
 #include <deque>
 #include <optional>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/thread.h"
 
 namespace vigil::replication {
@@ -130,8 +131,10 @@ class Stream {
  private:
   // Until the stream is cut; then tells the handler `why`.
   void Deliver(Pipe& pipe, LinkId link, LinkHandler& handler, const char* why) {
-    while (auto message = pipe.Pop())
-      handler.OnMessage(link, *std::move(message));
+    HadMemory([&] {
+      while (auto message = pipe.Pop())
+        handler.OnMessage(link, *std::move(message));
+    });
     Cut();
     handler.OnClosed(link, why);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/base/out_of_memory.h"
+
 namespace vigil {
 
 uint64_t Switchboard::Caller::Call(const std::string& to,
@@ -107,7 +109,7 @@ void Switchboard::Deliver(uint64_t call, const Request& request,
 void Switchboard::Fail(uint64_t call, Fault fault) {
   if (!calls_.contains(call)) return;
   Tell(call, /*is_fault=*/true, /*last=*/true,
-       std::bind_front(std::move(calls_.at(call).failed), fault));
+       std::bind_front(calls_.at(call).failed, fault));
 }
 
 void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
@@ -121,19 +123,20 @@ void Switchboard::Tell(uint64_t call, bool is_fault, bool last,
                        std::function<void()> tell) {
   Caller& caller = calls_.at(call).caller;
   const std::string from = is_fault ? caller.address_ : calls_.at(call).to;
+  Carry(from, caller.address_, caller.thread_,
+        [this, &caller, is_fault, tell = std::move(tell)] {
+          HadMemory(std::cref(tell));
+          MutexLock lock(mu_);
+          caller.untold_faults_ -= is_fault;
+          if (--caller.unended_ == 0) ended_.NotifyAll();
+        });
+  // Only now, since that may throw.
   if (last) {
     calls_.erase(call);
   } else {
     ++caller.unended_;
   }
   caller.untold_faults_ += is_fault;
-  Carry(from, caller.address_, caller.thread_,
-        [this, &caller, is_fault, tell = std::move(tell)] {
-          tell();
-          MutexLock lock(mu_);
-          caller.untold_faults_ -= is_fault;
-          if (--caller.unended_ == 0) ended_.NotifyAll();
-        });
 }
 
 }  // namespace vigil

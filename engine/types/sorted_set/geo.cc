@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 #include "engine/types/sorted_set/geohash.h"
 #include "engine/types/sorted_set/sorted_set.h"
 
@@ -22,8 +22,8 @@ std::nullopt_t GeoRefuse(Invocation& op, const std::string& why) {
 std::optional<Coordinates> GeoTakePoint(Invocation& op) {
   const Coordinates point{op.in.Real(), op.in.Real()};
   if (point.on_map()) return point;
-  return GeoRefuse(op, absl::StrFormat("invalid longitude,latitude pair %f,%f",
-                                       point.longitude, point.latitude));
+  return GeoRefuse(op, Sprintf("invalid longitude,latitude pair %f,%f",
+                               point.longitude, point.latitude));
 }
 
 std::optional<Coordinates> GeoTakeCenter(Invocation& op, const SortedSet& set) {

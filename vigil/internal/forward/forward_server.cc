@@ -66,6 +66,7 @@ void ForwardServer::ServeOne(const ForwardRequest& request,
                      .status = std::move(permit)},
                     request.time_left, served);
   }
+  absl::Cleanup unless_awaited = [&] { acks_.GiveBack(); };
   ForwardedAttempt attempt;
   std::optional<Written> written =
       attempt.Apply(request, writer_, clock_.Wall(), [&] {
@@ -83,10 +84,10 @@ void ForwardServer::ServeOne(const ForwardRequest& request,
     if (attempt.reply.popped && !attempt.reply.duplicate)
       written->deadline =
           clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
-    return Await(std::move(attempt), *written, served);
+    Await(std::move(attempt), *written, served);
+    return std::move(unless_awaited).Cancel();
   }
   AddReply(std::move(attempt.reply), request.time_left, served);
-  acks_.Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
 }
 
 void ForwardServer::Await(ForwardedAttempt attempt, const Written& written,

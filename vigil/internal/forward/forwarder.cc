@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/write/log_position.h"
@@ -41,6 +42,9 @@ Forwarder::Forwarder(const ForwarderOptions& options,
       replica_(replica),
       own_server_(own_server),
       clock_(clock),
+      out_of_memory_(absl::DeadlineExceededError(
+          "the process ran out of memory while it sent writes to the master. "
+          "Their outcome is unknown; open the node or the client again")),
       core_(options.core, options.seed) {}
 
 void Forwarder::SetRoute(std::optional<ForwardRoute> route) {
@@ -85,13 +89,18 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     }
     used_ = true;
     ApplyRoute(now);
-    number = core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes,
-                         now, pops);
-    if (!number.ok()) return worker_.Release();
-    pending_.emplace(*number, Pending{std::move(copy), std::move(done)});
+    absl::StatusOr<uint64_t> begun = core_.Begin(
+        now + command.timeout, on_full == OnFull::kWait, bytes, now, pops);
+    if (begun.ok()) {
+      Pending& pending = pending_[*begun];
+      pending = {std::move(copy), std::move(done)};
+    } else {
+      worker_.Release();
+    }
+    number = std::move(begun);
   });
   if (number.ok()) return *number;
-  done(std::move(number).status());
+  done(failed_ ? out_of_memory_ : std::move(number).status());
   return 0;
 }
 
@@ -146,9 +155,13 @@ size_t Forwarder::bytes() const {
 void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
   {
     MutexLock lock(mu_);
-    // Cancel() may be called when the node is gone, and with it the clock.
-    change(stopped_ ? MonoTime{} : clock_.Mono());
-    if (carrying_out_ || !TakeActions()) return;
+    if (failed_) return;
+    failed_ = !HadMemory([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      // Cancel() may be called when the node is gone, and with it the clock.
+      change(stopped_ ? MonoTime{} : clock_.Mono());
+      if (!carrying_out_) TakeActions();
+    });
+    if (carrying_out_ || (actions_.empty() && !failed_)) return;
     carrying_out_ = true;
     if (then == Then::kLeaveIt && !stopped_) return LeaveToThread();
   }
@@ -181,6 +194,7 @@ void Forwarder::CarryOut(size_t actions_max) try {
     std::optional<ForwardCore::Action> action;
     {
       MutexLock lock(mu_);
+      if (failed_) break;
       if (actions_.empty() && !TakeActions()) {
         carrying_out_ = false;
         if (stopped_) changed_.NotifyAll();
@@ -192,10 +206,27 @@ void Forwarder::CarryOut(size_t actions_max) try {
     }
     std::visit([this](auto& each) { Execute(each); }, *action);
   }
+  Fail();
 } catch (const std::bad_alloc&) {
-  // A batch that was not sent is like one that was lost.
+  Fail();
+}
+
+// The core may have lost an action, so nothing else would end these writes.
+void Forwarder::Fail() {
+  std::unordered_map<uint64_t, Pending> ended;
+  {
+    MutexLock lock(mu_);
+    failed_ = true;
+    ended.swap(pending_);
+  }
+  if (options_.on_out_of_memory) options_.on_out_of_memory();
+  for (auto& each : ended) {
+    HadMemory([&] { each.second.done(out_of_memory_); });
+    worker_.Release();
+  }
   MutexLock lock(mu_);
-  LeaveToThread();
+  carrying_out_ = false;
+  changed_.NotifyAll();
 }
 
 void Forwarder::Execute(ForwardCore::Send& send) {
@@ -224,7 +255,8 @@ void Forwarder::Execute(ForwardCore::Send& send) {
     batch.replica = replica_->nonce();
     batch.completes_quorum = replica_->followed().completes_quorum;
   }
-  transport_.Send(send.route.address, batch, *this);
+  // A batch that was too large for the memory is like one that was lost.
+  HadMemory([&] { transport_.Send(send.route.address, batch, *this); });
 }
 
 void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
@@ -285,7 +317,9 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     worker_.Release();
     if (draining_) changed_.NotifyAll();
   }
-  ended.done(OutcomeOf(*ended.command, finish.result));
+  absl::StatusOr<Outcome> outcome = out_of_memory_;
+  HadMemory([&] { outcome = OutcomeOf(*ended.command, finish.result); });
+  ended.done(std::move(outcome));
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) {
@@ -301,7 +335,7 @@ MonoTime Forwarder::Run() {
     if (now >= core_.next_time()) core_.OnTime(now);
   });
   MutexLock lock(mu_);
-  return sleeps_until_ = core_.next_time();
+  return sleeps_until_ = failed_ ? Worker::kIdle : core_.next_time();
 }
 
 }  // namespace vigil

@@ -26,6 +26,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -54,6 +55,8 @@ struct ForwarderOptions {
   uint64_t seed = 0;
   size_t command_bytes_max = 32 << 20;
   ForwardCoreOptions core;
+  // Called once, if an allocation has failed. All writes then end as unknown. It must not throw.
+  std::function<void()> on_out_of_memory = {};
 };
 
 class Forwarder final : public Cancellable, private ForwardTransport::Listener {
@@ -118,6 +121,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void CarryOut(size_t actions_max);
   // Moves the core's actions here; if it has none, the next batch. Returns whether there are any.
   bool TakeActions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Fail();
   void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Execute(ForwardCore::Send& send);
   void Execute(ForwardCore::AwaitCommit& wait);
@@ -133,6 +137,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   replication::Replicator* const replica_;
   ForwardHandler* const own_server_;
   const Clock& clock_;
+  const absl::Status out_of_memory_;
 
   mutable Mutex mu_;
   CondVar changed_;
@@ -145,6 +150,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
   bool used_ ABSL_GUARDED_BY(mu_) = false;  // a write has begun
   std::atomic<bool> draining_{false};       // set under mu_
+  std::atomic<bool> failed_{false};         // likewise
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   // Held by each pending write. Last: it uses the rest.

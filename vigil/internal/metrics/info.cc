@@ -7,9 +7,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/sprintf.h"
 #include "vigil/internal/metrics/status_table.h"
 #include "vigil/metrics.h"
 
@@ -30,11 +30,11 @@ std::string Human(uint64_t bytes) {
   double size = static_cast<double>(bytes) / 1024;
   const char* unit = "KMGTP";
   for (; size >= 1024 && unit[1] != '\0'; ++unit) size /= 1024;
-  return absl::StrFormat("%.2f%c", size, *unit);
+  return Sprintf("%.2f%c", size, *unit);
 }
 
 std::string Usec(absl::Duration d) {
-  return absl::StrFormat("%.3f", absl::ToDoubleMicroseconds(d));
+  return Sprintf("%.3f", absl::ToDoubleMicroseconds(d));
 }
 
 // The parts of "host:port". For "unix:/path": the path, and port 0, as in
@@ -109,7 +109,7 @@ void Memory(const NodeStatus& s, Lines& lines) {
   if (!m.warning.empty()) lines.Add("maxmemory_warning", m.warning);
   lines.Add("used_memory_overhead", m.table_bytes + m.overhead_bytes);
   if (m.fragmentation != 0) {
-    lines.Add("allocator_frag_ratio", absl::StrFormat("%.2f", m.fragmentation));
+    lines.Add("allocator_frag_ratio", Sprintf("%.2f", m.fragmentation));
   }
 }
 
@@ -119,8 +119,8 @@ std::string InWords(const WorkStatus& work) {
   absl::StrAppend(&line, ",bytes=", work.bytes);
   if (work.total_bytes != 0)
     absl::StrAppend(&line, ",total_bytes=", work.total_bytes);
-  absl::StrAppendFormat(&line, ",keys_per_sec=%.0f,bytes_per_sec=%.0f",
-                        work.keys_per_second, work.bytes_per_second);
+  line += Sprintf(",keys_per_sec=%.0f,bytes_per_sec=%.0f", work.keys_per_second,
+                  work.bytes_per_second);
   if (work.eta != absl::InfiniteDuration())
     absl::StrAppend(&line, ",eta_seconds=", absl::ToInt64Seconds(work.eta));
   return line;
@@ -139,7 +139,7 @@ void Persistence(const NodeStatus& s, Lines& lines) {
     lines.Add("aof_buffer_length", s.back_pressure.backlog_bytes);
   }
   for (size_t i = 0; i < s.works.size(); ++i)
-    lines.Add(absl::StrFormat("work%d", i), InWords(s.works[i]));
+    lines.Add(Sprintf("work%d", i), InWords(s.works[i]));
 }
 
 void Stats(const NodeStatus& s, Lines& lines) {
@@ -181,7 +181,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.replicas.size(); ++i) {
     const ReplicaStatus& replica = s.replicas[i];
     const HostPort at = Split(replica.address);
-    lines.Add(absl::StrFormat("slave%d", i), "ip=", at.host, ",port=", at.port,
+    lines.Add(Sprintf("slave%d", i), "ip=", at.host, ",port=", at.port,
               ",state=", StateOf(replica), ",offset=", replica.held_index,
               ",lag=", absl::ToInt64Seconds(replica.silence),
               ",name=", replica.name, ",records_behind=", replica.lag,
@@ -191,7 +191,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.Add("members_version", s.members_version);
   for (size_t i = 0; i < s.members.size(); ++i) {
     const MemberStatus& member = s.members[i];
-    lines.Add(absl::StrFormat("group_member%d", i), "name=", member.name,
+    lines.Add(Sprintf("group_member%d", i), "name=", member.name,
               ",address=", member.address,
               ",kind=", View(ToString(member.kind)));
   }
@@ -239,21 +239,19 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
     const PeerStatus& peer = s.peers[i];
     const HostPort at = Split(peer.address);
     const bool master = peer.name == s.role.master;
-    lines.Add(
-        absl::StrFormat("member%d", i), "name=", peer.name, ",ip=", at.host,
-        ",port=", at.port, ",role=", master ? "master" : "slave",
-        ",status=", peer.sdown ? "sdown" : "ok",
-        ",last-ok-ping-reply=", absl::ToInt64Milliseconds(peer.last_seen));
-    lines.AddWords(absl::StrFormat("member%d_refusal", i), peer.refusal);
-    lines.AddWords(absl::StrFormat("member%d_down_reason", i),
-                   peer.down_reason);
+    lines.Add(Sprintf("member%d", i), "name=", peer.name, ",ip=", at.host,
+              ",port=", at.port, ",role=", master ? "master" : "slave",
+              ",status=", peer.sdown ? "sdown" : "ok", ",last-ok-ping-reply=",
+              absl::ToInt64Milliseconds(peer.last_seen));
+    lines.AddWords(Sprintf("member%d_refusal", i), peer.refusal);
+    lines.AddWords(Sprintf("member%d_down_reason", i), peer.down_reason);
   }
 }
 
 void Watchers(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.watchers.size(); ++i) {
     const WatcherStatus& watcher = s.watchers[i];
-    lines.Add(absl::StrFormat("watcher%d", i), "index=", watcher.index,
+    lines.Add(Sprintf("watcher%d", i), "index=", watcher.index,
               ",records_behind=", watcher.behind, ",gaps=", watcher.gaps);
   }
 }
@@ -266,8 +264,8 @@ void Commandstats(const NodeStatus& s, Lines& lines) {
       // estimate.
       const double usec = absl::ToDoubleMicroseconds(operation.mean) *
                           static_cast<double>(operation.calls);
-      absl::StrAppendFormat(&line, ",usec=%.0f,usec_per_call=%s,timed=%d", usec,
-                            Usec(operation.mean), operation.timed);
+      line += Sprintf(",usec=%.0f,usec_per_call=%s,timed=%d", usec,
+                      Usec(operation.mean), operation.timed);
     }
     lines.Add(absl::StrCat("cmdstat_", operation.name), line);
   }
@@ -309,14 +307,14 @@ void Latencyhistogram(const NodeStatus& s, Lines& lines) {
 
 void Keyspace(const NodeStatus& s, Lines& lines) {
   for (const KeyspaceStatus& keyspace : s.keyspaces) {
-    lines.Add(absl::StrFormat("db%d", keyspace.database),
-              "keys=", keyspace.keys, ",expires=", keyspace.expires);
+    lines.Add(Sprintf("db%d", keyspace.database), "keys=", keyspace.keys,
+              ",expires=", keyspace.expires);
   }
 }
 
 void Slowlog(const NodeStatus& s, Lines& lines) {
   for (const SlowOperation& slow : s.slow_log) {
-    lines.Add(absl::StrFormat("slow%d", slow.id),
+    lines.Add(Sprintf("slow%d", slow.id),
               "time=", absl::ToUnixSeconds(slow.ended),
               ",usec=", absl::ToInt64Microseconds(slow.took),
               ",command=", slow.operation, ",key_bytes=", slow.key_bytes,
@@ -327,18 +325,17 @@ void Slowlog(const NodeStatus& s, Lines& lines) {
 void Hotkeys(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.hot_keys.size(); ++i) {
     const HotKey& hot = s.hot_keys[i];
-    lines.Add(
-        absl::StrFormat("hot%d", i),
-        absl::StrFormat("db=%d,share=%.4f,share_max=%.4f,key=%s", hot.database,
-                        hot.share, hot.share_max, Quoted(hot.key)));
+    lines.Add(Sprintf("hot%d", i),
+              Sprintf("db=%d,share=%.4f,share_max=%.4f,key=%s", hot.database,
+                      hot.share, hot.share_max, Quoted(hot.key)));
   }
 }
 
 void Bigkeys(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.big_keys.size(); ++i) {
     const BigKey& big = s.big_keys[i];
-    lines.Add(absl::StrFormat("big%d", i), "db=", big.database,
-              ",bytes=", big.bytes, ",key=", Quoted(big.key));
+    lines.Add(Sprintf("big%d", i), "db=", big.database, ",bytes=", big.bytes,
+              ",key=", Quoted(big.key));
   }
 }
 

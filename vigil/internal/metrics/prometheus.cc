@@ -9,9 +9,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
+#include "engine/base/sprintf.h"
 #include "vigil/internal/metrics/status_table.h"
 #include "vigil/metrics.h"
 
@@ -51,7 +51,7 @@ class Exposition {
 
   static std::string Number(uint64_t value) { return absl::StrCat(value); }
   static std::string Number(absl::Duration value) {
-    return absl::StrFormat("%.13g", absl::ToDoubleSeconds(value));
+    return Sprintf("%.13g", absl::ToDoubleSeconds(value));
   }
 
  private:

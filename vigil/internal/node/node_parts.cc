@@ -414,11 +414,15 @@ void NodeParts::OpenOperations() {
   };
   changes.emplace(*engine, facts, executor, options.databases, ask_now);
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
+  auto command_options = MakeCommandOptions(options);
+  command_options.forwarder.on_out_of_memory = [this] {
+    engine->FailForLackOfMemory();
+  };
   commands.emplace(
       CommandExecutor::Ports{
           *engine, *replicator, network ? network->to_master() : no_network,
           executor, clock, [this] { return NotMaster(); }, *presence},
-      MakeCommandOptions(options));
+      command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
                                            options.databases, *presence});

@@ -94,6 +94,10 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                               .from_source = call.from_source,
                               .manual_flush = call.manual_flush},
                              run, deadline);
+  // A node that fails has dropped its keys, perhaps before the body looked.
+  if (mode == TransactionMode::kWrite && given_up &&
+      !ports_.engine.health().ok())
+    return index;
   if (given_up) return 0;
   return index;
 }

@@ -12,8 +12,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/sprintf.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
@@ -300,7 +300,7 @@ std::string JsonOf(const std::string& text) {
   for (const char c : AsUtf8(text)) {
     if (c == '"' || c == '\\') json += '\\';
     json += absl::ascii_iscntrl(static_cast<unsigned char>(c))
-                ? absl::StrFormat("\\u%04x", c)
+                ? Sprintf("\\u%04x", c)
                 : std::string(1, c);
   }
   return json + '"';
@@ -354,8 +354,8 @@ std::string JsonOf(const pb::Message& message) {
     Seconds time;
     bool valid = true;
     VisitFields(time, Decoder(message, valid));
-    return absl::StrFormat(
-        "%.15g", static_cast<double>(time.seconds) + time.nanos / 1e9);
+    return Sprintf("%.15g",
+                   static_cast<double>(time.seconds) + time.nanos / 1e9);
   }
   std::vector<std::string> members;
   for (int i = 0; i < type.field_count(); ++i) {

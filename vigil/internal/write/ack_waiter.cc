@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/fork.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -71,8 +72,8 @@ uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
       Began();
       return 0;
     }
-    Began();
     number = queue_.Add(ack, deadline, std::move(done), delivery);
+    Began();
     waited_for_ = true;
     wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
   }
@@ -128,7 +129,9 @@ void AckWaiter::Wake() {
 }
 
 void AckWaiter::PostDeliver() {
-  executor_->Post([this] { Deliver(); });
+  if (HadMemory([&] { executor_->Post([this] { Deliver(); }); })) return;
+  post_failed_ = true;
+  Wake();
 }
 
 void AckWaiter::Stop() {
@@ -150,7 +153,7 @@ MonoTime AckWaiter::Run() {
     {
       MutexLock lock(mu_);
       Poll();
-      if (BeginDelivering()) PostDeliver();
+      if (post_failed_.exchange(false) || BeginDelivering()) PostDeliver();
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
     }
@@ -180,7 +183,7 @@ void AckWaiter::Call(AckQueue::Answer& answer) {
     executor_->exceptions().Run("an asynchronous call", call);
     executor_->Release();
   } else {
-    call();
+    HadMemory(call);
     worker_.Release();
   }
 }
@@ -194,7 +197,7 @@ void AckWaiter::Deliver() {
   }
   after_group_ = [] {};
   for (AckQueue::Answer& each : group) Call(each);
-  (*std::exchange(after_group_, std::nullopt))();
+  HadMemory(*std::exchange(after_group_, std::nullopt));
   MutexLock lock(mu_);
   if (!answers_.empty()) return PostDeliver();
   delivering_ = false;

@@ -63,6 +63,10 @@ class AckWaiter final : public Cancellable {
               AckDelivery delivery = AckDelivery::kPosted);
   uint64_t Await(PendingAck ack, MonoTime deadline, Done done,
                  AckDelivery delivery = AckDelivery::kPosted);
+  // In place of either, for an operation that is answered in another way, or has thrown.
+  void GiveBack() {
+    Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
+  }
   // As Answer(), for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
   void AnswerWith(Callback done, Result result,
@@ -140,6 +144,8 @@ class AckWaiter final : public Cancellable {
   Worker::Step also_;
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> polls_{0};
+  std::atomic<bool> post_failed_{
+      false};  // for lack of memory; Run() tries again
   // Of the executor's thread: set while it delivers a group.
   std::optional<std::function<void()>> after_group_;
 

@@ -65,7 +65,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
       {"latency|histogram", -2, kOperator | kAlways, LatencyHistogram},
       {"latency|reset", -2, kOperator | kAlways, with(LatencyReset)},
       {"module|list", 2, kOperator, [](Call& call) { call.reply.Array(0); }},
-      {"debug|digest", 2, kOperator | kNoMulti | kStale, DebugDigest},
+      {"debug", -2, kOperator | kAlways, DebugDigest},
       {"memory|stats", 2, 0, with(MemoryStats)},
       {"memory|usage", -3, kReadOnly, MemoryUsage, {2, 2, 1}}});
   table.Add("admin", {

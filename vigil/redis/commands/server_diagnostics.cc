@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -122,13 +122,14 @@ void LatencyHistogram(Call& call) {
 }
 
 void DebugDigest(Call& call) {
+  if (call.size() != 2 || !Is(call[1], "digest"))
+    return call.reply.Error("ERR Vigil has only DEBUG DIGEST");
   const absl::StatusOr<uint64_t> digest =
       Hooks(*call.service().node()).Digest();
   if (!digest.ok())
     return call.reply.Error(
         absl::StrCat("LOADING ", digest.status().message()));
-  call.reply.Status(
-      absl::StrFormat("%040x", *digest));  // as long as Redis' SHA-1
+  call.reply.Status(Sprintf("%040x", *digest));  // as long as Redis' SHA-1
 }
 
 void MemoryStats(State& state, Call& call) {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 #include "vigil/metrics.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -57,8 +57,8 @@ void ServerSection(Facts& facts, Fields& fields) {
   fields.Add("redis_git_sha1", "00000000");
   fields.Add("redis_git_dirty", 0);
   fields.Add("redis_mode", host.sentinel_info ? "sentinel" : "standalone");
-  fields.Add("os", absl::StrFormat("%s %s %s", system.sysname, system.release,
-                                   system.machine));
+  fields.Add("os", Sprintf("%s %s %s", system.sysname, system.release,
+                           system.machine));
   fields.Add("arch_bits", 8 * sizeof(void*));
   fields.Add("multiplexing_api", "epoll");
   fields.Add("process_id", getpid());
@@ -103,7 +103,7 @@ void MemorySection(Facts& facts, Fields& fields) {
   fields.Add("used_memory_peak", peak);
   fields.Add("total_system_memory", sysconf(_SC_PHYS_PAGES) * page);
   fields.Add("mem_fragmentation_ratio",
-             absl::StrFormat("%.2f", facts.status.memory.fragmentation));
+             Sprintf("%.2f", facts.status.memory.fragmentation));
 }
 
 void PersistenceSection(Facts& facts, Fields& fields) {
@@ -247,7 +247,7 @@ void CpuSection(Facts&, Fields& fields) {
   rusage used{};
   getrusage(RUSAGE_SELF, &used);
   const auto seconds = [](timeval time) {
-    return absl::StrFormat("%d.%06d", time.tv_sec, time.tv_usec);
+    return Sprintf("%d.%06d", time.tv_sec, time.tv_usec);
   };
   fields.Add("used_cpu_sys", seconds(used.ru_stime));
   fields.Add("used_cpu_user", seconds(used.ru_utime));
@@ -258,12 +258,12 @@ void CommandsSection(Facts& facts, Fields& fields) {
     const CommandCounts counts = facts.service.statistics().Get(command);
     if (counts.calls + counts.rejected == 0) continue;
     const double usec = static_cast<double>(counts.nanoseconds) / 1000;
-    fields.Add("cmdstat_" + command.name,
-               absl::StrFormat("calls=%d,usec=%.0f,usec_per_call=%.2f,"
-                               "rejected_calls=%d,failed_calls=%d",
-                               counts.calls, usec,
-                               usec / std::max<double>(counts.calls, 1),
-                               counts.rejected, counts.failed));
+    fields.Add(
+        "cmdstat_" + command.name,
+        Sprintf("calls=%d,usec=%.0f,usec_per_call=%.2f,"
+                "rejected_calls=%d,failed_calls=%d",
+                counts.calls, usec, usec / std::max<double>(counts.calls, 1),
+                counts.rejected, counts.failed));
   }
 }
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/sprintf.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/redis/config/config.h"
@@ -56,7 +56,7 @@ void Load(const Type& type, const std::string& text, int& number) {
   }
 }
 void Store(const Type& type, int number, std::string& text) {
-  text = type.kind == Type::kOctal ? absl::StrFormat("%o", number)
+  text = type.kind == Type::kOctal ? Sprintf("%o", number)
                                    : option_text::Format(number);
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "engine/base/sprintf.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -129,7 +129,7 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
   if (info.no_evict) flags += 'e';
   if (info.no_touch) flags += 'T';
   const ClientLibrary library = client.library();
-  return absl::StrFormat(
+  return Sprintf(
       "id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d "
       "sub=%d psub=%d ssub=%d multi=%d watch=%d qbuf=%d qbuf-free=0 argv-mem=0 "
       "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "
@@ -147,9 +147,8 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
 std::string MonitorLine(int database, std::string_view source,
                         const RedisCommand& command, Arguments arguments) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
-  std::string line =
-      absl::StrFormat("+%d.%06d [%d %s]", now / 1'000'000, now % 1'000'000,
-                      database, std::string(source));
+  std::string line = Sprintf("+%d.%06d [%d %s]", now / 1'000'000,
+                             now % 1'000'000, database, std::string(source));
   for (size_t i = 0; i < arguments.size(); ++i) {
     line += ' ';
     line +=

@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 
 namespace vigil::redis {
 namespace {
@@ -139,7 +139,7 @@ std::string Quoted(std::string_view bytes) {
     } else if (absl::ascii_isprint(byte)) {
       text += c;
     } else {
-      absl::StrAppendFormat(&text, "\\x%02x", byte);
+      text += Sprintf("\\x%02x", byte);
     }
   }
   return text + '"';

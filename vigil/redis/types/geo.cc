@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_format.h"
+#include "engine/base/sprintf.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
@@ -21,9 +21,8 @@ std::optional<GeoPoint> GeoParsePoint(Call& call, size_t i) {
   const auto latitude = longitude ? ParseDouble(call, i + 1) : std::nullopt;
   if (!latitude) return std::nullopt;
   if (const GeoPoint point{*longitude, *latitude}; point.valid()) return point;
-  return Refuse(call,
-                absl::StrFormat("ERR invalid longitude,latitude pair %f,%f",
-                                *longitude, *latitude));
+  return Refuse(call, Sprintf("ERR invalid longitude,latitude pair %f,%f",
+                              *longitude, *latitude));
 }
 
 // In meters.
@@ -43,7 +42,7 @@ void GeoReplyPoint(Call& call, const GeoPoint& point) {
 }
 
 void GeoReplyDistance(Call& call, double distance) {
-  call.reply.Bulk(absl::StrFormat("%.4f", distance));
+  call.reply.Bulk(Sprintf("%.4f", distance));
 }
 
 void GeoAdd(Call& call) {
