@@ -1,5 +1,6 @@
 // The script "damage". Bits flip in the value of "probe", which only the script itself writes.
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -99,10 +100,13 @@ bool Scripts::DamageAMajority() {
     return false;
   const uint64_t full_syncs = world_.full_syncs;
   const int first = static_cast<int>(world_.random.Uniform(processes_.size()));
-  for (int i = 0; i <= world_.profile.members / 2; ++i) {
-    Process& victim = After(*master, first + i);
-    world_.Fault("damaged_majority", victim.name());
-    FlipBit(victim.engine(), kKey, i);
+  Side victims;
+  for (int i = 0; i <= world_.profile.members / 2; ++i)
+    victims.push_back(&After(*master, first + i));
+  std::ranges::copy_if(All(), std::back_inserter(victims), &Process::reader);
+  for (int bit = 0; Process * victim : victims) {
+    world_.Fault("damaged_majority", victim->name());
+    FlipBit(victim->engine(), kKey, bit++);
   }
   if (!Await("damage: no alarm names the key", [&] {
         return ReportOf(*master).keys == std::vector<DifferingKey>{{0, kKey}};
