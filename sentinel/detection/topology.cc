@@ -110,9 +110,13 @@ bool Topology::allows_takeovers() const {
 }
 
 absl::Duration Topology::unclean_election_after() const {
-  return allows_takeovers() ? std::min(options_.unclean_election_after,
-                                       options_.takeover_after)
-                            : options_.unclean_election_after;
+  // A founder may be a voter of a strict group before its own log has a record.
+  const bool is_bound = configuration_.Is(Mode::kStrict) &&
+                        configuration_.Find(options_.id) != nullptr;
+  return allows_takeovers() && !is_bound
+             ? std::min(options_.unclean_election_after,
+                        options_.takeover_after)
+             : options_.unclean_election_after;
 }
 
 bool Topology::IsOtherSide(const MemberView& view) const {

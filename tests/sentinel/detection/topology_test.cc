@@ -37,6 +37,19 @@ TEST_F(TopologyTest, AMasterStandsUnlessAReachableMemberPromisedMore) {
   EXPECT_FALSE(topology_.PromiseIsUnused());
 }
 
+// It took part in the founding, and has no record yet.
+TEST(Topology, AVoterOfAStrictGroupHoldsNoUncleanElectionForItsTakeovers) {
+  Options options = OptionsFor("a");
+  options.takeover_after = absl::Seconds(1);
+  Topology topology(options, At(0));
+  EXPECT_TRUE(topology.prefers_availability());
+  replication::MemberView master = Master("b", kOne);
+  master.configuration.policy =
+      replication::Policy{.mode = replication::Mode::kStrict};
+  topology.Learn(*topology.Find("b"), master, At(1));
+  EXPECT_FALSE(topology.prefers_availability());
+}
+
 // It promised epoch 2 in a failover that failed, and was then removed.
 TEST_F(TopologyTest, ANewcomerThatPromisedMoreIsWaitedForWhileItAsks) {
   Learn(Formed("a", {kOne, 5}));
