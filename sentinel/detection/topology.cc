@@ -262,7 +262,8 @@ void Topology::FindRivals(MonoTime now) {
 void Topology::Adopt(const MemberView& view) {
   if (view.configuration.version == 0 || !IsOurs(view)) return;
   if (IsRival(view)) {
-    rival_ = view;
+    // Its replicas answer the same probes, and must not displace it.
+    if (view.role == Role::kMaster) rival_ = view;
     return;
   }
   if (view.lineage == adopted_.lineage && IsAhead(adopted_, view)) return;

@@ -226,6 +226,9 @@ TEST(TopologyAfterATakeover, MonitorsAnOutrankingMasterThatIsItsRival) {
 
   ASSERT_TRUE(topology.IsRival(alone("b", kTwo)));
   topology.Adopt(alone("b", kTwo));
+  replication::MemberView its_replica = alone("c", kTwo);
+  its_replica.role = replication::Role::kReplica;
+  topology.Adopt(its_replica);
   topology.FollowConfiguration(At(2));
   EXPECT_EQ(topology.configuration().recovery, kOne);
   EXPECT_NE(topology.Find("b"), nullptr);
