@@ -73,7 +73,13 @@ class QuorumSurvival {
                             uint32_t members, const Excuse& excuse) {
     const Lossy& promotion =
         lossy_.emplace_back(Lossy{epoch, branch, begun_.size(), excuse});
-    if (excuse.durable_writes) latest_ = {};
+    // The master that witnesses have promoted may be wiped before anybody learns of its epoch.
+    const bool is_forgotten =
+        std::ranges::none_of(logs_, [&](const auto& each) {
+          return each.second.history.last_epoch() ==
+                 latest_.history.last_epoch();
+        });
+    if (excuse.durable_writes || is_forgotten) latest_ = {};
     for (auto it = acked_.begin(); it != acked_.end();) {
       const auto& [at, acked] = *it;
       if (!Loses(promotion, at, acked.in)) {
