@@ -1,5 +1,6 @@
 // The commands of the group "pubsub". pubsub/channels.h has the way of a message.
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,15 +14,19 @@
 namespace vigil::redis {
 namespace {
 
-void ConfirmSubscription(Call& call, ChannelKind topic,
-                         std::optional<std::string_view> name) {
-  const auto& all = call.session().state().subscriptions;
-  call.reply.Push(3);
-  call.reply.Bulk(call.command.name);
-  name ? call.reply.Bulk(*name) : call.reply.Null();
-  call.reply.Integer(topic == kShardChannel ? std::ssize(all[kShardChannel])
-                                            : std::ssize(all[kChannel]) +
-                                                  std::ssize(all[kPattern]));
+// How long an unsubscription waits for messages that may never come, as after a failover.
+constexpr absl::Duration kDeliveryWaitMax = absl::Seconds(1);
+
+void ConfirmSubscription(Session& session, const RedisCommand& command,
+                         ChannelKind topic,
+                         std::optional<std::string_view> name, Reply& reply) {
+  const auto& all = session.state().subscriptions;
+  reply.Push(3);
+  reply.Bulk(command.name);
+  name ? reply.Bulk(*name) : reply.Null();
+  reply.Integer(topic == kShardChannel
+                    ? std::ssize(all[kShardChannel])
+                    : std::ssize(all[kChannel]) + std::ssize(all[kPattern]));
 }
 
 template <ChannelKind topic>
@@ -33,24 +38,37 @@ void Subscribe(Call& call) {
   for (const std::string_view name : call.arguments.subspan(1)) {
     if (session.state().subscriptions[topic].emplace(name).second)
       call.service().channels().Subscribe(topic, name, session.mailbox());
-    ConfirmSubscription(call, topic, name);
+    ConfirmSubscription(session, call.command, topic, name, call.reply);
   }
 }
 
+// A message that PUBLISH has counted for this client comes first.
 template <ChannelKind topic>
 void Unsubscribe(Call& call) {
   Session& session = call.session();
+  Channels& channels = call.service().channels();
   auto& subscribed = session.state().subscriptions[topic];
   std::vector<std::string> names(call.arguments.begin() + 1,
                                  call.arguments.end());
   if (names.empty()) names.assign(subscribed.begin(), subscribed.end());
-  if (names.empty()) return ConfirmSubscription(call, topic, std::nullopt);
-  for (const std::string& name : names) {
-    if (subscribed.erase(name) > 0)
-      call.service().channels().Unsubscribe(topic, name, session.mailbox());
-    session.FlushPushed();
-    ConfirmSubscription(call, topic, name);
-  }
+  if (names.empty())
+    return ConfirmSubscription(session, call.command, topic, std::nullopt,
+                               call.reply);
+  const WriteReply leave = [&, &command = call.command,
+                            names = std::move(names)](Reply& reply) {
+    for (const std::string& name : names) {
+      if (subscribed.erase(name) > 0)
+        channels.Unsubscribe(topic, name, session.mailbox());
+      session.FlushPushed();
+      ConfirmSubscription(session, command, topic, name, reply);
+    }
+  };
+  // CLIENT REPLY would silence a deferred reply.
+  if (subscribed.empty() || !channels.is_behind() || !session.may_wait() ||
+      session.state().replies != SessionState::Replies::kOn)
+    return leave(call.reply);
+  channels.AfterDelivery(std::bind_front(
+      session.Defer(session.now() + kDeliveryWaitMax, leave), leave));
 }
 
 template <ChannelKind topic>

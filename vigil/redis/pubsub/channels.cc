@@ -24,6 +24,10 @@ constexpr size_t kChannelBytesMax = 65 << 10;
 // master takes longer, and messages were missed, the subscriber is disconnected.
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(100);
 
+bool Precedes(const Receipt& a, const Receipt& b) {
+  return std::tie(a.epoch, a.index) < std::tie(b.epoch, b.index);
+}
+
 }  // namespace
 
 void Channels::Configure(const RedisServerOptions& options) {
@@ -39,6 +43,7 @@ void Channels::Subscribe(ChannelKind topic, std::string_view name,
                          Mailbox& mailbox) {
   {
     const MutexLock lock(mutex_);
+    if (!HasSubscribers()) delivered_ = published_;
     topics_[topic][std::string(name)].emplace(&mailbox, published_);
     if (topic == kPattern)
       globs_.try_emplace(std::string(name), name, kChannelBytesMax);
@@ -67,8 +72,7 @@ void Channels::AdjustWatches() {
   bool subscribed = false, wants_events = false;
   {
     const MutexLock lock(mutex_);
-    subscribed = std::any_of(topics_.begin(), topics_.end(),
-                             [](auto& names) { return !names.empty(); });
+    subscribed = HasSubscribers();
     wants_events = WantsEvents(event_letters_);
   }
   const auto adjust = [this](std::optional<Subscription>& watch, bool wanted,
@@ -84,6 +88,7 @@ void Channels::AdjustWatches() {
                                   const MutexLock batch_lock(mutex_);
                                   if (batch.gap) DisconnectAll();
                                   (this->*on_batch)(batch);
+                                  EndWaits();
                                 });
     if (started.ok()) {
       watch = *std::move(started);
@@ -92,12 +97,45 @@ void Channels::AdjustWatches() {
       DisconnectAll();
     }
   };
-  adjust(messages_, subscribed, kWatchedForMessages, &Channels::OnMessages);
-  adjust(changes_, subscribed && wants_events, kWatchedForEvents,
+  // Neither ends while anybody listens: it may have messages on their way.
+  adjust(changes_, subscribed && (changes_ || wants_events), kWatchedForEvents,
          &Channels::OnChanges);
+  adjust(messages_, subscribed && (messages_ || !changes_), kWatchedForMessages,
+         &Channels::OnMessages);
+  if (subscribed) return;
+  const MutexLock lock(mutex_);
+  changes_from_ = UINT64_MAX;
+  messages_upto_ = 0;
+  delivered_ = published_;
+  EndWaits();
+}
+
+bool Channels::HasSubscribers() const {
+  return std::ranges::any_of(topics_,
+                             [](auto& names) { return !names.empty(); });
+}
+
+bool Channels::is_behind() const {
+  const MutexLock lock(mutex_);
+  return Precedes(delivered_, published_);
+}
+
+void Channels::AfterDelivery(std::function<void()> then) {
+  const MutexLock lock(mutex_);
+  waiting_.emplace_back(published_, std::move(then));
+  EndWaits();
+}
+
+void Channels::EndWaits() {
+  std::erase_if(waiting_, [delivered = delivered_](const auto& each) {
+    if (Precedes(delivered, each.first)) return false;
+    each.second();
+    return true;
+  });
 }
 
 void Channels::DisconnectAll() {
+  messages_upto_ = 0;  // the log may have been rewound
   for (const auto& names : topics_) {
     for (const auto& [name, subscribers] : names) {
       for (const auto& [mailbox, after] : subscribers) mailbox->Kill();
@@ -105,20 +143,39 @@ void Channels::DisconnectAll() {
   }
 }
 
+void Channels::DeliverMessage(const ChangeBatch& batch, const Change& change) {
+  const Receipt at{batch.position.epoch, change.index};
+  if (Precedes(delivered_, at)) delivered_ = at;
+  if (change.key != kEventChannel) Deliver(at, change.key, change.value);
+}
+
 void Channels::OnMessages(const ChangeBatch& batch) {
   for (const Change& change : batch.changes) {
-    if (change.key != kEventChannel)
-      Deliver({batch.position.epoch, change.index}, change.key, change.value);
+    if (change.index >= changes_from_) return;
+    messages_upto_ = change.index;
+    DeliverMessage(batch, change);
   }
 }
 
+// The messages of a record come after its notifications.
 void Channels::OnChanges(const ChangeBatch& batch) {
+  auto next = batch.changes.begin();
+  const auto deliver_before = [&](uint64_t end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(
+                                  mutex_) {
+    for (; next != batch.changes.end() && next->index < end; ++next) {
+      changes_from_ = std::min(changes_from_, next->index);
+      if (next->kind == ChangeKind::kPublished && next->index > messages_upto_)
+        DeliverMessage(batch, *next);
+    }
+  };
   ForEachNotification(
       batch, event_letters_,
       [&](uint64_t index, std::string_view channel, std::string_view message)
           ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+            deliver_before(index);
             Deliver({batch.position.epoch, index}, channel, message);
           });
+  deliver_before(UINT64_MAX);
 }
 
 void Channels::PublishLocally(std::string_view channel,
@@ -129,9 +186,7 @@ void Channels::PublishLocally(std::string_view channel,
 
 void Channels::Published(const Receipt& receipt) {
   const MutexLock lock(mutex_);
-  if (std::tie(receipt.epoch, receipt.index) >
-      std::tie(published_.epoch, published_.index))
-    published_ = receipt;
+  if (Precedes(published_, receipt)) published_ = receipt;
 }
 
 // Calls `visit` with the topic, the name that was subscribed to, and who did.

@@ -11,11 +11,13 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "engine/concurrency/mutex.h"
@@ -46,6 +48,12 @@ class Channels {
   // Nothing more is pushed for it once this returns.
   void Unsubscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox);
 
+  // Whether a message that Published() was told of is still on its way.
+  bool is_behind() const;
+  // Calls `then` once those messages are in the mailboxes, at the latest when the watches end.
+  // It runs on any thread, under a lock.
+  void AfterDelivery(std::function<void()> then);
+
   // To the subscribers of this port alone.
   void PublishLocally(std::string_view channel, std::string_view message);
   // A client has been told that its message is in the log up to here. Who
@@ -69,6 +77,10 @@ class Channels {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Deliver(const Receipt& at, std::string_view channel,
                std::string_view message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void DeliverMessage(const ChangeBatch& batch, const Change& change)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasSubscribers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void EndWaits() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnMessages(const ChangeBatch& batch)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnChanges(const ChangeBatch& batch)
@@ -84,6 +96,16 @@ class Channels {
   // The names of topics_[kPattern], compiled.
   mutable std::map<std::string, engine::Glob> globs_ ABSL_GUARDED_BY(mutex_);
   Receipt published_ ABSL_GUARDED_BY(mutex_);
+  Receipt delivered_
+      ABSL_GUARDED_BY(mutex_);  // or published before anybody listened
+  // With the message that each waits for.
+  std::vector<std::pair<Receipt, std::function<void()>>> waiting_
+      ABSL_GUARDED_BY(mutex_);
+  // From this index on `changes_` brings the messages, too, which keeps them in order with the
+  // notifications. Both watches run only if notifications were turned on under subscribers.
+  uint64_t changes_from_ ABSL_GUARDED_BY(mutex_) = UINT64_MAX;
+  uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) =
+      0;  // what `messages_` has brought
   std::string event_letters_ ABSL_GUARDED_BY(mutex_);
   size_t output_bytes_max_ ABSL_GUARDED_BY(mutex_) = 0;
 
