@@ -90,6 +90,9 @@ void ClientTracking(Call& call) {
       {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self,
        mode.redirect, mode.prefixes,
        session.options().subscriber_output_bytes_max});
+  // Within EXEC the reads that follow have run already, and nobody knows of them.
+  if (!session.may_wait())
+    call.service().tracking().InvalidateAll(session.mailbox().id());
   present = std::move(mode);
   call.reply.Ok();
 }

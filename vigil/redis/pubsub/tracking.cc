@@ -69,6 +69,11 @@ void Tracking::Stop(uint64_t client) {
   watch_.reset();
 }
 
+void Tracking::InvalidateAll(uint64_t client) {
+  const MutexLock lock(mutex_);
+  Invalidate(trackers_.at(client), {});
+}
+
 void Tracking::Remember(uint64_t client, std::string_view key) {
   const MutexLock lock(mutex_);
   while (key_bytes_ > kTrackedBytesMax) {

@@ -60,6 +60,8 @@ class Tracking {
   // Replaces an earlier tracker of that client.
   void Start(Node& node, Tracker tracker);
   void Stop(uint64_t client);
+  // Tells that client to drop all its keys.
+  void InvalidateAll(uint64_t client);
   void Remember(uint64_t client, std::string_view key);
 
  private:

@@ -81,6 +81,9 @@ void Session::Run(absl::Time now) {
   while (RunNextCommand()) {
   }
   parser_.EndRun();
+  // A caching client must get the invalidation of its own write with the reply.
+  if (state_.tracking && !closing_ && wait_.kind != Wait::Kind::kWorker)
+    FlushPushed();
   const bool leaves = input_ended_ || service_.draining();
   if (leaves || closing_) RecallBlocked();
   if (wait_.check) wait_.check_at = wait_.check();
@@ -324,6 +327,12 @@ void Session::Exec(Reply& reply) {
   RecheckQueue(*this);
   const std::shared_ptr<OwnedRun> job = NewJob(std::move(state_.queue), true);
   state_.EndMulti();
+  // A CLIENT CACHING runs after the reads, so all of them are tracked.
+  if (state_.tracking && state_.tracking->opt_in &&
+      std::ranges::any_of(job->queue.entries(), [](const auto& entry) {
+        return entry.command->name == "client|caching";
+      }))
+    job->context.tracker = mailbox_->id();
   const std::optional<RunResult> result =
       RunNow(job->context, job->MakePlan(), run_mode(),
              [&] { job->Run(CommandQueue::Values::kBorrowed); });
@@ -381,6 +390,7 @@ void Session::FinishJob(OwnedRun& job, const RunResult& result, Reply& reply) {
           service_.statistics().AddError(written);
       });
   in_exec_ = false;
+  if (job.is_exec && state_.tracking) state_.tracking->excepted = false;
 }
 
 void Session::NoteWrite(const CommitResult& applied, bool one_write,
