@@ -64,8 +64,8 @@ NodeFolder::NodeFolder(int port)
 
 absl::Status NodeFolder::Acquire(const Config& config) {
   stores_ = !config.wants_no_disk();
-  absl::Status status;
-  if (!IsThere(path_)) {
+  absl::Status status = AdoptRestoredData();
+  if (status.ok() && !IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
       // A process has ended between the two renames of Replace.
       std::error_code error;
@@ -84,6 +84,19 @@ absl::Status NodeFolder::Acquire(const Config& config) {
       path_.string(),
       ". To keep them, set appendonly yes. To start without them, move that "
       "folder away"));
+}
+
+// vigil-cli has restored a backup as the folder itself, where `data` belongs. A start goes on
+// after a crash between the two renames.
+absl::Status NodeFolder::AdoptRestoredData() const {
+  const fs::path moving = Sibling(".restored");
+  std::error_code error;
+  if (IsThere(path_ / "CURRENT")) {
+    fs::create_directory(moving, error);
+    fs::rename(path_, moving / "data", error);
+  }
+  if (!error && IsThere(moving / "data")) fs::rename(moving, path_, error);
+  return FileStatus(path_, error);
 }
 
 uint64_t NodeFolder::DataBytes() const {
