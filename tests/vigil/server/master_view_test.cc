@@ -85,6 +85,16 @@ TEST_F(MasterViewTest, AFailoverIsToldInRedisWords) {
                   "+switch-master m a 1 b 1", "-sdown slave a:1 a 1 @ m b 1"));
 }
 
+TEST_F(MasterViewTest, AReplicaThatIsNotAnnouncedIsNotListed) {
+  Form();
+  Answer("b", "replica_announced:0\r\n");
+  std::string reply;
+  Reply out(reply, 2);
+  view_.WriteReplicas(out, {});
+  EXPECT_TRUE(reply.starts_with("*1\r\n")) << reply;
+  EXPECT_EQ(reply.find("b:1"), reply.npos);
+}
+
 TEST_F(MasterViewTest, WhileThereIsNoMasterTheLastOneIsNamed) {
   const auto named = [](const std::string& host) {
     return "*2\r\n$1\r\n" + host + "\r\n$1\r\n1\r\n";

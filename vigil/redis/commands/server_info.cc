@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <fstream>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -219,6 +220,8 @@ void ReplicationSection(Facts& facts, Fields& fields) {
     fields.Add("slave_priority",
                facts.service.node()->admin().GetOptions().priority);
     fields.Add("slave_read_only", 1);
+    fields.Add("replica_announced",
+               facts.state.host.config.Flag("replica-announced") ? 1 : 0);
   }
   if (facts.service.refusal() == Reason::kNotMaster)
     fields.Add("replicaof_pending", 1);
@@ -267,6 +270,30 @@ void CommandsSection(Facts& facts, Fields& fields) {
   }
 }
 
+// In microseconds. Within a bucket, the calls count as evenly spread.
+double PercentileOf(const CommandCounts& counts, double share) {
+  double rank = share * static_cast<double>(counts.calls);
+  double low = 0;
+  for (double high = 1.024; const uint64_t calls : counts.buckets) {
+    const auto here = static_cast<double>(calls);
+    if (calls > 0 && rank <= here) return low + (high - low) * rank / here;
+    rank -= here;
+    low = std::exchange(high, 2 * high);
+  }
+  return low;
+}
+
+void LatenciesSection(Facts& facts, Fields& fields) {
+  for (const RedisCommand& command : facts.service.commands().all()) {
+    const CommandCounts counts = facts.service.statistics().Get(command);
+    if (counts.calls == 0) continue;
+    fields.Add(
+        "latency_percentiles_usec_" + command.name,
+        Sprintf("p50=%.3f,p99=%.3f,p99.9=%.3f", PercentileOf(counts, 0.5),
+                PercentileOf(counts, 0.99), PercentileOf(counts, 0.999)));
+  }
+}
+
 void ErrorsSection(Facts& facts, Fields& fields) {
   for (const auto& [code, count] : facts.service.statistics().errors())
     fields.Add("errorstat_" + code, "count=", count);
@@ -310,7 +337,7 @@ constexpr struct InfoSection {
     {"Modules", "modules", kOfServer},
     {"Commandstats", "commandstats", kOfServer | kOnlyInAll, CommandsSection},
     {"Errorstats", "errorstats", kOfServer, ErrorsSection},
-    {"Latencystats", "latencystats", kOfServer | kWithNode | kOnlyInAll},
+    {"Latencystats", "latencystats", kOfServer | kOnlyInAll, LatenciesSection},
     {"Cluster", "cluster", kOfServer, ClusterSection},
     {"Keyspace", "keyspace", kOfServer, KeyspaceSection},
     {"Sentinel", "sentinel", kOfSentinel, SentinelSection},

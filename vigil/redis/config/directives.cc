@@ -30,8 +30,7 @@ constexpr char kBackground[] =
 constexpr char kEviction[] =
     "eviction has fixed parameters, and evicts only keys, on the master";
 constexpr char kOwnProtocol[] = "replication has Vigil's own protocol";
-constexpr char kReplicas[] =
-    "a replica is always announced, and takes no writes of its own";
+constexpr char kReplicas[] = "a replica takes no writes of its own";
 constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
@@ -63,6 +62,7 @@ constexpr Directive kOthers[] = {
     {"masterauth", kText, "", kLive},
     {"replica-announce-ip", kText, "", kLive},
     {"replica-announce-port", kPort, "0", kLive},
+    {"replica-announced", kFlag, "yes", kAtStart},
     {"shutdown-timeout", Number(0), "10", kAtStart},
     {"shutdown-on-sigint", kWords, "default", kLive},
     {"shutdown-on-sigterm", kWords, "default", kLive},
@@ -137,7 +137,6 @@ constexpr Directive kOthers[] = {
     {"repl-diskless-sync-max-replicas", kBytes, "0", kNone, kOwnProtocol},
     {"repl-ping-replica-period", kBytes, "10", kNone, kOwnProtocol},
     {"repl-timeout", kBytes, "60", kNone, kOwnProtocol},
-    {"replica-announced", kFlag, "yes", kNone, kReplicas},
     {"replica-read-only", kFlag, "yes", kNone, kReplicas},
     {"tcp-backlog", kBytes, "511", kNone, kSystem},
     {"bind-source-addr", kWords, "", kNone, kSystem},

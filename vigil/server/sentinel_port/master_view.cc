@@ -510,7 +510,10 @@ void MasterView::WriteMaster(Reply& reply, absl::Time now) const {
 }
 
 void MasterView::WriteReplicas(Reply& reply, absl::Time now) const {
-  const std::vector<const RedisInstance*> replicas = Replicas();
+  std::vector<const RedisInstance*> replicas = Replicas();
+  std::erase_if(replicas, [](const RedisInstance* each) {
+    return each->info.Text("replica_announced") == "0";
+  });
   reply.Array(replicas.size());
   for (const RedisInstance* replica : replicas) {
     const ServerInfo& info = replica->info;
