@@ -55,6 +55,8 @@ absl::Status CheckReplaceable(const sockaddr_un& name) {
   struct stat found {};
   if (lstat(path.c_str(), &found) != 0)
     return errno == ENOENT ? absl::OkStatus() : SocketError(errno);
+  // As mkstemp leaves it.
+  if (S_ISREG(found.st_mode) && found.st_size == 0) return absl::OkStatus();
   if (!S_ISSOCK(found.st_mode))
     return absl::UnavailableError("the path exists and is not a socket");
   const Descriptor probe = NewSocket(AF_UNIX);

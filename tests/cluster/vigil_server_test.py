@@ -10,6 +10,7 @@ import pathlib
 import re
 import resource
 import select
+import shutil
 import signal
 import socket
 import ssl
@@ -173,6 +174,8 @@ class DataThatAreThere(Test):
             log.unlink()
         self.assertEqual(server.start().ready().redis.get("saved"), "value")
         self.assertIn("lacks all later writes", self.deployment.logs())
+        self.assertEqual(server.redis.info()["rdb_last_save_time"],
+                         int((server.folder / "dump.rdb").stat().st_mtime))
         replica = self.replica(server).start().ready()  # it would have newer data than the file
         until(lambda: "replicated" in (server.folder / f"vigil-{server.port}/placement").read_text())
         server.stop(signal.SIGTERM)
@@ -184,6 +187,18 @@ class DataThatAreThere(Test):
         server.command += ["--replicaof", "127.0.0.1", str(replica.port)]
         server.start().ready()
         until(lambda: server.redis.get("saved") == "value")
+
+    def test_a_backup_that_is_restored_as_the_servers_folder_is_served(self):
+        server = self.server().start().ready()
+        server.redis.set("key", "value")
+        name, folder = server.redis.info()["node_id"], server.folder / f"vigil-{server.port}"
+        self.assertEqual(cli(server, "backup", server.folder / "monday").returncode, 0)
+        server.stop(signal.SIGKILL)
+        shutil.rmtree(folder)
+        restored = cli(server, "restore", server.folder / "monday", folder, "--group", "redis",
+                       "--node", name, "--member", f"{name}=127.0.0.1:{server.port}")
+        self.assertEqual(restored.returncode, 0, restored.stderr)
+        self.assertEqual(server.start().ready().redis.get("key"), "value")
 
     def test_another_port_and_a_neighbour_in_one_dir(self):
         old = self.server().start().ready()

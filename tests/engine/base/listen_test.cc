@@ -69,6 +69,9 @@ TEST_F(UnixSocket, OneInUseIsNotTaken) {
 TEST_F(UnixSocket, WhatIsNoSocketIsKept) {
   std::ofstream(path_) << "precious";
   EXPECT_THAT(Why(path_), HasSubstr("not a socket"));
+  std::ofstream{path_}.flush();
+  EXPECT_THAT(Why(path_), testing::Not(HasSubstr("not a socket")))
+      << "an empty file is replaced";
 }
 
 TEST_F(UnixSocket, AFolderThatIsNotThereIsNamed) {

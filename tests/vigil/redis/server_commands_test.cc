@@ -24,7 +24,8 @@ TEST_F(ServerCommands, InfoHasRedisSectionsAndEachFieldOnce) {
        {"# Server\r\nredis_version:7.4.0\r\n", "\r\n\r\n# Clients\r\n",
         "\nconnected_clients:1\r", "\nmaxmemory_policy:noeviction\r",
         "\nloading:0\r", "\nrole:master\r", "\nkeyspace_hits:1\r",
-        "\ncmdstat_get:calls=1,", "\nerrorstat_ERR:count=1\r",
+        "\ncmdstat_get:calls=1,",
+        "\nlatency_percentiles_usec_get:p50=", "\nerrorstat_ERR:count=1\r",
         "\ncluster_enabled:0\r", "\ndb0:keys=1,expires=1,avg_ttl=0\r"})
     EXPECT_THAT(all, HasSubstr(line));
   EXPECT_EQ(all.find("role"), all.rfind("role"));

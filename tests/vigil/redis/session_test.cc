@@ -273,6 +273,75 @@ TEST_F(RedisSession,
               EncodeCommand({"message", "__keyspace@0__:k", event}));
 }
 
+TEST_F(RedisSession, AMessageThatWasCountedComesBeforeTheUnsubscription) {
+  TestClient subscriber(service_);
+  for (int i = 0; i < 200; ++i) {
+    subscriber("subscribe c");
+    ASSERT_EQ(client_("publish c x"), ":1\r\n");
+    ASSERT_EQ(subscriber("unsubscribe c"),
+              EncodeCommand({"message", "c", "x"}));
+    ASSERT_THAT(subscriber.Next(), HasSubstr("unsubscribe"));
+  }
+}
+
+TEST_F(RedisSession, MessagesAndNotificationsKeepTheirOrder) {
+  const auto notify = [&](const char* letters) {
+    Configure([&](auto& options) { options.notify_keyspace_events = letters; });
+  };
+  TestClient subscriber(service_);
+  subscriber("subscribe c __keyevent@0__:set");
+  subscriber.Next();
+  client_("publish c before");
+  notify("E$");
+  EXPECT_THAT(subscriber.Next(), HasSubstr("before"));
+  client_("set k v");
+  EXPECT_THAT(subscriber.Next(), HasSubstr("keyevent"));
+  for (int i = 0; i < 200; ++i) {
+    client_("set k v");
+    client_("publish c after");
+    ASSERT_THAT(subscriber.Next(), HasSubstr("keyevent"));
+    ASSERT_THAT(subscriber.Next(), HasSubstr("after"));
+  }
+  client_("publish c first");
+  notify("");
+  client_("publish c second");
+  EXPECT_THAT(subscriber.Next(), HasSubstr("first"));
+  EXPECT_THAT(subscriber.Next(), HasSubstr("second"));
+}
+
+TEST_F(RedisSession, TheInvalidationOfAnOwnWriteIsSentWithItsReply) {
+  client_("hello 3");
+  client_("client tracking on");
+  client_("get k");
+  client_.Send("set k v\r\n");
+  EXPECT_THAT(std::string(client_.session().output().Sendable()),
+              HasSubstr("invalidate"));
+}
+
+TEST_F(RedisSession, TrackingAndCachingWithinMultiCoverItsReads) {
+  client_("hello 3");
+  for (const char* first : {"client tracking on optin", "client caching yes"}) {
+    for (const char* line : {"multi", first, "get k", "exec"}) client_(line);
+    ASSERT_TRUE(node_->Set("k", "v").ok());
+    EXPECT_THAT(client_.Next(), HasSubstr("invalidate")) << first;
+  }
+}
+
+TEST_F(RedisSession, AnElementAboveAWaitersLimitHarmsNoOtherWaiter) {
+  Configure([](auto& options) { options.output_bytes_max = 4000; });
+  TestClient first(service_), second(service_);
+  first.Send("blpop q 0\r\n");
+  second.Send("blpop q 0\r\n");
+  client_.Call({"rpush", "q", std::string(5000, 'x'), "y"});
+  EXPECT_EQ(second.Next(), EncodeCommand({"q", "y"}));
+  EXPECT_EQ(first.Next(), "closed");
+}
+
+TEST_F(RedisSession, AStringThatWouldGrowTooLongNamesTheTrueLimit) {
+  EXPECT_THAT(client_("setbit k 200000000 1"),
+              HasSubstr("max-value-size is 16777216 bytes"));
+}
+
 TEST_F(RedisSession, ATrackingClientIsToldOnceOfEachKeyThatItHasRead) {
   const auto invalidated = [](const char* key) {
     return ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({key});

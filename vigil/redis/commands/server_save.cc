@@ -242,6 +242,15 @@ ExitSave DecideExitSave(State& state, const NodeStatus& status,
              : ExitSave::kDue;
 }
 
+int64_t DumpWrittenAt(const ServerHost& host) {
+  struct stat file {};
+  return host.replace_dump &&
+                 stat(host.config.Text("dbfilename").c_str(), &file) == 0 &&
+                 S_ISREG(file.st_mode)
+             ? file.st_mtime
+             : 0;
+}
+
 void LastSave(State& state, Call& call) {
   call.reply.Integer(state.saves.unix_time);
 }

@@ -21,10 +21,15 @@
 
 namespace vigil::redis::server {
 
+// In seconds since 1970; 0: there is no RDB file.
+int64_t DumpWrittenAt(const ServerHost& host);
+
 // Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
 struct State {
   explicit State(ServerHost given)
-      : host(std::move(given)), config(host.config) {}
+      : host(std::move(given)), config(host.config) {
+    saves.unix_time = DumpWrittenAt(host);
+  }
 
   // Where clients reach a node of the group, which has this name and own address.
   Endpoint AddressOf(const NodeStatus& status, const std::string& name,
@@ -41,7 +46,7 @@ struct State {
     std::atomic<bool> running = false;
     std::atomic<bool> failed = false;
     std::atomic<uint64_t> count = 0;
-    // Of the last that succeeded. Until then 0, which a monitor of backups must see.
+    // Of the last that succeeded. Without a file 0, which a monitor of backups must see.
     std::atomic<int64_t> unix_time = 0;
     std::atomic<uint64_t> index = 0;
     std::atomic<int64_t> uptime_ms = 0;              // at the last one

@@ -248,6 +248,10 @@ void CommandQueue::RunWithin(Context& context, int protocol,
       watched_.begin(), watched_.end(),
       [&](const WatchedKey& key) { return context.data->Changed(key); });
   if (watched_key_changed()) return;
+  // A lone command is applied, and its client is disconnected, as in Redis. If it were undone,
+  // one large element would fail the pop of each waiter.
+  const size_t disconnects_above =
+      entries_.size() == 1 ? reply_bytes_max : SIZE_MAX;
   reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
   Reply reply(results_.replies, protocol, reply_bytes_max);
   for (const Entry& entry : entries_) {
@@ -259,7 +263,7 @@ void CommandQueue::RunWithin(Context& context, int protocol,
     call.Run();
     results_.commands.emplace_back(context.database, stopwatch.Lap(),
                                    reply.size() - begin);
-    if (reply.size() > reply_bytes_max) {
+    if (reply.size() > reply_bytes_max && reply.size() <= disconnects_above) {
       call.Abort(absl::StrCat(
           "ERR the replies of the transaction take more than ", reply_bytes_max,
           " bytes (maxmemory, client-output-buffer-limit); split it"));

@@ -67,6 +67,7 @@ bool CallFails(lua_State* L) {
     budget.RaiseOutOfMemory(L);
   }
   budget.Check(L, encoded.size());  // a reply beyond the limit is incomplete
+  lua_settop(L, 0);                 // the arguments may have filled the stack
   PushReply(L, encoded);
   return encoded.front() == '-';
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/decimal.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/resp/text.h"
@@ -130,9 +131,16 @@ void NotifyRemoval(Call& call, EventClass type, std::string_view event,
 }
 
 bool CheckLength(Call& call, uint64_t offset, size_t size) {
-  if (offset + size <= call.service().limits().value_bytes_max) return true;
+  constexpr uint64_t kRedisBytesMax = 512 << 20;
+  const uint64_t most = call.service().limits().value_bytes_max;
+  if (offset + size <= most) return true;
   return Reject(call,
-                "ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+                absl::StrCat("ERR string exceeds maximum allowed size (",
+                             offset + size > kRedisBytesMax
+                                 ? "proto-max-bulk-len"
+                                 : absl::StrCat("max-value-size is ", most,
+                                                " bytes; it can be up to 64mb"),
+                             ")"));
 }
 
 }  // namespace vigil::redis

@@ -79,6 +79,12 @@ TEST_F(ScriptCommands, AScriptThatIsEndedUndoesItsWholeExec) {
   EXPECT_EQ(client_("dbsize"), ":0\r\n");
 }
 
+TEST_F(ScriptCommands, ACommandTakesAsManyArgumentsAsUnpackGives) {
+  EXPECT_EQ(Eval("local t = {} for i = 1, 7998 do t[i] = i end "
+                 "return redis.call('rpush', 'l', unpack(t))"),
+            ":7998\r\n");
+}
+
 TEST_F(ScriptCommands, CommandsCannotFillTheMemoryForAScript) {
   Configure([](auto& o) { o.script_bytes_max = 4 << 20; });
   client_("setrange k 1000000 x");
