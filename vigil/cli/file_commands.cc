@@ -143,10 +143,13 @@ Answer CheckCopies(Client& client, const Arguments& arguments) {
   std::cout << Table(rows) << "\n" << ToString(*report) << "\n";
   if (DifferingCopies(*report).empty())
     return std::ranges::all_of(report->copies, &CopyReport::compared);
-  std::cout << (report->majority
-                    ? "A node that differs repairs itself, unless its auto_repair is off, or it is master and has no successor."
-                    : "Nothing is overwritten.")
-            << "\nTo mend a node by hand, see \"When copies differ\" in recovery.md. Never empty the master's data_dir.\n";
+  std::cout
+      << (report->majority
+              ? "A node that differs repairs itself, unless its auto_repair is "
+                "off, or it is master and has no successor."
+              : "Nothing is overwritten.")
+      << "\nTo mend a node by hand, see \"When copies differ\" in recovery.md. "
+         "Never empty the master's data_dir.\n";
   return false;
 }
 

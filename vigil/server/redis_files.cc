@@ -298,10 +298,12 @@ absl::Status ReplaceDamagedData(const Options& node,
   std::error_code none;
   if (!absl::IsDataLoss(damage) || !placement_state.founds()) return damage;
   if (placement_state.voted || placement_state.replicated) {
-    return absl::DataLossError(absl::StrCat(
-        damage.message(),
-        ". But this server has replicas, which would follow it if it started without its data. First make one of them "
-        "master, with REPLICAOF NO ONE unless sentinels have done so. Then start this server with replicaof"));
+    return absl::DataLossError(
+        absl::StrCat(damage.message(),
+                     ". But this server has replicas, which would follow it if "
+                     "it started without its data. First make one of them "
+                     "master, with REPLICAOF NO ONE unless sentinels have done "
+                     "so. Then start this server with replicaof"));
   }
   if (!fs::exists(dump, none)) return damage;
   // With appendonly its data may be far newer than the file.

@@ -57,7 +57,9 @@ class DetachableStorage final : public Storage {
   absl::Status TrimLog(uint64_t bytes_kept) override {
     return Pass(&Storage::TrimLog, bytes_kept);
   }
-  absl::Status KeepAsDamaged() override { return Pass(&Storage::KeepAsDamaged); }
+  absl::Status KeepAsDamaged() override {
+    return Pass(&Storage::KeepAsDamaged);
+  }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,

@@ -6,9 +6,9 @@
 #include <stdexcept>
 #include <string>
 
+#include "tests/cluster/live_group.h"
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/support/group.h"
-#include "tests/cluster/live_group.h"
 
 namespace vigil::test::damage_test {
 namespace {
@@ -73,7 +73,8 @@ TEST(NodeDamageOverGrpc, AMasterWaitsForItsSuccessorAndRejoins) {
   group.Close(victim);
   fs::remove(group.options(victim).data_dir + "/CURRENT");
   group.Open(victim);
-  EXPECT_TRUE(Eventually([&] { return group.live(victim)->Exists("k").value_or(false); }));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.live(victim)->Exists("k").value_or(false); }));
   EXPECT_EQ(group.live(victim)->status().repairs, 1u);
 }
 

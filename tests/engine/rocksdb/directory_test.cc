@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/reason.h"
 #include "engine/rocksdb/files/db_pointer.h"
 #include "engine/rocksdb/storage.h"
 #include "rocksdb/db.h"
 #include "tests/engine/rocksdb/file_bytes.h"
 #include "tests/engine/rocksdb/writer_process.h"
 #include "tests/support/temp_dir.h"
-#include "engine/base/reason.h"
 
 namespace vigil::engine {
 namespace {

@@ -38,13 +38,13 @@ TEST(Verdict, AMajorityIsAQuorumOrElseMostCopiesAndAtLeastTwo) {
     const char* sums;
     std::optional<uint64_t> majority;
     const char* differing;
-  } kCases[] = {{3, "111", 1, ""},      {3, "112", 1, "c"},
-                {3, "211", 1, "a"},     {3, "123", {}, "abc"},
-                {3, "12-", {}, "ab"},   {3, "1--", {}, ""},
-                {2, "12", {}, "ab"},    {4, "1122", {}, "abcd"},
-                {5, "11122", 1, "de"},  {5, "112--", {}, "abc"},
-                {3, "11222", 1, "cde"}, {3, "12-22", 2, "a"}, {3, "12-2", {}, "abd"}, {1, "122", 2, "a"},
-                {1, "12", {}, "ab"},    {1, "112", 1, "c"}};
+  } kCases[] = {
+      {3, "111", 1, ""},       {3, "112", 1, "c"},      {3, "211", 1, "a"},
+      {3, "123", {}, "abc"},   {3, "12-", {}, "ab"},    {3, "1--", {}, ""},
+      {2, "12", {}, "ab"},     {4, "1122", {}, "abcd"}, {5, "11122", 1, "de"},
+      {5, "112--", {}, "abc"}, {3, "11222", 1, "cde"},  {3, "12-22", 2, "a"},
+      {3, "12-2", {}, "abd"},  {1, "122", 2, "a"},      {1, "12", {}, "ab"},
+      {1, "112", 1, "c"}};
   for (const auto& each : kCases) {
     const CheckReport report = Judged(each.members, each.sums);
     EXPECT_EQ(report.majority, each.majority) << each.sums;
