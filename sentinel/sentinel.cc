@@ -460,7 +460,8 @@ Status Sentinel::status(MonoTime now) const {
                 .peers = {},
                 .unavailable_reason = UnavailableReason(),
                 .last_failover = gossip_.FailoverAfter(0, now),
-                .candidates = CandidatesIn(topology_)};
+                .candidates = CandidatesIn(topology_),
+                .witnessed = arbitration_.IsWitnessed()};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {

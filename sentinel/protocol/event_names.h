@@ -39,7 +39,7 @@ inline constexpr char kStranger[] = "-stranger";
 inline constexpr char kUnwelcome[] = "-unwelcome";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
 inline constexpr char kExpelled[] = "-expelled";
-// A node of this group was wiped or forked, and founded it. The text is an address in the older group.
+// Another group, or its witness, counts a node of this group as its own. The text is an address there.
 inline constexpr char kClaimed[] = "+claimed";
 // This master has made itself the only member.
 inline constexpr char kTakeover[] = "+takeover";

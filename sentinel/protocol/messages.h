@@ -65,7 +65,7 @@ struct Ping {
   std::vector<replication::Member> founders = {};
   std::string address = {};  // the caller's, if it may have moved
   std::optional<WitnessVote> witness_vote = {};  // if the caller is a witness
-  // An address in an older group that has a node of the callee's group among its members.
+  // An address in another group, which counts a node of the callee's group as its own.
   std::string claimed_by = {};
 };
 

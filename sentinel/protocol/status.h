@@ -62,6 +62,9 @@ struct Status {
       unavailable_reason;  // why no master can commit writes; empty: one can
   std::optional<PastFailover> last_failover = {};  // wherever it was led
   std::vector<Candidate> candidates = {};
+  // The witnesses agree that this node is master or should be; or, if it is not master, that
+  // another of its group is.
+  bool witnessed = false;
 };
 
 }  // namespace vigil::sentinel

@@ -12,48 +12,33 @@ using replication::Role;
 
 void Arbitration::OnPing(const Question& question, MonoTime now) {
   const Ping& ping = std::get<Ping>(question.body);
-  // Only a node that has always been alone believes a single caller. It calls nobody
-  // itself, so two groups cannot claim each other. Among strict groups their age decides.
-  const replication::Configuration& members = own().configuration;
-  const bool is_strict = members.Is(replication::Mode::kStrict);
   if (const auto& by = ping.introduction;
-      by && question.to == options_.name &&
-      (members.version == 1 && members.size() == 1
-           ? CanGoOn(*by)
-           : is_strict && IsOlder(by->configuration, members)))
-    NoticeClaim(*by, now);
-  const bool is_witness =
-      ping.witness_vote && ping.witness_vote->addressee == options_.id;
-  if (is_strict && !ping.claimed_by.empty() &&
-      (is_witness || members.Names(question.id)))
-    Announce(ping.claimed_by, /*passes_on=*/is_witness, now);
-  if (!is_witness) return;
+      by && question.to == options_.name && IsOfAnotherGroup(*by))
+    Announce(by->address, /*passes_on=*/true, now);
+  if (!ping.claimed_by.empty())
+    Announce(ping.claimed_by,
+             /*passes_on=*/!own().configuration.Names(question.id), now);
+  if (!ping.witness_vote || ping.witness_vote->addressee != options_.id) return;
   witness_votes_.Hear(question.id, *ping.witness_vote, now);
   Update(now);
-  if (const MemberView* named = witness_votes_.Master())
-    NoticeClaim(*named, now);
-  // Its former group will take over, and discard whatever this node acknowledges until then.
-  if (const NodeId next = ping.witness_vote->supported;
-      next && !ping.claimed_by.empty() &&
-      witness_votes_.Agree(
-          [&](const WitnessVote& each) { return each.supported == next; }))
-    Announce(ping.claimed_by, /*passes_on=*/false, now);
   if (ping.witness_vote->master) LearnMaster(*ping.witness_vote->master);
 }
 
-// Whether the group of `member` would have a master if this node gave up its own role for it.
-bool Arbitration::CanGoOn(const MemberView& member) const {
-  return member.role == Role::kMaster || member.linked ||
-         member.configuration.size() <= 2 || !topology_.prefers_availability();
-}
-
-void Arbitration::NoticeClaim(const MemberView& by, MonoTime now) {
+bool Arbitration::IsOfAnotherGroup(const MemberView& node) const {
   // A fork keeps the lineage. Takeovers settle between themselves.
   const bool is_fork =
-      !topology_.IsOurs(by) && own().configuration.size() == 1 &&
-      by.configuration.recovery == own().configuration.recovery;
-  if (own().lineage && by.lineage && (by.lineage != own().lineage || is_fork))
-    Announce(by.address, /*passes_on=*/true, now);
+      !topology_.IsOurs(node) &&
+      node.configuration.recovery == own().configuration.recovery;
+  return own().lineage && node.lineage &&
+         (node.lineage != own().lineage || is_fork);
+}
+
+bool Arbitration::IsWitnessed() const {
+  return witness_votes_.Agree([&](const WitnessVote& each) {
+    return each.supported == options_.id ||
+           (own().role != Role::kMaster && each.supported &&
+            own().configuration.Names(each.supported));
+  });
 }
 
 void Arbitration::Announce(const std::string& by, bool passes_on,

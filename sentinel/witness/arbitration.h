@@ -5,7 +5,7 @@
 //   reach it      have lost it          it hands over
 //   have lost it  reach it              it stays, if the group prefers having a master
 //   are it        know a successor      it steps down
-//   are it        know its old group    the application is told (+claimed)
+//   are any node  watch another group   the application is told (+claimed)
 //
 // Only the timing of failovers depends on this, and so no quorum write does.
 //
@@ -35,6 +35,8 @@ class Arbitration {
   // Whether `peer` is down before this node's own down_after has passed.
   bool Suspects(const Instance& peer, MonoTime now) const;
   bool VetoesFailover() const;
+  // For Status::witnessed.
+  bool IsWitnessed() const;
   // For Pong::link_down.
   std::optional<absl::Duration> LinkDown(MonoTime now) const;
   // For the pings to the master.
@@ -51,8 +53,7 @@ class Arbitration {
   void LearnMaster(const replication::MemberView& master);
   void NoticeDeath(MonoTime now);
   bool IsNamedMaster(const Instance& node) const;
-  bool CanGoOn(const replication::MemberView& member) const;
-  void NoticeClaim(const replication::MemberView& by, MonoTime now);
+  bool IsOfAnotherGroup(const replication::MemberView& node) const;
   void Announce(const std::string& by, bool passes_on, MonoTime now);
 
   const Options& options_;

@@ -9,15 +9,6 @@ namespace vigil::sentinel {
 using replication::Member;
 using replication::MemberView;
 
-namespace {
-
-// Its only member has always been alone.
-bool IsFounder(const replication::Configuration& group) {
-  return group.version == 1 && group.size() == 1;
-}
-
-}  // namespace
-
 void WatchList::Add(const std::string& address, MonoTime now) {
   nodes_.try_emplace(
       address,
@@ -45,13 +36,13 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   if (theirs.version == 0) return false;
   if (!group_.lineage) {
     // The first address may be dead for long before it counts as down.
-    return &node == &first || first.answered > 0 || first.detector.Down(now) ||
+    // And a server without data waits for others before it founds a group.
+    const bool is_no_group =
+        first.answered > 0 && now - first.current_at > 2 * kGrace;
+    return &node == &first || is_no_group || first.detector.Down(now) ||
            std::ranges::count(theirs.everybody(), options_.join.front(),
                               &Member::address) > 0;
   }
-  // What this list took for the group is a member that has lost its data.
-  const bool alone = IsFounder(configuration());
-  if (alone && node.view->address == group_.address) return true;
   const bool has_master =
       node.view->role == replication::Role::kMaster || node.view->linked;
   const auto is_theirs = [&](const Member& member) {
@@ -60,9 +51,8 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   };
   // Their age is by a wall clock, so their count of changes must not contradict it.
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
-  if (has_master &&
-      (alone || (is_strict && IsOlder(theirs, configuration()) &&
-                 theirs.version >= configuration().version)) &&
+  if (has_master && is_strict && IsOlder(theirs, configuration()) &&
+      theirs.version >= configuration().version &&
       std::ranges::any_of(configuration().members, is_theirs))
     return true;
   const bool all_have_left = std::ranges::none_of(
@@ -70,37 +60,58 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   // A strict group that is silent may only be cut off.
   const bool is_gone = !is_strict && now - group_heard_at_ >
                                          std::max(kGrace, options_.down_after);
-  return (&node == &first || node.IsKnown()) && (all_have_left || is_gone);
+  return (&node == &first || node.expected == node.view->name) &&
+         (all_have_left || is_gone);
 }
 
-std::string WatchList::ClaimOn(const Watched& node, NodeId successor) const {
-  if (node.ours || !node.IsKnown() ||
-      !(IsFounder(node.view->configuration) ||
-        IsOlder(configuration(), node.view->configuration)))
-    return {};
-  if (!configuration().Is(replication::Mode::kStrict)) {
-    const auto next = std::ranges::find_if(nodes_, [&](const auto& each) {
-      return each.second.ours && each.second.view->id == successor;
-    });
-    return next == nodes_.end() ? "" : next->first;
-  }
-  const auto newest =
-      std::ranges::max_element(nodes_, {}, [](const auto& each) {
-        return std::pair(each.second.ours, each.second.answered);
-      });
-  return newest->second.ours ? newest->first : "";
+// Each of its voters has given up its data.
+bool WatchList::IsDeserted() const {
+  return std::ranges::all_of(configuration().members, [&](const Member& voter) {
+    const auto node = nodes_.find(voter.address);
+    return node != nodes_.end() && node->second.view &&
+           node->second.view->name == voter.name &&
+           node->second.view->id != voter.id;
+  });
+}
+
+std::string WatchList::ClaimOn(const Watched& node, NodeId supported) const {
+  if (!node.view || !node.view->lineage) return {};
+  const MemberView& view = *node.view;
+  const auto rank = [&](const auto& each) {
+    const Watched& other = each.second;
+    return std::tuple(other.ours, other.ours && other.view->id == supported,
+                      other.answered);
+  };
+  const auto& [address, claimer] = *std::ranges::max_element(nodes_, {}, rank);
+  if (!claimer.ours) return {};
+  // The two sides of a takeover have one lineage.
+  const bool is_apart =
+      !node.ours ||
+      (view.role == replication::Role::kMaster &&
+       view.configuration.recovery != claimer.view->configuration.recovery);
+  const bool belongs = node.expected ? *node.expected == view.name
+                                     : nodes_.contains(view.address) &&
+                                           &nodes_.at(view.address) == &node;
+  return is_apart && belongs ? address : "";
 }
 
 bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   Watched& node = nodes_.at(address);
   const MemberView& view = *node.view;
   node.ours = IsOurs(view);
-  const bool changes = !node.ours && IsBetterGroup(address, now);
+  // A takeover is undone if its node has joined the other side.
+  const bool changes =
+      node.ours ? view.configuration.version > 0 &&
+                      view.configuration.recovery < configuration().recovery &&
+                      IsDeserted()
+                : IsBetterGroup(address, now);
   if (changes) {
+    // Strangers must not claim the nodes of the former group.
+    const bool is_stranger = node.expected.value_or(view.name) != view.name;
     for (auto& [each, other] : nodes_) {
       other.ours = &other == &node;
-      other.recorded =
-          {};  // or the new group would claim the nodes of the old one
+      other.recorded = {};
+      if (is_stranger) other.expected = "";
     }
   }
   if (!node.ours) return false;
@@ -110,12 +121,14 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
                      std::tie(configuration().recovery, group_.position);
   if (newest && view.configuration.version > 0) group_ = view;
   node.recorded = {view.name, view.address, view.id};
+  node.expected = view.name;
   for (const Member& member : view.configuration.everybody()) {
     if (member.address.empty()) continue;  // that of a private store
     Add(member.address, now);
     Watched& listed = nodes_.at(member.address);
-    if (!listed.ours && (newest || !listed.recorded.id))
-      listed.recorded = member;
+    if (listed.ours || (!newest && listed.recorded.id)) continue;
+    listed.recorded = member;
+    listed.expected = member.name;
   }
   Forget(now);
   return changes;

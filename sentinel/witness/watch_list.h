@@ -26,7 +26,10 @@ struct Watched {
   uint64_t answered = 0;  // the newest round
   std::optional<replication::MemberView> view = {};
   replication::Member recorded = {};  // whom the group last had at this address
-  bool ours = false;                  // `view` has data of the group
+  // The name that a node at this address must have to be claimed. nullopt: the witness has only
+  // been given the address.
+  std::optional<std::string> expected = {};
+  bool ours = false;  // `view` has data of the group
   std::string failure = "no answer yet";
 
   bool IsUp(MonoTime now) const { return view && !detector.Down(now); }
@@ -43,9 +46,9 @@ class WatchList {
   // The view of the node at `address` is new. Returns whether the group is another from now on.
   bool OnAnswer(const std::string& address, MonoTime now);
 
-  // For Ping::claimed_by, if `node` has left for a younger group, and this one is strict or is
-  // about to promote `successor`. Else empty.
-  std::string ClaimOn(const Watched& node, NodeId successor) const;
+  // For Ping::claimed_by: an address in the group, if `node` belongs there and is in another one.
+  // Else empty. `supported`: the master, or the node that should be; zero: none.
+  std::string ClaimOn(const Watched& node, NodeId supported) const;
 
   std::map<std::string, Watched>& nodes() { return nodes_; }
   const std::map<std::string, Watched>& nodes() const { return nodes_; }
@@ -57,6 +60,7 @@ class WatchList {
  private:
   bool IsOurs(const replication::MemberView& view) const;
   bool IsBetterGroup(const std::string& address, MonoTime now) const;
+  bool IsDeserted() const;
   void Forget(MonoTime now);
 
   const Options& options_;

@@ -226,11 +226,9 @@ std::vector<Ask> WitnessCore::SendPings() {
     if (now_ >= node.due) {
       node.sent_at = now_;
       node.due = now_ + options_.ping_period();
-      const NodeId successor =
-          witness_vote_.master ? NodeId{} : witness_vote_.supported;
       Ping ping{.opinion = {},
                 .reported = epoch_,
-                .claimed_by = list_.ClaimOn(node, successor)};
+                .claimed_by = list_.ClaimOn(node, witness_vote_.supported)};
       if (node.IsKnown()) ping.witness_vote = witness_vote_;
       if (node.ours) {
         ping.epoch = epoch_;

@@ -195,13 +195,15 @@ TEST_F(WitnessOfThree, AWipedMasterIsClaimed) {
   EXPECT_THAT(claims_, ElementsAre(Pair("a", AddressOf("b"))));
 }
 
-TEST_F(WitnessOfThree, AWipedMasterDoesNotClaimMembersThatReturnLate) {
+TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAWipedMaster) {
   EXPECT_EQ(MasterAmong({OtherMaster({"a"})}, 7), "a");
-  EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "b");
-  EXPECT_THAT(claims_, ElementsAre(Pair("a", AddressOf("b"))));
+  claims_.clear();
+  EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "a");
+  EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")),
+                                   Pair("c", AddressOf("a"))));
 }
 
-TEST_F(WitnessOfThree, NorDoesAGroupOfStrangers) {
+TEST_F(WitnessOfThree, ButNotOfAGroupOfStrangers) {
   const MemberView stranger = OtherMaster({"d", "e", "f"});
   EXPECT_EQ(MasterAmong({stranger}, 7), "d");
   MasterAmong({stranger, b_, c_});
@@ -213,7 +215,6 @@ TEST_F(WitnessOfThree, ARestoredBackupCountsOnlyWhenTheOriginalIsGone) {
   EXPECT_EQ(MasterAmong({restored, b_, c_}, 7), "b");
   EXPECT_EQ(MasterAmong({restored}, 7), "a");
   EXPECT_EQ(MasterAmong({restored, b_, c_}), "a");
-  EXPECT_THAT(claims_, IsEmpty());
 }
 
 }  // namespace
