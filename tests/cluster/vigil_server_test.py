@@ -320,6 +320,36 @@ class WithoutSentinels(Test):
         master.redis.config_set("requirepass", "another")  # it waits for no read replica
         self.assertNotEqual(cli(master, "get", "key", password="p").returncode, 0)
 
+    def master_that_knows(self, other):
+        """Its file is that of a former master, and the one of `other` names nobody."""
+        port = self.deployment.free_port()
+        server = self.deployment.add(["redis.conf"], port)
+        name = other.redis.info("server")["node_id"]
+        (server.folder / "redis.conf").write_text(
+            f"port {port}\n#known-servers 127.0.0.1:{port} 127.0.0.1:{other.port} {name}\n")
+        return server
+
+    def backup_into(self, server):
+        source = self.server().start().ready()
+        source.redis.set("backup", "v")
+        until(source.redis.save)
+        shutil.copy(source.folder / "dump.rdb", server.folder)
+        return server
+
+    @unittest.skipUnless(MAY_FORK, "SAVE forks")
+    def test_an_empty_master_is_told_of_a_restored_backup_and_follows(self):
+        empty = self.server().start().ready()
+        self.backup_into(self.master_that_knows(empty)).start()
+        until(lambda: empty.redis.get("backup"))
+
+    @unittest.skipUnless(MAY_FORK, "SAVE forks")
+    def test_a_replica_with_a_backup_does_not_follow_an_empty_master_and_says_why(self):
+        empty = self.server().start().ready()
+        replica = self.backup_into(self.replica(empty)).start()
+        until(lambda: "has a backup" in cli(replica, "explain").stdout)
+        until(lambda: replica.redis.execute_command("REPLICAOF", "NO", "ONE"))
+        until(lambda: replica.redis.get("backup"))
+
     def test_the_others_are_told_before_the_new_master(self):
         old = self.server().start().ready()
         new, other = self.replica(old).start(), self.replica(old).start()

@@ -20,7 +20,7 @@ void TryOne(std::string_view bytes) {
     Require(again.ok() && *again == *placement_state,
             "a placement state comes back as it was");
   }
-  NotedVoters(file.text);
+  NotedServers(file.text);
   ServerInfo(bytes).Facts();
   const auto lines = SplitLines(file);
   if (!lines.ok()) return;

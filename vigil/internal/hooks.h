@@ -65,9 +65,16 @@ class HookedNode : public Node {
   virtual absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
                                                    TransactOptions options) = 0;
 
-  // While `suspended`, a master refuses all other writes, through whichever port they come
-  // (Reason::kNoReplicas).
-  virtual void SuspendWrites(bool suspended) = 0;
+  // Unless `reason` is empty, a master refuses all other writes, through whichever port they come
+  // (Reason::kNoReplicas), and it is the node's NodeStatus::unavailable_reason.
+  virtual void SuspendWrites(std::string reason) = 0;
+
+  // What decides between two groups of one name.
+  struct GroupFacts {
+    uint64_t founded_ms = 0;  // by the founder's wall clock
+    bool witnessed = false;   // witnesses agree on this group
+  };
+  virtual GroupFacts group_facts() const = 0;
 
   // A sum over all keys, their values, versions and expiries; 0 without keys. Nodes with the same
   // data have the same. It reads all data, and writers go on meanwhile.

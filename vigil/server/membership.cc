@@ -6,6 +6,7 @@
 
 #include "engine/base/reason.h"
 #include "sentinel/protocol/event_names.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/snapshot.h"
 
@@ -15,22 +16,13 @@ namespace {
 
 using OldData = NodeFolder::OldData;
 
-absl::Status SecondGroupError(const Placement& placement) {
-  if (placement.is_suspected()) {
-    return absl::FailedPreconditionError(
-        "a sentinel knows an older group that has a server of this name, and "
-        "that is out of reach. If it is gone for good, send all sentinels "
-        "SENTINEL REMOVE and MONITOR");
-  }
-  const std::string& older = placement.state().superseded_by;
-  if (older.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "its group was founded while an older one of the same name, which has " +
-      older +
-      ", was out of reach. Copy the keys that you need, and send each server "
-      "of this group REPLICAOF with that address. Or stop the older group, and "
-      "send these servers REPLICAOF NO ONE and all sentinels SENTINEL REMOVE "
-      "and MONITOR");
+ServerFacts FactsOf(Service& service, const NodeStatus& status) {
+  const RedisFollowerStatus following = service.follower->status();
+  const HookedNode::GroupFacts group = Hooks(*service.node()).group_facts();
+  ServerFacts facts = ServerFacts::Of(status, following.source);
+  facts.source_lost = !following.linked;
+  facts.standing = {.named = group.witnessed, .founded_ms = group.founded_ms};
+  return facts;
 }
 
 }  // namespace
@@ -67,14 +59,11 @@ absl::Status Membership::Place(const Config& config) {
                      files_.SettingsFor(placement_state, stores));
 
   if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
-  if (placement_->state().undecided)
+  if (placement_->state().seed() == placement_state.address &&
+      placement_->Refusal().empty())
     process_.Notice(
-        std::string(
-            "This server has no data. It waits for the other servers that its "
-            "files name") +
-        (placement_->strict()
-             ? ". If they are gone for good, send it REPLICAOF NO ONE"
-             : ", for up to five seconds"));
+        "This server has no data. It waits for the other servers that its "
+        "files name, for up to five seconds");
   return absl::OkStatus();
 }
 
@@ -88,8 +77,8 @@ Options Membership::OptionsFor(const Config& config) {
     return options;
   }
   options.on_event = [this](const Event& event) {
-    const MutexLock lock(claim_mutex_);
-    if (event.name == sentinel::event_names::kClaimed) claimed_by_ = event.text;
+    if (event.name == sentinel::event_names::kClaimed)
+      OnLead({event.text, /*claimed=*/true});
   };
   files_.AddGroupOptions(*placement_, options);
   options.labels = files_.LabelsFor(config, placement_->state().address);
@@ -157,7 +146,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
     options.sentinel.initial_master.clear();
   }
   wants_reopen_ = false;
-  TakeClaim();  // it was meant for the last node
+  TakeLead();  // it was meant for the last node
   // Until access_.Start, so that no replica gets a part of the keys.
   if (!dump.empty()) port_->Admit(PortSwitch::Hosts::kNone);
   auto node = open_(
@@ -168,7 +157,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
   if (!dump.empty()) started = LoadIntoMemory(**node, dump, loading);
   if (started.ok()) started = access_.Start(**node);
   if (!started.ok()) return started;
-  placement_->OnOpened(SystemClock().Mono());
+  placement_->OnOpened((*node)->status().keys != 0, SystemClock().Mono());
   return node;
 }
 
@@ -197,25 +186,36 @@ std::optional<ServerFacts> Membership::Look(const std::string& address) {
   return info.ok() ? std::optional(info->Facts()) : std::nullopt;
 }
 
-std::string Membership::TakeClaim() {
-  const MutexLock lock(claim_mutex_);
-  return std::exchange(claimed_by_, "");
+void Membership::OnLead(Placement::Lead lead) {
+  const MutexLock lock(lead_mutex_);
+  if (!lead_ || lead.claimed) lead_ = std::move(lead);
+}
+
+std::optional<Placement::Lead> Membership::TakeLead() {
+  const MutexLock lock(lead_mutex_);
+  return std::exchange(lead_, std::nullopt);
 }
 
 void Membership::Attach(Service& service) {
   const MutexLock lock(mutex_);
-  Show(service);
+  Show(service, service.node()->status());
 }
 
-void Membership::Show(Service& service) {
-  const bool leaves = move_ && !placement_->state().master.empty();
+void Membership::Show(Service& service, const NodeStatus& status) {
+  const std::string& master = placement_->state().master;
+  const bool leaves = move_ && !master.empty();
+  std::string why = placement_->Refusal();
+  if (why.empty() && leaves) why = "this server is about to follow " + master;
+  if (why.empty() && access_.is_shut_out())
+    why = "most servers of the group have another password";
   service.SetStandby(
-      {.master = placement_->state().master,
+      {.master = master,
        .refusal = placement_->pending() || leaves ? Reason::kNotMaster
-                  : placement_->awaits_replicas() || access_.is_shut_out()
-                      ? Reason::kNoReplicas
-                      : Reason::kNone,
-       .established = placement_->state().established});
+                  : why.empty()                   ? Reason::kNone
+                                                  : Reason::kNoReplicas,
+       .explanation = why,
+       .info =
+           placement_->Describe(FactsOf(service, status)).standing.ToInfo()});
 }
 
 void Membership::Tick(Service& service) {
@@ -230,14 +230,15 @@ std::optional<NodeStatus> Membership::Review(Service& service) {
   if (wants_reopen_) return std::nullopt;
   placement_->SetDownAfter(node.admin().GetOptions().sentinel.down_after);
   const Placement before = *placement_;
-  const std::string claimed_by = TakeClaim();
-  const bool must_be_empty =
-      !claimed_by.empty() && !before.state().ordered && before.strict();
-  placement_->OnClaim(claimed_by);
-  NodeStatus status = ShowAndLook(service);
-  WarnOnce("Cannot obey replicaof", Advance(service, status, before));
-  if (move_ && must_be_empty) move_->unless_empty = before;
-  WarnOnce("This server takes no writes", SecondGroupError(*placement_));
+  NodeStatus status = node.status();
+  WarnOnce("Cannot obey replicaof",
+           Advance(service, status, TakeLead(), before));
+  // Not for the moment before it follows a rival.
+  const std::string why = before.Refusal();
+  const bool lasts = !move_ && !why.empty() && why == placement_->Refusal() &&
+                     before.state().intent != PlacementState::Intent::kOrdered;
+  WarnOnce("This server takes no writes",
+           lasts ? absl::FailedPreconditionError(why) : absl::OkStatus());
   return status;
 }
 
@@ -255,9 +256,12 @@ absl::Status Membership::ReplicaOf(Service& service,
     return absl::UnavailableError("this server is changing its role already");
   const Placement before = *placement_;
   placement_->OnOrder(target, SystemClock().Mono(), watched);
-  const absl::Status done = Advance(service, ShowAndLook(service), before);
+  // In this order: no write that Show refuses may come after the keys are counted.
+  Show(service, service.node()->status());
+  const absl::Status done =
+      Advance(service, service.node()->status(), std::nullopt, before);
   const bool is_old = master && before.state().master == target &&
-                      !placement_->pending() && !before.state().follows_redis;
+                      !placement_->pending() && !before.state().is_for_redis();
   return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
 }
 
@@ -274,23 +278,19 @@ absl::Status Membership::Announce(Node& node, const Config& changed) const {
   return node.admin().SetOptions({.labels = labels});
 }
 
-// In this order: no write that Show refuses may come after the keys are counted.
-NodeStatus Membership::ShowAndLook(Service& service) {
-  Show(service);
-  return service.node()->status();
-}
-
 absl::Status Membership::Advance(Service& service, const NodeStatus& status,
+                                 const std::optional<Placement::Lead>& lead,
                                  const Placement& fallback) {
-  const RedisFollowerStatus following = service.follower->status();
-  ServerFacts own = ServerFacts::Of(status, following.source);
-  own.source_lost = !following.linked;
-  const Placement::Step step = placement_->Decide(
-      own, std::bind_front(&Membership::Look, this), SystemClock().Mono());
+  const ServerFacts own = FactsOf(service, status);
+  const Placement::Step step =
+      placement_->Decide(own, lead, std::bind_front(&Membership::Look, this),
+                         SystemClock().Mono());
   const absl::Status done = Execute(step, service);
   if (!done.ok() && step.kind != Placement::Step::kRefuse)
     placement_ = fallback;
-  Show(service);
+  if (step.kind == Placement::Step::kReplaceIfEmpty)
+    move_->unless_empty = fallback;
+  Show(service, status);
   if (move_) return done;  // the placement state belongs in the new directory
   if (const auto rewritten = files_.Rewrite(placement_->state(), own)) {
     if (rewritten->ok()) placement_->OnFileRewritten();
@@ -324,6 +324,10 @@ absl::Status Membership::Execute(const Placement::Step& step,
       return absl::OkStatus();
     case kRefuse:
       return absl::FailedPreconditionError(step.text);
+    case kTell:
+      if (const auto rival = Endpoint::Parse(step.text))
+        access_.TellRival(*rival, placement_->state().address);
+      return absl::OkStatus();
     case kHandOver:
       return node.admin().Failover(step.text);
     case kTakeOver:
@@ -335,6 +339,7 @@ absl::Status Membership::Execute(const Placement::Step& step,
     case kReopen:
       break;
     case kReplace:
+    case kReplaceIfEmpty:
       move_ = Move{OldData::kSetAside};
       break;
     case kFork:

@@ -2,7 +2,7 @@
 //
 //   Open ─▶ Attach ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
 //
-// Thread-safety: ReplicaOf and Announce on any thread while the node is open; the rest on one. Decisions take
+// Thread-safety: ReplicaOf, OnLead and Announce on any thread while the node is open; the rest on one. Decisions take
 // turns under a lock, which is held while other servers are asked. Their answers do not need it.
 // Lifetime: the arguments of the constructor outlive it.
 #ifndef VIGIL_SERVER_MEMBERSHIP_H_
@@ -43,6 +43,8 @@ class Membership {
   // As Host::replicaof.
   absl::Status ReplicaOf(Service& service,
                          const std::optional<Endpoint>& master, bool watched);
+  // The next Tick looks there. Does not wait.
+  void OnLead(Placement::Lead lead);
   // Publishes replica-announce-ip and -port of `changed`.
   absl::Status Announce(Node& node, const Config& changed) const;
   bool wants_reopen() const { return wants_reopen_; }
@@ -73,15 +75,16 @@ class Membership {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Fork(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<ServerFacts> Look(const std::string& address);
-  std::string TakeClaim();
-  void Show(Service& service) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  NodeStatus ShowAndLook(Service& service)
+  std::optional<Placement::Lead> TakeLead();
+  // Tells clients and other servers what the placement says.
+  void Show(Service& service, const NodeStatus& status)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // The placement's part of Tick. Returns the status that it has used, which is
   // costly; nullopt if the node is about to be opened again.
   std::optional<NodeStatus> Review(Service& service);
   // Decides and acts. If the action fails, the placement is `fallback` again.
   absl::Status Advance(Service& service, const NodeStatus& status,
+                       const std::optional<Placement::Lead>& lead,
                        const Placement& fallback)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Execute(const Placement::Step& step, Service& service)
@@ -104,8 +107,8 @@ class Membership {
   std::optional<Move> move_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, absl::Status> last_errors_;  // under it, too
 
-  Mutex claim_mutex_;  // for the node's callback, which must not wait
-  std::string claimed_by_ ABSL_GUARDED_BY(claim_mutex_);
+  Mutex lead_mutex_;  // for OnLead, which must not wait
+  std::optional<Placement::Lead> lead_ ABSL_GUARDED_BY(lead_mutex_);
 };
 
 }  // namespace vigil::redis

@@ -82,6 +82,14 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
       "replica-announce-ip");
 }
 
+void NodeAccess::TellRival(const Endpoint& server,
+                           const std::string& own_address) const {
+  auto connection = ServerConnection::Open(
+      server, GroupCredentialsOf(Completed(config()), /*as_replica=*/true));
+  if (connection.ok())
+    connection->Call({"REPLCONF", "RIVAL", own_address}).IgnoreError();
+}
+
 std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   const Config present = config();
   if (!master_ || voted_ || present.Text("requirepass").empty() ||
@@ -98,7 +106,7 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
                                     const std::string& secret_file) {
   const Config present = config();
   master_ = Endpoint::Parse(placement_state.master);
-  voted_ = placement_state.voted;
+  voted_ = placement_state.voted();
   shut_out_ = false;
   if (AwaitsPassword(Completed(present))) {
     process_.Notice(

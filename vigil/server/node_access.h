@@ -55,6 +55,8 @@ class NodeAccess {
 
   // kUnimplemented: it is a real Redis.
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
+  // Tells `server` that the one at `own_address` is its rival. Nothing says whether it has heard.
+  void TellRival(const Endpoint& server, const std::string& own_address) const;
   // With which a client gets into this server's group; without addresses.
   ClientOptions ClientCredentials() const;
   // As Host::witness_secret.

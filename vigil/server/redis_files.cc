@@ -221,6 +221,13 @@ absl::Status MakeDataDir(const Options& node, bool replaces,
 
 }  // namespace
 
+History HistoryOfRedisFiles(const Config& config) {
+  const std::string file = ChooseRedisFile(config);
+  if (file.empty()) return History::kEmpty;
+  return SeenFiles(config).IsBackup(file) ? History::kRestored
+                                          : History::kLoaded;
+}
+
 absl::Status AdoptRedisFiles(const Options& node,
                              const PlacementState& placement_state,
                              const LoadContext& context) {
@@ -246,7 +253,7 @@ absl::Status AdoptRedisFiles(const Options& node,
     const absl::Status s =
         OpenAlone(node.data_dir, node, context.process).status();
     return absl::IsFailedPrecondition(s) ||
-           (!s.ok() && (placement_state.voted || placement_state.replicated));
+           (!s.ok() && placement_state.has_company());
   };
   const std::string folder = fs::path(node.data_dir).parent_path();
   switch (found.Decide(placement_state, has_group)) {
@@ -297,7 +304,7 @@ absl::Status ReplaceDamagedData(const Options& node,
   const std::string& dump = context.config.Text("dbfilename");
   std::error_code none;
   if (!absl::IsDataLoss(damage) || !placement_state.founds()) return damage;
-  if (placement_state.voted || placement_state.replicated) {
+  if (placement_state.has_company()) {
     return absl::DataLossError(
         absl::StrCat(damage.message(),
                      ". But this server has replicas, which would follow it if "

@@ -28,6 +28,9 @@ struct LoadContext {
   LoadingPort& port;
 };
 
+// For Placement::Settings::files.
+History HistoryOfRedisFiles(const Config& config);
+
 // Call it before the first node is opened with `node`, which has a data_dir. Unless the server
 // will sync with a master, it loads the files if there is no data_dir yet. If somebody has
 // replaced the RDB file of a server that is alone, it sets the data_dir aside for that file.

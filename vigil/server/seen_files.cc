@@ -80,7 +80,15 @@ bool SeenFiles::Has(const std::string& file) const {
   if (Lists(path_, file)) return true;
   if (!IsByVigil(file)) return false;
   if (!text_.starts_with(kSeenHeader)) return true;
-  // Servers that share `dir` overwrite each other's file.
+  return AnyListHas(file);
+}
+
+bool SeenFiles::IsBackup(const std::string& file) const {
+  return exists() ? !Has(file) : IsByVigil(file) && !AnyListHas(file);
+}
+
+// Servers that share `dir` overwrite each other's file.
+bool SeenFiles::AnyListHas(const std::string& file) const {
   std::error_code none;
   for (const auto& each : fs::directory_iterator(".", none)) {
     if (each.path().filename().string().starts_with(kSeenPrefix) &&

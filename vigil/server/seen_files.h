@@ -27,12 +27,15 @@ class SeenFiles {
   // Without a list, as after a change of the port, nothing shows that a file was replaced.
   bool exists() const { return !text_.empty(); }
   bool Has(const std::string& file) const;
+  // Whether somebody has put it there. Redis' files at a first start are no backup.
+  bool IsBackup(const std::string& file) const;
   // Makes these the list.
   absl::Status Save(const std::vector<std::string>& files);
   // Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.
   absl::Status ReplaceDump(const std::string& next);
 
  private:
+  bool AnyListHas(const std::string& file) const;
   absl::Status Write(const std::string& lines);
 
   const std::string dump_;

@@ -5,6 +5,7 @@
 
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/process/system.h"
+#include "vigil/server/redis_files.h"
 
 namespace vigil::redis {
 
@@ -17,10 +18,11 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
     if (std::ranges::any_of(monitor.servers, is_ours)) monitor_ = monitor;
   }
   if (host.config_file != "/dev/stdin")
-    voters_ =
-        NotedVoters(ReadFile(host.config_file).value_or(ConfigFile{}).text);
+    known_ =
+        NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
   // The file may be a copy of another server's.
-  if (!voters_.empty() && !addresses_.IsOwn(voters_.front())) voters_.clear();
+  if (known_.voters.empty() || !addresses_.IsOwn(known_.voters.front()))
+    known_ = {};
 }
 
 PlacementState ServerFiles::PlacementStateNow(
@@ -28,7 +30,7 @@ PlacementState ServerFiles::PlacementStateNow(
   // Of the hosts under which others may know this server, the best is last.
   std::vector<std::string> hosts;
   if (master_) hosts.push_back(LocalHostTowards(*master_));
-  if (!voters_.empty()) hosts.push_back(voters_.front().host);
+  if (!known_.voters.empty()) hosts.push_back(known_.voters.front().host);
   for (const Endpoint& server : monitor_.value_or(MonitorConfig{}).servers) {
     if (addresses_.IsOwn(server)) hosts.push_back(server.host);
   }
@@ -40,8 +42,10 @@ PlacementState ServerFiles::PlacementStateNow(
   const Endpoint address{addresses_.OwnHost(hosts.empty() ? "" : hosts.back()),
                          std::max(1, addresses_.announced_port())};
   placement_state.address = address.ToString();
-  if (placement_state.name.empty())
+  if (placement_state.name.empty()) {
     placement_state.name = NodeNameOf(MachineName(), address);
+    placement_state.peers = known_.names;
+  }
   return placement_state;
 }
 
@@ -52,9 +56,10 @@ Placement::Settings ServerFiles::SettingsFor(
       .stores = stores,
       .replicaof = master_ ? master_->ToString() : "",
       .new_name =
-          NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address))};
+          NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address)),
+      .files = HistoryOfRedisFiles(host_.config)};
   std::vector<Endpoint> servers = monitor_.value_or(MonitorConfig{}).servers;
-  servers.insert(servers.end(), voters_.begin(), voters_.end());
+  servers.insert(servers.end(), known_.voters.begin(), known_.voters.end());
   for (const Endpoint& server : servers) {
     const std::string hint =
         addresses_.IsOwn(server) ? placement_state.address : server.ToString();
@@ -110,19 +115,20 @@ std::optional<absl::Status> ServerFiles::Rewrite(
     const PlacementState& placement_state, const ServerFacts& own) {
   const std::optional<Endpoint> master =
       Endpoint::Parse(placement_state.master);
-  std::vector<Endpoint> voters = master ? std::vector<Endpoint>{} : voters_;
+  KnownServers known = master ? KnownServers{} : known_;
   if (!master && own.SharesVotes()) {
-    voters = {*Endpoint::Parse(placement_state.address)};
+    known = {{*Endpoint::Parse(placement_state.address)},
+             placement_state.peers};
     for (const MemberStatus& member : own.members) {
       if (Votes(member.kind) && member.name != own.name)
-        voters.push_back(RedisAddressOf(member));
+        known.voters.push_back(RedisAddressOf(member));
     }
   }
-  if (host_.config_file.empty() || (master == master_ && voters == voters_))
+  if (host_.config_file.empty() || (master == master_ && known == known_))
     return std::nullopt;
   master_ = master;
-  voters_ = voters;
-  return host_.rewrite(std::bind_front(RewriteRole, master, voters));
+  known_ = known;
+  return host_.rewrite(std::bind_front(RewriteRole, master, known));
 }
 
 }  // namespace vigil::redis

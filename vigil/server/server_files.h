@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "vigil/redis/commands/server.h"
+#include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/placement/placement.h"
@@ -42,7 +43,7 @@ class ServerFiles {
   const Addresses addresses_;
   std::optional<MonitorConfig>
       monitor_;                     // that names this server, or its master
-  std::vector<Endpoint> voters_;    // as noted in redis.conf
+  KnownServers known_;              // as noted in redis.conf
   std::optional<Endpoint> master_;  // likewise
 };
 

@@ -136,6 +136,9 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   host.offer_password =
       std::bind_front(&NodeAccess::Offer, &membership.access());
   host.offer_to = std::bind_front(&NodeAccess::OfferTo, &membership.access());
+  host.on_rival = [&](const Endpoint& rival) {
+    membership.OnLead({rival.ToString()});
+  };
   host.witness_secret = [&] { return membership.access().witness_secret(); };
   host.replace_dump = [config = host.config](const std::string& path) {
     return SeenFiles(config).ReplaceDump(path);

@@ -1,58 +1,37 @@
-// Deployments of vigil-server: three servers, three sentinels and a stranger, on the real cores.
-//
-// Checks knows only one group, and here groups are founded and left. So these tests have their
-// own checks. Each repetition (--gtest_repeat) takes new seeds; VIGIL_SEED=N traces one.
+// What happens to deployments of vigil-server. Each repetition (--gtest_repeat) takes new seeds;
+// VIGIL_SEED=N traces one.
 
 #include <algorithm>
 #include <cstdlib>
-#include <deque>
 
 #include "gtest/gtest.h"
-#include "tests/simulation/servers/server.h"
-#include "tests/simulation/world/virtual_witness.h"
-#include "tests/support/temp_dir.h"
+#include "tests/simulation/servers/site.h"
 
 namespace vigil::simulation {
 namespace {
 
-using testing::AssertionFailure;
-using testing::AssertionResult;
+struct Seed {
+  static inline uint64_t seeds = 0;
+  const char* const traced = std::getenv("VIGIL_SEED");
+  const uint64_t seed = traced != nullptr ? std::stoull(traced) : ++seeds;
+  const testing::ScopedTrace trace{__FILE__, __LINE__,
+                                   "VIGIL_SEED=" + std::to_string(seed)};
+};
 
-class Deployment : public testing::TestWithParam<int> {
+class Deployment : public testing::TestWithParam<int>,
+                   private Seed,
+                   protected Site {
  protected:
-  static constexpr absl::Duration kDownAfter = absl::Seconds(12);
+  using Site::Run;
 
   explicit Deployment(bool strict = false, bool stores = true)
-      : strict_(strict), stores_(stores) {
-    for (int i = 0; i < 4; ++i) {
-      nodes_.emplace_back(world_, calls_, forward_calls_,
-                          replication::Configuration{}, i, dir_.path());
-      servers_.emplace_back(
-          world_, nodes_.back(), [this](const std::string& address) {
-            const int machine = world_.network.MachineAt(address);
-            return machine < 4 ? &servers_[static_cast<size_t>(machine)]
-                               : nullptr;
-          });
-    }
-    b().replicaof = c().replicaof = "a";
-  }
-  ~Deployment() override { world_.scheduler.Clear(); }
-
-  Server& a() { return servers_[0]; }
-  Server& b() { return servers_[1]; }
-  Server& c() { return servers_[2]; }
-  Server& stranger() { return servers_[3]; }
-  std::vector<Server*> all() { return {&a(), &b(), &c()}; }
-  Server& Any() { return servers_[world_.random.Uniform(3)]; }
-  bool Toss() { return world_.random.Uniform(2) == 0; }
+      : Site(seed, strict, stores, traced != nullptr) {}
 
   // Ends with the key "old" on all servers.
   void Deploy(bool watched = true) {
     stranger().Start();
     StartAll();
-    for (int i = 0; watched && i < 3; ++i)
-      sentinels_.emplace_back(world_, calls_, i).Restart();
-    for (Server* server : all()) server->has_sentinels = watched;
+    if (watched) StartSentinels();
     Run(8);
     ASSERT_TRUE(a().Set("old"));
     ASSERT_TRUE(stranger().Set("strange"));
@@ -65,67 +44,7 @@ class Deployment : public testing::TestWithParam<int> {
       if (has_hints) server->hints = {"a", "b", "c"};
     }
   }
-  void StartAll() {
-    for (Server* server : all()) {
-      server->Start();
-      if (Toss()) RunUpTo(3);
-    }
-  }
   void TearDown() override { EXPECT_TRUE(stranger().Has("strange")); }
-
-  void Run(double seconds) {
-    world_.scheduler.RunUntil(
-        world_.scheduler.now() + absl::Seconds(seconds), [this] {
-          for (const Server& server : servers_) {
-            const Server* const other = server.YieldsTo();
-            if (other != nullptr && other != &server &&
-                other->YieldsTo() == &server)
-              ADD_FAILURE() << "two servers yield to each other";
-          }
-          return HasFailure();
-        });
-  }
-  void RunUpTo(int seconds) {
-    Run(absl::ToDoubleSeconds(
-        world_.random.Between({}, absl::Seconds(seconds))));
-  }
-
-  // The master of all servers that run, and of all sentinels; nullptr: there is no such.
-  Server* Master() {
-    for (Server* master : all()) {
-      if (!master->serves()) continue;
-      const std::string name = master->facts().name;
-      const auto follows = [&](Server* each) {
-        return !each->serves() ||
-               (each->facts().master == name && !each->facts().pending);
-      };
-      const auto names = [&](const VirtualWitness& each) {
-        return each.master() == name;
-      };
-      if (std::ranges::all_of(all(), follows) &&
-          std::ranges::all_of(sentinels_, names))
-        return master;
-    }
-    return nullptr;
-  }
-  bool AllHave(const std::string& key) {
-    return std::ranges::all_of(
-        all(), [&](Server* each) { return !each->serves() || each->Has(key); });
-  }
-  AssertionResult BecomesOneGroup() {
-    for (int i = 0; i < 60; ++i) {
-      const std::string key = std::to_string(world_.scheduler.now().ns);
-      const bool written = Master() != nullptr && Master()->Set(key);
-      Run(2);
-      if (written && Master() != nullptr && AllHave(key))
-        return testing::AssertionSuccess();
-    }
-    return AssertionFailure() << "they have no common master";
-  }
-  AssertionResult BecomesOneGroupWith(const std::string& key) {
-    const AssertionResult one = BecomesOneGroup();
-    return !one || AllHave(key) ? one : AssertionFailure() << key << " is lost";
-  }
 
   void DetachForGood() {
     Deploy(/*watched=*/false);
@@ -173,29 +92,6 @@ class Deployment : public testing::TestWithParam<int> {
       RunUpTo(1);
     }
   }
-
-  static inline uint64_t seeds_ = 0;
-  const bool strict_;
-  const bool stores_;
-  const char* const traced_ = std::getenv("VIGIL_SEED");
-  const uint64_t seed_ = traced_ != nullptr ? std::stoull(traced_) : ++seeds_;
-  const testing::ScopedTrace trace_{__FILE__, __LINE__,
-                                    "VIGIL_SEED=" + std::to_string(seed_)};
-  TempDir dir_;
-  World world_{seed_,
-               FaultProfile{.members = 4,
-                            .down_after = kDownAfter,
-                            .memory_only = !stores_,
-                            .unclean_elections = !strict_,
-                            .witnesses = 3,
-                            .autopilot = true,
-                            .checkpoint_period = absl::Seconds(20)},
-               traced_ != nullptr ? stderr : nullptr};
-  Calls calls_{world_};
-  ForwardCalls forward_calls_{world_};
-  std::deque<Process> nodes_;
-  std::deque<Server> servers_;
-  std::deque<VirtualWitness> sentinels_;
 };
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Deployment, testing::Range(0, 4));
@@ -272,13 +168,13 @@ TEST_P(Deployment, OnlyAServerThatIsAloneGoesBackToADump) {
   Server& member = Any();
   for (Server* server : {&member, &stranger()}) {
     server->Kill();
-    server->backup = "restored";
+    server->dump = {"restored"};
     server->Start();
   }
   Run(2);
   EXPECT_FALSE(member.serves());
   EXPECT_TRUE(stranger().Has("restored") && !stranger().Has("strange"));
-  member.backup.reset();
+  member.dump.reset();
   member.Start();
   EXPECT_TRUE(BecomesOneGroupWith("old") && stranger().Set("strange"));
 }
@@ -298,6 +194,42 @@ TEST_P(Deployment, AWipedMasterThatHasServedForLongKeepsItsWrites) {
   if (Toss()) a().Terminate();
   StartAll();
   EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AStrangerAtAStaleAddressOfTheSentinelsGetsNoServer) {
+  stranger().Start();
+  Run(1);
+  ASSERT_TRUE(stranger().Set("strange"));
+  Run(Toss() ? 1 : 70);
+  for (Server* server : all()) server->hints = {"a", "b", "c", "d"};
+  StartAll();
+  StartSentinels();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith(a().hints);
+  Run(40);
+  EXPECT_FALSE(a().Has("strange"));
+  EXPECT_TRUE(a().Set("new") && stranger().Has("strange"));
+}
+
+TEST_P(Deployment, AServerThatMissedTheChangeOfTheModeGivesUpItsTakeover) {
+  Deploy();
+  b().Kill(), c().Kill();
+  Run(30);
+  for (const size_t changed : {1u, 0u}) {
+    servers_[changed].Terminate();
+    nodes_[changed].asks_strict = true;
+    servers_[changed].Start();
+    Run(10);
+  }
+  ASSERT_TRUE(a().facts().strict && (a().Set("kept") || b().Set("kept")));
+  Run(1);
+  a().Kill(), b().Kill();
+  c().Start();
+  Run(30);
+  ASSERT_TRUE(c().Set("alone"));
+  StartAll();
+  Run(25);
+  EXPECT_NE(Master(), nullptr);
+  EXPECT_TRUE(BecomesOneGroupWith("kept"));
 }
 
 TEST_P(Deployment, ASingleOldReplicaFollowsAWipedMasterInTheEnd) {
@@ -409,8 +341,7 @@ class StrictDeployment : public Deployment {
 
   void FoundASecondGroup(bool sentinels_reach_it) {
     StartAll();
-    for (int i = 0; i < 3; ++i)
-      sentinels_.emplace_back(world_, calls_, i).Restart();
+    StartSentinels();
     Run(8);
     ASSERT_TRUE(a().Set("old") && BecomesOneGroupWith("old"));
     a().Wipe();
@@ -423,7 +354,7 @@ class StrictDeployment : public Deployment {
         if (!sentinels_reach_it) sentinel.Lose(inside->machine());
       }
     }
-    stranger().replicaof = "a";
+    stranger().file = {"a"};
     stranger().Start();
     a().Start();
     Run(30);

@@ -1,8 +1,10 @@
 #include "tests/simulation/servers/server.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/redis/config/deployment.h"
 #include "vigil/server/placement/found_files.h"
 
 namespace vigil::simulation {
@@ -13,37 +15,42 @@ void Server::Start() {
   if (serves()) return;
   const bool stores = !world_.profile.memory_only;
   if (!stores) placement_state_.reset();
-  redis::PlacementState placement_state =
-      placement_state_.value_or(redis::PlacementState{node_.name()});
+  redis::PlacementState placement_state = placement_state_.value_or(
+      redis::PlacementState{.name = node_.name(), .peers = file.peers});
   placement_state.address = address();
   placement_.emplace(
       placement_state,
-      redis::Placement::Settings{.strict = !world_.profile.unclean_elections,
-                                 .stores = stores,
-                                 .replicaof = replicaof,
-                                 .hints = hints});
+      redis::Placement::Settings{
+          .strict = !world_.profile.unclean_elections || node_.asks_strict,
+          .stores = stores,
+          .replicaof = file.replicaof,
+          .hints = hints.empty() ? file.voters : hints,
+          .files = !dump             ? redis::History::kEmpty
+                   : dump->is_backup ? redis::History::kRestored
+                                     : redis::History::kLoaded});
   placement_->SetDownAfter(world_.profile.down_after);
   if (!placement_state_)
     placement_->Begin(std::bind_front(&Server::Look, this));
   loading_.clear();
   const redis::FoundFiles found{.has_data = placement_state_.has_value(),
-                                .new_dump = backup.has_value()};
+                                .new_dump = dump && dump->is_backup};
   const auto step =
       found.Decide(placement_->state(), [&] { return has_group_; });
   if (step == redis::FoundFiles::kRefuseInGroup) return;
   if (step == redis::FoundFiles::kRestore) node_.Wipe();
-  if (backup && step != redis::FoundFiles::kPassOver) loading_ = {*backup};
-  backup.reset();
+  if (dump && step != redis::FoundFiles::kPassOver) loading_ = {dump->key};
+  if (dump && stores) dump->is_backup = false;  // it is on the list now
   Open();
 }
 
 void Server::Open(bool forks) {
   placement_state_ = placement_->state();
   step_ = {};
+  lead_.reset();
+  is_open_ = named_ = false;
   node_.placed = {placement_state_->seed(), placement_state_->initial_master(),
                   forks};
   node_.Start();
-  placement_->OnOpened(opened_at_ = world_.scheduler.now());
   node_.Post(world_.random.Between({}, absl::Milliseconds(100)),
              [this] { Tick(); });
 }
@@ -68,15 +75,20 @@ void Server::Wipe() {
 }
 
 bool Server::Order(const std::string& master, bool watched) {
-  if (!serves() || step_.kind != Step::kStay) return false;
+  if (!serves() || !is_open_ || step_.kind != Step::kStay) return false;
   world_.trace.Say(node_.name(), "REPLICAOF " + master);
   placement_->OnOrder(master, world_.scheduler.now(), watched);
   return true;
 }
 
 bool Server::Set(const std::string& key) {
-  return serves() && facts().is_master() && !placement_->pending() &&
-         !placement_->awaits_replicas() && Write(key);
+  return serves() && is_open_ && facts().is_master() && !facts().pending &&
+         placement_->Refusal().empty() && Write(key);
+}
+
+std::string Server::Explanation() const {
+  const std::string why = placement_->Refusal();
+  return why.empty() ? node_.monitor().status().unavailable_reason : why;
 }
 
 bool Server::Write(const std::string& key) {
@@ -93,27 +105,44 @@ bool Server::Has(const std::string& key) const {
 }
 
 ServerFacts Server::facts() const {
+  ServerFacts facts = placement_->Describe(NodeFacts());
+  facts.pending |=
+      step_.kind == Step::kReplace || step_.kind == Step::kReplaceIfEmpty;
+  if (facts.has_keys)
+    facts.standing.history =
+        std::max(facts.standing.history, redis::History::kYoung);
+  return facts;
+}
+
+ServerFacts Server::NodeFacts() const {
   const replication::MemberView view = node_.member().view();
   ServerFacts facts{
       .name = view.name,
       .address = address(),
       .lineage = view.position.index > 0 ? ToString(view.lineage) : "",
       .members_version = view.configuration.version,
-      .pending = placement_->pending() || step_.kind == Step::kReplace,
+      .epoch = view.promise.number,
       .has_keys = node_.engine().status().keys > 0,
       .strict = view.configuration.Is(replication::Mode::kStrict),
-      .established = placement_->state().established,
-      .watched = has_sentinels,
-      .uptime = world_.scheduler.now() - opened_at_};
+      .standing = {.named = named_,
+                   .founded_ms =
+                       view.configuration.policy.value_or(replication::Policy{})
+                           .founded_ms}};
   if (view.linked || node_.member().core().is_settled_master())
     facts.master = view.master;
   if (facts.has_master())
     facts.master_address = world_.network.AddressOf(facts.master[0] - 'a');
+  else
+    facts.master_address = placement_->state().master;
   for (const replication::Member& member : view.configuration.everybody()) {
     facts.members.push_back({member.name, member.address,
                              view.configuration.IsReader(member.id)
                                  ? MemberKind::kReadReplica
                                  : MemberKind::kMember});
+    const Server* const other = find_(member.address);
+    if (other != nullptr && other != this && other->serves() &&
+        other->follows_ == view.name)
+      facts.replicas.push_back(member.address);
   }
   return facts;
 }
@@ -121,7 +150,7 @@ ServerFacts Server::facts() const {
 std::optional<ServerFacts> Server::Look(const std::string& at) const {
   const Server* const other = find_(at);
   if (other == nullptr || other == this || !other->serves() ||
-      !world_.network.Reaches(machine(), other->machine()))
+      !other->is_open_ || !world_.network.Reaches(machine(), other->machine()))
     return std::nullopt;
   ServerFacts shown = other->facts();
   if (shown.pending) shown.master.clear();
@@ -129,7 +158,9 @@ std::optional<ServerFacts> Server::Look(const std::string& at) const {
 }
 
 const Server* Server::YieldsTo() const {
-  if (!serves() || step_.kind != Step::kReplace || !facts().is_master())
+  if (!serves() ||
+      (step_.kind != Step::kReplace && step_.kind != Step::kReplaceIfEmpty) ||
+      !facts().is_master())
     return nullptr;
   const Server* const target = find_(placement_->state().master);
   return target != nullptr && target->serves()
@@ -141,19 +172,44 @@ void Server::Tick() {
   node_.Post(absl::Milliseconds(200), [this] { Tick(); });
   if (step_.kind != Step::kStay) return;
   std::erase_if(loading_, std::bind_front(&Server::Write, this));
-  has_group_ = facts().members.size() > 1;
-  placement_->OnClaim(std::exchange(node_.placed->claimed_by, ""));
-  step_ = placement_->Decide(facts(), std::bind_front(&Server::Look, this),
-                             world_.scheduler.now());
-  if (step_.kind != Step::kStay) {
-    return node_.Post(world_.random.Between({}, absl::Milliseconds(400)),
-                      [this] { Execute(std::exchange(step_, {})); });
+  if (!loading_.empty()) return;
+  const MonoTime now = world_.scheduler.now();
+  named_ = node_.monitor().status().witnessed;
+  const ServerFacts node = NodeFacts();
+  if (!std::exchange(is_open_, true)) placement_->OnOpened(node.has_keys, now);
+  follows_ = node.master;
+  has_group_ = node.members.size() > 1;
+  if (!node_.placed->claimed_by.empty())
+    lead_ = {std::exchange(node_.placed->claimed_by, ""), /*claimed=*/true};
+  step_ = placement_->Decide(node, std::exchange(lead_, std::nullopt),
+                             std::bind_front(&Server::Look, this), now);
+  if (step_.kind < Step::kReopen) {
+    if (rewrites) RewriteFile();
+    placement_state_ = placement_->state();
   }
-  if (rewrites) {
-    replicaof = placement_->state().master;
-    placement_->OnFileRewritten();
+  if (step_.kind == Step::kTell)
+    find_(std::exchange(step_, {}).text)->lead_ = {address()};
+  if (step_.kind == Step::kStay) return;
+  node_.Post(world_.random.Between({}, absl::Milliseconds(400)),
+             [this] { Execute(std::exchange(step_, {})); });
+}
+
+void Server::RewriteFile() {
+  const redis::PlacementState& state = placement_->state();
+  placement_->OnFileRewritten();
+  if (!state.master.empty()) {
+    file = {state.master};
+    return;
   }
-  placement_state_ = placement_->state();
+  file.replicaof.clear();
+  const ServerFacts node = NodeFacts();
+  if (!node.SharesVotes()) return;
+  file.voters = {address()};
+  file.peers = state.peers;
+  for (const MemberStatus& member : node.members) {
+    if (redis::Votes(member.kind) && member.name != node.name)
+      file.voters.push_back(member.address);
+  }
 }
 
 void Server::Execute(const Step& step) {
@@ -172,8 +228,11 @@ void Server::Execute(const Step& step) {
   if (step.kind == Step::kFork && !stores)
     node_.engine().ForEach(
         [&](std::string_view key, const auto&) { loading_.emplace_back(key); });
+  const bool replaces =
+      step.kind == Step::kReplace || step.kind == Step::kReplaceIfEmpty;
+  if (replaces && dump && placement_->state().founds()) loading_ = {dump->key};
   node_.Kill("reopen");
-  if (step.kind == Step::kReplace) node_.Wipe();
+  if (replaces) node_.Wipe();
   Open(step.kind == Step::kFork && stores);
 }
 

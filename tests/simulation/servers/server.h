@@ -42,14 +42,24 @@ class Server {
   // The master for whose group this master has decided to leave its own; nullptr: none.
   const Server* YieldsTo() const;
 
-  // Its files.
-  std::string replicaof;
-  std::vector<std::string> hints;
-  bool rewrites = false;
-  std::optional<std::string>
-      backup;  // the key in a dump that somebody has put there
+  // Why it takes no writes, as vigil-cli explain says. REQUIRES: serves
+  std::string Explanation() const;
 
-  bool has_sentinels = false;
+  // Its files.
+  struct File {
+    std::string replicaof = {};
+    // The comment of a master: addresses, and names.
+    std::vector<std::string> voters = {};
+    std::vector<std::string> peers = {};
+  };
+  File file;
+  bool rewrites = false;
+  std::vector<std::string> hints;  // in a sentinel.conf beside it
+  struct Dump {
+    std::string key;
+    bool is_backup = true;  // somebody has put it there
+  };
+  std::optional<Dump> dump;
 
  private:
   using Step = redis::Placement::Step;
@@ -57,6 +67,8 @@ class Server {
   std::optional<redis::ServerFacts> Look(const std::string& address) const;
   void Open(bool forks = false);
   bool Write(const std::string& key);
+  redis::ServerFacts NodeFacts() const;
+  void RewriteFile();
   void Tick();
   void Execute(const Step& step);
 
@@ -67,9 +79,12 @@ class Server {
   std::optional<redis::Placement> placement_;
   std::vector<std::string>
       loading_;             // the keys of a dump, until the node takes them
+  bool is_open_ = false;    // it has loaded them
   bool has_group_ = false;  // as its data say
   Step step_;               // decided, and not carried out yet
-  MonoTime opened_at_;
+  std::string follows_;     // at the last Tick
+  bool named_ = false;      // at the last Tick
+  std::optional<redis::Placement::Lead> lead_;  // from another server
 };
 
 }  // namespace vigil::simulation

@@ -5,12 +5,15 @@
 namespace vigil::simulation {
 
 void VirtualWitness::Restart() {
+  RestartWith({world_.network.AddressOf(0), world_.network.AddressOf(1)});
+}
+
+void VirtualWitness::RestartWith(std::vector<std::string> addresses) {
   ++starts_;
   core_.emplace(sentinel::Options{.group = "g",
                                   .name = "witness",
                                   .id = NodeId{static_cast<uint64_t>(machine_)},
-                                  .join = {world_.network.AddressOf(0),
-                                           world_.network.AddressOf(1)},
+                                  .join = std::move(addresses),
                                   .quorum = world_.profile.witnesses / 2 + 1,
                                   .down_after = world_.profile.down_after},
                 world_.scheduler.now());

@@ -4,6 +4,8 @@
 #define VIGIL_TESTS_SIMULATION_WORLD_VIRTUAL_WITNESS_H_
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "sentinel/witness/witness_core.h"
 #include "tests/simulation/world/calls.h"
@@ -17,6 +19,8 @@ class VirtualWitness {
       : world_(world), calls_(calls), machine_(20 + number) {}
 
   void Restart();
+  // `addresses`: of the nodes that its file names, the master first.
+  void RestartWith(std::vector<std::string> addresses);
   void InjectFault();
   void ForceFailover();
   void Lose(int machine) { world_.network.Cut(machine_, machine); }

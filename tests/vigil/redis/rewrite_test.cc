@@ -78,11 +78,11 @@ TEST(Rewrite, TheServersAndSentinelsThatAreKnownAreListed) {
 }
 
 TEST(Rewrite, AReplicaNamesItsMasterAndAMasterTheVoters) {
-  const std::vector<Endpoint> voters = {{"b", 1}, {"::1", 2}};
+  const KnownServers voters = {{{"b", 1}, {"::1", 2}}, {"Pod-c-2"}};
   const std::string promoted =
       RewriteRole({}, voters, Source("slaveof a 1\nhz 5\n")).value();
-  EXPECT_EQ(promoted, "hz 5\n#known-servers b:1 [::1]:2\n");
-  EXPECT_EQ(NotedVoters(promoted), voters);
+  EXPECT_EQ(promoted, "hz 5\n#known-servers b:1 [::1]:2 Pod-c-2\n");
+  EXPECT_EQ(NotedServers(promoted), voters);
   EXPECT_EQ(RewriteRole(Endpoint{"c", 1}, {}, Source(promoted)).value(),
             "hz 5\nreplicaof c 1\n");
   EXPECT_FALSE(RewriteRole({}, {}, Source("", "", "replicaof a 1")).ok());

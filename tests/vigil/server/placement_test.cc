@@ -52,20 +52,24 @@ struct Case {
   Placement::Settings settings = {};
 };
 
-void Check(void (*happen)(Placement&), std::vector<Case> cases) {
+void Nothing(Placement&) {}
+
+void Check(void (*happen)(Placement&), std::vector<Case> cases,
+           std::optional<Placement::Lead> lead = {}) {
   for (Case& each : cases) {
     const std::string line = each.settings.replicaof =
         each.own.is_master() ? "" : "a";
     Placement placement({"b", "b", line, line}, each.settings);
-    placement.OnOpened({});
+    placement.OnOpened(each.own.has_keys, {});
     placement.SetDownAfter(absl::Seconds(30));
     happen(placement);
     std::pair<Kind, int> first(Kind::kStay, 0);
     for (int second = 0; second < 60 && first.first == kStay; ++second) {
-      const Kind step = placement
-                            .Decide(each.own, Among(each.others),
-                                    MonoTime{} + absl::Seconds(second))
-                            .kind;
+      const Kind step =
+          placement
+              .Decide(each.own, second == 0 ? lead : std::nullopt,
+                      Among(each.others), MonoTime{} + absl::Seconds(second))
+              .kind;
       if (step != kStay) first = {step, second};
     }
     EXPECT_EQ(first, std::pair(each.step, each.second)) << each.what;
@@ -136,34 +140,40 @@ TEST(Placement, AFollowerJoinsTheServerThatHasTakenItsRedisPlace) {
   ServerFacts follower = WithKeys(kAlone);
   follower.source = "c";
   follower.source_lost = true;
-  Check([](Placement&) {}, {
+  Check(Nothing, {
       {"Redis is down", follower, {}, kStay},
       {"Redis is back", follower, {{.name = "c", .address = "c", .is_redis = true}}, kStay},
       {"a server with keys", follower, {WithKeys(kOther)}, kReplace},
       {"an empty one", follower, {kOther}, kStay}});
 }
 
-TEST(Placement, Claims) {
-  Check([](Placement& b) { b.OnClaim("c"); }, {
-      {"by a group without a master", kAlone, {Server("c", "2", "", "BC")}, kReplace},
-      {"by one that is about to yield", kAlone, {Pending(kOther)}, kStay},
-      {"by one that is empty now", kAlone, {Server("c", "", "", "")}, kStay},
-      {"strict, and empty", kAlone, {kOther}, kReplace, 0, {.strict = true}},
-      {"strict, with keys", WithKeys(kAlone), {kOther}, kStay, 0, {.strict = true}},
-      {"a late one", kVoter, {Server("c", "1", "a", "ABC")}, kStay}});
+TEST(Placement, ALesserMasterStopsBeforeItFollows) {
+  const ServerFacts former = WithKeys(Server("c", "2", "c", "BC"));
+  Check(Nothing, {
+      {"it is empty", kAlone, {former}, kReplaceIfEmpty, 1},
+      {"a replica leads to the rival", kAlone, {Server("c", "2", "d", "BCD"), WithKeys(Server("d", "2", "d", "BCD"))}, kReplaceIfEmpty, 1},
+      {"the nodes of a lineage get time", kAlone, {WithKeys(Server("c", "1", "c", "C"))}, kReplaceIfEmpty, 11},
+      {"the other is about to yield", kAlone, {Pending(former)}, kStay},
+      {"the other is the lesser", WithKeys(kAlone), {Server("c", "2", "c", "BC")}, kTell},
+      {"its master decides", kVoter, {Server("a", "1", "a", "ABC"), former}, kStay}},
+      Placement::Lead{"c", /*claimed=*/true});
+  Check(Nothing, {
+      {"without a claim it looks itself", Server("b", "1", "b", "BC"), {WithKeys(kOther)}, kReplaceIfEmpty, 2},
+      {"a stale hint is a stranger", kAlone, {WithKeys(kOther)}, kStay, 0, {.hints = {"b", "c"}}}});
 }
 
 TEST(Placement, TheLineInTheFile) {
   const std::vector moved = {Server("a", "2", "d", "Da"), Server("d", "2", "d", "Da")};
   const ServerFacts wiped = Server("a", "2", "a", "A");
-  Check([](Placement&) {}, {
+  Check(Nothing, {
       {"it has a master", kReader, moved, kStay},
       {"its master has changed groups", kLostReader, moved, kReplace, 5},
       {"a failover comes first", kLostVoter, moved, kReplace, 40},
       {"strict", WithKeys(kLostVoter), moved, kStay, 0, {.strict = true}},
-      {"its master is back empty", kLostReader, {wiped}, kStay},
-      {"as a cache always is", kLostReader, {wiped}, kReplace, 5, {.stores = false}},
+      {"its master is back empty", WithKeys(kLostReader), {wiped}, kStay},
+      {"as a cache always is", WithKeys(kLostReader), {wiped}, kReplace, 5, {.stores = false}},
       {"only the link is down", kLostReader, {Server("a", "1", "a", "Abc")}, kStay},
+      {"its seed is empty, too", kEmpty, {{.name = "a", .address = "a", .master_address = "c"}, kOther}, kReplace},
       {"a hint knows the group", kEmpty, {Server("c", "1", "c", "AC")}, kReplace, 0, {.hints = {"a", "b", "c"}}},
       {"a hint is a stranger", kEmpty, {kOther}, kStay, 0, {.hints = {"a", "b", "c"}}}});
 }
@@ -172,7 +182,7 @@ TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
   ServerFacts moved = kVoter, master = Server("b", "1", "b", "ABC"), retired = kLostVoter;
   moved.address = master.address = "x";
   retired.retired = true;
-  Check([](Placement&) {}, {
+  Check(Nothing, {
       {"the file names no master", master, {kVoter}, kFork},
       {"it names one", moved, {kVoter}, kReplace},
       {"it has only moved", moved, {}, kStay},
@@ -188,9 +198,12 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
                         absl::Duration waited = {}, bool strict = false) {
     Placement b({"b", "b"}, {.strict = strict, .hints = hints});
     b.Begin(Among({}));
-    b.OnOpened({});
-    b.Decide(kEmpty, Among(others), MonoTime{} + waited);
-    return b.state().undecided ? "waits" : b.state().master;
+    b.OnOpened(/*has_keys=*/false, {});
+    b.Decide(kEmpty, {}, Among({}), {});
+    b.Decide(kEmpty, {}, Among(others), MonoTime{} + waited);
+    return b.state().intent == PlacementState::Intent::kUndecided
+               ? "waits"
+               : b.state().master;
   };
   EXPECT_EQ(begin({}, {}), "");
   EXPECT_EQ(begin({"b", "c"}, {}), "waits");
@@ -202,21 +215,30 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
   EXPECT_EQ(begin({"b", "c"}, {Server("c", "1", "", "BC")}), "c");
 }
 
+TEST(Placement, AReplicaWithABackupFollowsOnlyAMasterThatHasKeys) {
+  Placement b({"b", "b"}, {.replicaof = "c", .files = History::kRestored});
+  b.Begin(Among({kOther}));
+  b.OnOpened(/*has_keys=*/false, {});
+  EXPECT_EQ(b.Decide(kEmpty, {}, Among({kOther}), {}).kind, kStay);
+  EXPECT_NE(b.Refusal(), "");
+  EXPECT_EQ(b.Decide(kEmpty, {}, Among({WithKeys(kOther)}), {}).kind, kReplace);
+}
+
 TEST(Placement, AnEditIsAnOrderButNotToAVoter) {
   for (const ServerFacts& own : {kReader, kVoter}) {
     Placement b({"b", "b", "a", "a"}, {.replicaof = "c"});
-    EXPECT_EQ(b.Decide(own, Among({kOther}), {}).kind,
+    EXPECT_EQ(b.Decide(own, {}, Among({kOther}), {}).kind,
               own.SharesVotes() ? kStay : kReplace);
   }
 }
 
 TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
   Placement b({"b", "b", "a", "a"}, {.replicaof = "a"});
-  b.OnOpened({});
+  b.OnOpened(/*has_keys=*/false, {});
   b.OnOrder("a", {});
-  b.Decide(kLostVoter, Among({}), {});
+  b.Decide(kLostVoter, {}, Among({}), {});
   EXPECT_TRUE(b.pending());
-  b.Decide(kAlone, Among({}), {});
+  b.Decide(kAlone, {}, Among({}), {});
   EXPECT_FALSE(b.pending());
 }
 
@@ -225,17 +247,27 @@ TEST(PlacementState, IsReadAsItWasWritten) {
                                        "b:1",
                                        "a:1",
                                        "c:1",
-                                       true,
-                                       true,
-                                       true,
-                                       true,
-                                       true,
-                                       true,
-                                       true,
+                                       PlacementState::Intent::kFollowRedis,
+                                       PlacementState::Company::kVoted,
+                                       History::kRestored,
+                                       {"a-1", "c-1"},
                                        "d:1",
                                        absl::Seconds(25)};
   EXPECT_EQ(PlacementState::Decode({"", placement_state.Encode()}).value(),
             placement_state);
+}
+
+TEST(PlacementState, ReadsThatOfVersion03) {
+  const auto read = PlacementState::Decode(
+      {"",
+       "name b-1\naddress b:1\nordered yes\nvoted yes\nfollows-redis yes\n"
+       "established yes\ndown-after 0\n"});
+  EXPECT_EQ(read.value(),
+            (PlacementState{.name = "b-1",
+                            .address = "b:1",
+                            .intent = PlacementState::Intent::kOrdered,
+                            .company = PlacementState::Company::kVoted,
+                            .history = History::kEstablished}));
 }
 
 TEST(PlacementState, Names) {

@@ -70,7 +70,9 @@ class CommandExecutor {
 
   // Writes that wait at a bound are judged again.
   void SetBounds(const WriteBounds& bounds);
-  void Suspend(bool suspended) { writer_.admission().Suspend(suspended); }
+  void Suspend(std::string reason) {
+    writer_.admission().Suspend(std::move(reason));
+  }
 
   // As AckWaiter::Moved.
   void OnCommitMoved();

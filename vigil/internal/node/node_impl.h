@@ -101,9 +101,10 @@ class NodeImpl final : public HookedNode {
     return parts_->transactions->Update({}, body, options,
                                         /*from_source=*/true);
   }
-  void SuspendWrites(bool suspended) override {
-    if (!guard_.refuses()) parts_->commands->Suspend(suspended);
+  void SuspendWrites(std::string reason) override {
+    if (!guard_.refuses()) parts_->commands->Suspend(std::move(reason));
   }
+  GroupFacts group_facts() const override;
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status Health() const override { return parts_->engine->health(); }
   bool SyncsEachWrite() const override {

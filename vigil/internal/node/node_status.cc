@@ -105,8 +105,7 @@ void ReportProfiles(const sentinel::Status& from, const Options& options,
 
 // What a sentinel does not see: the group has a master, and yet this node's writes
 // fail.
-std::string UnavailableReasonOfNode(const NodeParts& parts,
-                                    const replication::ReplicatorStatus& from,
+std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
                                     const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
     if (!from.view.healthy)
@@ -117,8 +116,6 @@ std::string UnavailableReasonOfNode(const NodeParts& parts,
   }
   if (!from.settled_master)
     return "this node was promoted, and waits for a quorum to follow it";
-  if (parts.commands->admission().suspended())
-    return WriteAdmission::kSuspended;
   if (from.good_replicas < options.min_replicas_to_write) {
     return absl::StrCat(
         "this node is master, but has ", from.good_replicas,
@@ -128,6 +125,16 @@ std::string UnavailableReasonOfNode(const NodeParts& parts,
   return from.isolated
              ? "this node is master, but too few members follow it for a quorum"
              : "";
+}
+
+// REQUIRES: `to` has the sentinel's part.
+void ReportUnavailability(const NodeParts& parts,
+                          const replication::ReplicatorStatus& from,
+                          const Options& options, NodeStatus& to) {
+  if (std::string why = parts.commands->admission().suspension(); !why.empty())
+    to.unavailable_reason = std::move(why);
+  if (to.unavailable_reason.empty())
+    to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
 ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
@@ -234,7 +241,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.formed = from.view.formed && !from.view.observer;
   const replication::WriteTerms terms = parts.replicator->write_terms();
   to.takes_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
-                    !parts.commands->admission().suspended() &&
+                    parts.commands->admission().suspension().empty() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
   to.repairs = parts.CountRepairs(from);
@@ -252,8 +259,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportFailover(monitor, parts.clock.Wall(), to);
   ReportProfiles(monitor, *options, to);
   if (parts.network) to.server.port = parts.network->port();
-  if (to.unavailable_reason.empty())
-    to.unavailable_reason = UnavailableReasonOfNode(parts, from, *options);
+  ReportUnavailability(parts, from, *options, to);
   return to;
 }
 
@@ -266,8 +272,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   ReportMembers(from, status);
   ReportSentinel(monitor, status);
   ReportProfiles(monitor, options, status);
-  if (status.unavailable_reason.empty())
-    status.unavailable_reason = UnavailableReasonOfNode(parts, from, options);
+  ReportUnavailability(parts, from, options, status);
   admin::NodeReport to{
       .group = options.group,
       .name = options.node_id,

@@ -63,7 +63,7 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
     CountRefusal(&RefusedWrites::replicas);
     return engine::WithReason(Reason::kNoReplicas,
                               absl::UnavailableError(absl::StrCat(
-                                  kSuspended, "; nothing was applied")));
+                                  suspension(), "; nothing was applied")));
   }
   // An external replica refuses all other writes, and for a better reason.
   if (terms.lacks_replicas && !from_source &&
@@ -151,6 +151,17 @@ void WriteAdmission::Count(const absl::Status& refusal,
     CountRefusal(&RefusedWrites::not_master);
   if (absl::IsUnavailable(refusal)) CountRefusal(&RefusedWrites::quorum);
   if (absl::IsInternal(refusal)) CountRefusal(&RefusedWrites::storage);
+}
+
+void WriteAdmission::Suspend(std::string reason) {
+  const MutexLock lock(mu_);
+  suspended_ = !reason.empty();
+  suspension_ = std::move(reason);
+}
+
+std::string WriteAdmission::suspension() const {
+  const MutexLock lock(mu_);
+  return suspension_;
 }
 
 void WriteAdmission::CountRefusal(uint64_t RefusedWrites::*reason) {

@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -47,10 +48,6 @@ struct WriterOptions {
 
 class WriteAdmission {
  public:
-  static constexpr char kSuspended[] =
-      "this server waits for a replica, or is not sure of its group; see its "
-      "log";
-
   WriteAdmission(const engine::Engine& engine, ReplicationPort& port,
                  const Clock& clock, const WriterOptions& options)
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
@@ -73,8 +70,8 @@ class WriteAdmission {
   bool has_bounds() const { return bounds_.any(); }
 
   // See HookedNode::SuspendWrites.
-  void Suspend(bool suspended) { suspended_ = suspended; }
-  bool suspended() const { return suspended_; }
+  void Suspend(std::string reason);
+  std::string suspension() const;
 
   // Refuses all writes from now on, with kCancelled.
   void Close() { closed_ = true; }
@@ -104,7 +101,8 @@ class WriteAdmission {
   WaitMeter delays_;  // at a max_unreplicated_ bound
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
-  std::atomic<bool> suspended_{false};
+  std::string suspension_ ABSL_GUARDED_BY(mu_);
+  std::atomic<bool> suspended_{false};  // that is not empty
   std::atomic<bool> closed_{false};
 };
 

@@ -42,6 +42,8 @@ struct ServerHost {
       offer_password = {};
   // A sentinel has found a server that may need such an offer. Does not wait.
   std::function<void(const Endpoint&)> offer_to = {};
+  // The server at that address says that it is this one's rival. Does not wait.
+  std::function<void(const Endpoint&)> on_rival = {};
   // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
   std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.

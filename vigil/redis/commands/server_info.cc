@@ -225,7 +225,8 @@ void ReplicationSection(Facts& facts, Fields& fields) {
   }
   if (facts.service.refusal() == Reason::kNotMaster)
     fields.Add("replicaof_pending", 1);
-  if (facts.service.established()) fields.Add("master_established", 1);
+  for (const auto& [name, value] : facts.service.standby().info)
+    fields.Add(name, value);
   if (HasSentinel(facts.state)) fields.Add("watched_by_sentinel", 1);
   fields.Add("connected_slaves",
              std::ranges::count_if(status.replicas, &ReplicaStatus::linked));

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/redis/commands/server_state.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
 #include "vigil/redis/types/arguments.h"
@@ -17,6 +18,16 @@ bool IsMaster(const Call& call) {
   return call.service().node()->role().role == NodeRole::kMaster &&
          call.service().refusal() != Reason::kNotMaster &&
          !call.service().Following();
+}
+
+// A server logs in wherever it is sent. The user of the servers has that password already.
+bool MayLearnMasterAuth(const State& state, const Call& call) {
+  const acl::User& user = call.session().user();
+  const RedisCommand* const replicaof =
+      call.service().commands().Find("replicaof");
+  const std::string_view words[] = {"replicaof", "no", "one"};
+  return user.name() == state.host.config.Text("masteruser") ||
+         (replicaof != nullptr && !CheckRights(user, *replicaof, words));
 }
 
 // As in Redis, read replicas count. No Ack waits for them, so only the status
@@ -364,6 +375,13 @@ void ReplConf(State& state, Call& call) {
                               : std::nullopt;
       server && obeys && state.host.offer_to) {
     state.host.offer_to(*server);
+    return call.reply.Ok();
+  }
+  if (const auto rival = call.size() == 3 && Is(call[1], "rival")
+                             ? Endpoint::Parse(call[2])
+                             : std::nullopt;
+      rival && state.host.on_rival && MayLearnMasterAuth(state, call)) {
+    state.host.on_rival(*rival);
     return call.reply.Ok();
   }
   // What redis-cli --rdb sends before SYNC.

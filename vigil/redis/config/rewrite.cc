@@ -17,7 +17,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kVotersNote[] = "#known-servers";  // HOST:PORT ...
+constexpr char kVotersNote[] = "#known-servers";  // HOST:PORT ... NAME ...
 
 std::string LineOf(Words words) {
   for (std::string& word : words) {
@@ -250,12 +250,15 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
 }
 
 absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
-                                        const std::vector<Endpoint>& voters,
+                                        const KnownServers& known,
                                         ConfigSource source) {
   rewrite::Words line, note;
   if (master) line = {"replicaof", master->host, absl::StrCat(master->port)};
-  if (!voters.empty()) note = {rewrite::kVotersNote};
-  for (const Endpoint& voter : voters) note.push_back(voter.ToString());
+  if (!known.voters.empty()) {
+    note = {rewrite::kVotersNote};
+    for (const Endpoint& voter : known.voters) note.push_back(voter.ToString());
+    note.insert(note.end(), known.names.begin(), known.names.end());
+  }
   rewrite::Put(source.file.text, {"replicaof"}, line);
   rewrite::Put(source.file.text, {rewrite::kVotersNote}, note);
   const auto next = rewrite::ReadBack<Config>(source, /*sentinel=*/false);
@@ -265,16 +268,21 @@ absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
       "an included file or the command line has another replicaof");
 }
 
-std::vector<Endpoint> NotedVoters(const std::string& text) {
-  std::vector<Endpoint> voters;
+KnownServers NotedServers(const std::string& text) {
+  KnownServers known;
   for (const auto line : absl::StrSplit(text, '\n')) {
-    const rewrite::Words words = rewrite::KeyOf(line);
-    if (words[0] != rewrite::kVotersNote) continue;
-    for (const std::string& word : words) {
-      if (const auto voter = Endpoint::Parse(word)) voters.push_back(*voter);
+    if (rewrite::KeyOf(line)[0] != rewrite::kVotersNote) continue;
+    const std::vector<std::string> words =
+        absl::StrSplit(line, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
+    for (size_t i = 1; i < words.size(); ++i) {
+      if (const auto voter = Endpoint::Parse(words[i])) {
+        known.voters.push_back(*voter);
+      } else {
+        known.names.push_back(words[i]);
+      }
     }
   }
-  return voters;
+  return known;
 }
 
 }  // namespace vigil::redis

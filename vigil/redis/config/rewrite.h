@@ -41,11 +41,17 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
                                               bool is_new,
                                               const ConfigSource& source);
 
-// With `master` as replicaof, and `voters` in a comment that NotedVoters reads.
+// What the file of a master says about its group, in a comment.
+struct KnownServers {
+  std::vector<Endpoint> voters = {};    // the server itself first
+  std::vector<std::string> names = {};  // of its present and former peers
+  friend bool operator==(const KnownServers&, const KnownServers&) = default;
+};
+// With `master` as replicaof, and `known` where NotedServers reads it.
 absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
-                                        const std::vector<Endpoint>& voters,
+                                        const KnownServers& known,
                                         ConfigSource source);
-std::vector<Endpoint> NotedVoters(const std::string& text);
+KnownServers NotedServers(const std::string& text);
 
 }  // namespace vigil::redis
 

@@ -111,10 +111,14 @@ void Service::Drain() {
 
 void Service::SetStandby(Standby standby) {
   const MutexLock lock(options_mutex_);
-  replicaof_ = std::move(standby.master);
   refusal_ = standby.refusal;
-  Hooks(*node_).SuspendWrites(standby.refusal != Reason::kNone);
-  established_ = standby.established;
+  Hooks(*node_).SuspendWrites(standby.explanation);
+  standby_ = std::move(standby);
+}
+
+Service::Standby Service::standby() const {
+  const MutexLock lock(options_mutex_);
+  return standby_;
 }
 
 NodeStatus Service::ShownStatus() const {
@@ -124,7 +128,7 @@ NodeStatus Service::ShownStatus() const {
     status.role = {.epoch = status.role.epoch};
     status.linked = false;
   }
-  if (status.role.master.empty()) status.role.master_address = replicaof_;
+  if (status.role.master.empty()) status.role.master_address = standby_.master;
   return status;
 }
 

@@ -18,6 +18,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -95,11 +97,13 @@ class Service {
     std::string master = {};  // the address of its `replicaof`
     // Of all writes. kNotMaster: the server is about to follow `master`, whatever its node is.
     Reason refusal = Reason::kNone;
-    bool established = false;  // for INFO; see PlacementState
+    std::string explanation = {};  // of that, for an operator
+    // Fields for the section Replication of INFO.
+    std::vector<std::pair<std::string, std::string>> info = {};
   };
   void SetStandby(Standby standby);
   Reason refusal() const { return refusal_; }
-  bool established() const { return established_; }
+  Standby standby() const;
   // The node's, with the role that clients are to see.
   NodeStatus ShownStatus() const;
 
@@ -127,9 +131,8 @@ class Service {
   mutable Mutex options_mutex_;
   std::shared_ptr<const RedisServerOptions> options_
       ABSL_GUARDED_BY(options_mutex_);
-  std::string replicaof_ ABSL_GUARDED_BY(options_mutex_);
+  Standby standby_ ABSL_GUARDED_BY(options_mutex_);
   std::atomic<Reason> refusal_ = Reason::kNone;
-  std::atomic<bool> established_ = false;
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;
   std::atomic<bool> draining_ = false;

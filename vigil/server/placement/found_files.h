@@ -22,9 +22,7 @@ struct FoundFiles {
     if (new_other) return kRefuseFile;
     if (!new_dump) return kPassOver;
     // One server of a group cannot go back alone: it would take the others' data, or they its.
-    return !placement.master.empty() || placement.undecided || has_group()
-               ? kRefuseInGroup
-               : kRestore;
+    return !placement.founds() || has_group() ? kRefuseInGroup : kRestore;
   }
 };
 

@@ -3,51 +3,86 @@
 #include <algorithm>
 #include <utility>
 
+#include "vigil/redis/config/deployment.h"
+
 namespace vigil::redis {
 namespace {
 
-// The master that one gets by following `server`, in its own words.
-std::optional<ServerFacts> MasterBehind(std::optional<ServerFacts> server,
-                                        Placement::Look look) {
-  if (server && !server->pending && server->has_master() &&
-      !server->is_master())
-    server = look(server->master_address);
-  return server && server->is_master() && !server->pending ? server
-                                                           : std::nullopt;
+using Company = PlacementState::Company;
+using Intent = PlacementState::Intent;
+using Step = Placement::Step;
+
+// A group has seven voters at most. Former ones are forgotten in the end.
+constexpr size_t kPeersMax = 16;
+
+bool FollowsRedis(const ServerFacts& own) {
+  return own.is_master() && !own.source.empty();
+}
+
+// Nothing, not even a place in a group.
+bool IsNew(const ServerFacts& own) {
+  return own.lineage.empty() && !own.has_master() && !own.SharesVotes();
+}
+
+// Who speaks for the group of `server`: its master, or itself if it has none.
+std::optional<ServerFacts> LeaderOf(const std::optional<ServerFacts>& server,
+                                    Look look) {
+  if (!server || !server->has_master() || server->is_master()) return server;
+  return MasterBehind(server, look);
+}
+
+// `server`; or, if that is empty, the one that it is to follow. An empty server
+// cannot tell a node who the members are.
+std::optional<ServerFacts> SourceOf(const std::optional<ServerFacts>& server,
+                                    Look look) {
+  if (!server || !server->lineage.empty() || server->is_redis) return server;
+  const auto next = look(server->master_address);
+  return next && !next->lineage.empty() ? next : server;
+}
+
+// The servers that a master knows, and that do not follow it.
+std::vector<std::string> MissingServers(const ServerFacts& own,
+                                        std::vector<std::string> known) {
+  for (const MemberStatus& member : own.members) {
+    if (std::ranges::count(known, member.address) == 0)
+      known.push_back(member.address);
+  }
+  std::erase_if(known, [&](const std::string& address) {
+    return address == own.address ||
+           std::ranges::count(own.replicas, address) > 0;
+  });
+  return known;
+}
+
+// Whether it is time to look at a server again. Not often, because a dead host takes a while.
+bool IsDue(MonoTime& next_look, MonoTime now) {
+  if (now < next_look) return false;
+  next_look = now + kGracePeriod;
+  return true;
 }
 
 }  // namespace
+
+// --- Inputs and outputs
 
 Placement::Placement(PlacementState state, Settings settings)
     : state_(std::move(state)), settings_(std::move(settings)) {
   const bool edited = std::exchange(state_.file_master, settings_.replicaof) !=
                       settings_.replicaof;
-  state_.ordered |= edited;
   // Voters elect their master. If they cannot, the files say who it is, as in Redis.
-  if (edited || (state_.voted && !state_.ordered))
+  if (edited || (state_.voted() && state_.intent != Intent::kOrdered))
     state_.master = settings_.replicaof;
+  if (edited) state_.intent = Intent::kOrdered;
 }
 
 void Placement::Begin(Look look) {
-  state_.ordered = false;  // a first file is no edit
-  state_.undecided = state_.master.empty();
-  if (state_.undecided) FoundOrJoin(look, absl::ZeroDuration());
-}
-
-Placement::Step Placement::FoundOrJoin(Look look, absl::Duration waited) {
-  const bool is_first =
-      settings_.hints.empty() || settings_.hints.front() == state_.address;
-  bool all_answer = true;
-  for (const std::string& hint : settings_.hints) {
-    if (hint == state_.address) continue;
-    const std::optional<ServerFacts> other = look(hint);
-    all_answer &= other.has_value();
-    if (other && IsHintedGroup(hint, *other)) return Join(hint);
-  }
-  // A server that does not answer may have the group's data.
-  const bool founds = waited >= kGracePeriod ? all_answer || !settings_.strict
-                                             : all_answer && is_first;
-  return founds ? Join("") : Step{};
+  // A first file is no edit. And a backup must not be replaced by the data of an empty master.
+  const bool waits =
+      state_.master.empty() || settings_.files == History::kRestored;
+  state_.intent = waits ? Intent::kUndecided : Intent::kNone;
+  if (waits)
+    FoundOrJoin(Describe({state_.name, state_.address}), look,
+                absl::ZeroDuration());
 }
 
 bool Placement::FindMaster(Look look) {
@@ -59,352 +94,558 @@ bool Placement::FindMaster(Look look) {
   });
 }
 
-// One stale address may be a stranger's by now.
-bool Placement::IsHintedGroup(const std::string& hint,
-                              const ServerFacts& other) const {
-  const auto is_hinted = [&](const MemberStatus& each) {
-    return std::ranges::count(settings_.hints, each.address) > 0;
-  };
-  return !other.lineage.empty() &&
-         (hint == settings_.hints.front() || other.Lists(state_.name) ||
-          std::ranges::count_if(other.members, is_hinted) > 1);
-}
-
-void Placement::OnOpened(MonoTime now) {
+void Placement::OnOpened(bool has_keys, MonoTime now) {
   seed_ = state_.seed();
-  opened_at_ = keys_since_ = ordered_at_ = apart_since_ = had_master_at_ = now;
+  if (has_keys && state_.history == History::kEmpty && state_.founds())
+    state_.history = std::max(settings_.files, History::kYoung);
+  if (auto* const obeying = std::get_if<Obeying>(&phase_)) {
+    obeying->order = Order(now);
+  } else {
+    phase_ = Starting{};
+  }
 }
 
 void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
-  watched_ = watched;
-  order_is_from_start_ &= pending();
-  // Operators repeat an order until it is obeyed.
-  if (!state_.ordered || state_.master != master)
-    ordered_at_ = apart_since_ = now;
+  const auto* const before = std::get_if<Obeying>(&phase_);
+  if (master.empty()) {
+    state_.superseded_by.clear();
+    phase_ = Promoting{watched};
+  } else if (before == nullptr || !pending()) {
+    phase_ = Obeying{Order(now), /*from_file=*/false};
+  } else if (master !=
+             state_.master) {  // operators repeat an order until it is obeyed
+    phase_ = Obeying{Order(now), before->from_file};
+  }
   state_.master = master;
-  state_.ordered = true;
-  if (master.empty()) state_.superseded_by.clear();
-  starting_ = follows_target_ = lost_master_ = false;
-  claimed_by_.clear();
+  state_.intent = Intent::kOrdered;
 }
 
-void Placement::OnClaim(const std::string& by) {
-  if (!state_.ordered) claimed_by_ = by;
+ServerFacts Placement::Describe(ServerFacts node) const {
+  node.strict |= settings_.strict;
+  node.pending = pending();
+  Standing& standing = node.standing;
+  standing.history = state_.history;
+  standing.promised =
+      node.strict && state_.voted() && state_.history != History::kEmpty;
+  standing.detached = state_.company == Company::kDetached;
+  standing.peers = state_.peers;
+  standing.hints = settings_.hints;
+  standing.superseded_by = state_.superseded_by;
+  return node;
 }
 
 bool Placement::pending() const {
-  return (!claimed_by_.empty() && !keeps_keys_ && !state_.detached) ||
-         !state_.superseded_by.empty() ||
-         (state_.ordered && !state_.master.empty() && !follows_target_);
+  if (!state_.superseded_by.empty()) return true;
+  if (const auto* const obeying = std::get_if<Obeying>(&phase_))
+    return obeying->order.pending();
+  return state_.intent == Intent::kFoundForRedis ||
+         (state_.intent == Intent::kOrdered && !state_.master.empty());
 }
 
-Placement::Step Placement::Decide(const ServerFacts& own, Look look,
-                                  MonoTime now) {
-  const std::string claimed_by = std::exchange(claimed_by_, "");
-  // Charts write a new file for each start. To a voter it names only a seed.
-  if (std::exchange(starting_, false) && own.SharesVotes())
-    state_.ordered = false;
-  if (own.has_master()) had_master_at_ = now;
-  strict_ = settings_.strict || own.strict;
-  if (!own.is_master() || !own.has_keys) keys_since_ = now;
-  state_.established |= now - keys_since_ >= kEstablishedAfter;
-  if (state_.ordered || !own.lineage.empty()) state_.undecided = false;
-  if (const auto step = DecideAboutCopy(own, look, now)) return *step;
-  if (const auto step = DecideAboutRedis(own, look, now)) return *step;
-  if (state_.ordered && state_.master.empty()) return Promote(own);
-  if (own.lineage.empty()) return Seek(own, look, now);
-  state_.voted |= own.SharesVotes();
-  state_.replicated = own.members.size() > 1;
-  if (state_.ordered) return ObeyOrder(own, look, now);
-  if (now >= suspected_until_) suspected_until_.reset();
-  if (!claimed_by.empty() && ObeysClaim(own, claimed_by, look, now))
-    return Join(claimed_by);
-  keeps_keys_ = strict_ && own.has_keys;
-  if (now - opened_at_ < kGracePeriod && IsSuperseded(own, look))
-    return Join(seed_);
-  if (!own.has_master()) return ObeyLine(own, look, now);
-  // The operator's spelling stays until the master changes.
-  if (last_master_.empty()) last_master_ = own.master;
-  if (own.master != last_master_ || own.is_master() != state_.master.empty())
-    NoteMaster(own);
+std::string Placement::Refusal() const {
+  if (const std::string& rival = state_.superseded_by; !rival.empty()) {
+    return "this server's group and that of " + rival +
+           " both have a master, and the other one goes on. To follow it could "
+           "lose a quorum's writes or a backup. Copy the keys that you need, "
+           "and send each server of this group REPLICAOF with that address. Or "
+           "stop the other group, and send these servers REPLICAOF NO ONE and "
+           "all sentinels SENTINEL REMOVE and MONITOR";
+  }
+  if (pending()) return "this server is about to follow " + state_.master;
+  if (std::holds_alternative<Suspecting>(phase_)) {
+    return "a sentinel knows an older group that has a server of this name, "
+           "and that is out of reach. If it is gone for good, send all "
+           "sentinels SENTINEL REMOVE and MONITOR";
+  }
+  if (state_.intent == Intent::kUndecided && !state_.master.empty()) {
+    return "this server has a backup in its dir, and follows " + state_.master +
+           " only when that has keys. To restore the backup, send this server "
+           "REPLICAOF NO ONE, and the others REPLICAOF with its address. To "
+           "pass the backup over, send "
+           "it REPLICAOF with its master's address";
+  }
+  if (settings_.strict && state_.intent == Intent::kUndecided) {
+    return "this server has no data, and waits for the servers that its files "
+           "name. If they are gone for good, send it REPLICAOF NO ONE";
+  }
+  // A founder beside which nobody has voted yet may be a member without its disk.
+  if (settings_.strict && state_.master.empty() && !state_.voted())
+    return "this server waits for a replica, because it has write-ack quorum";
   return {};
 }
 
-// nullopt: its node may keep its identity.
-std::optional<Placement::Step> Placement::DecideAboutCopy(
-    const ServerFacts& own, Look look, MonoTime now) {
-  if (own.retired && !state_.ordered) {
-    for (const MemberStatus& member : own.members) {
-      const auto master = MasterBehind(look(member.address), look);
-      if (master && master->lineage == own.lineage)
-        return Join(master->address);
-    }
+Step Placement::Decide(const ServerFacts& node, const std::optional<Lead>& lead,
+                       Look look, MonoTime now) {
+  Remember(node);
+  const ServerFacts own = Describe(node);
+  const Turn turn{own, lead, look, now};
+  Next step;
+  while (!step)
+    step = std::visit([&](auto& phase) { return In(phase, turn); }, phase_);
+  return *step;
+}
+
+void Placement::Remember(const ServerFacts& node) {
+  if (node.lineage.empty()) return;
+  if (node.has_keys && state_.history == History::kEmpty)
+    state_.history = History::kYoung;
+  if (node.SharesVotes()) {
+    state_.company = Company::kVoted;
+  } else if (state_.company == Company::kDetached ? node.standing.named
+                                                  : !state_.voted()) {
+    state_.company =
+        node.members.size() > 1 ? Company::kReplicated : Company::kAlone;
   }
-  // Until the group has recorded its new address.
+  std::vector<std::string>& peers = state_.peers;
+  for (const MemberStatus& member : node.members) {
+    if (Votes(member.kind) && member.name != node.name &&
+        std::ranges::count(peers, member.name) == 0)
+      peers.push_back(member.name);
+  }
+  if (peers.size() > kPeersMax) peers.erase(peers.begin());
+}
+
+// --- Changes of the phase
+
+// Goes to the phase that the data call for. `master`: as for Member.
+Placement::Next Placement::Settle(const Turn& turn, std::string master) {
+  const MonoTime now = turn.now;
+  state_.intent = Intent::kNone;
+  if (FollowsRedis(turn.own)) {
+    state_.intent = Intent::kFollowRedis;
+    phase_ = FollowingRedis{now};
+  } else if (turn.own.lineage.empty()) {
+    phase_ = Joining{};
+  } else if (!state_.superseded_by.empty()) {
+    phase_ = Superseded{/*claimed=*/true, now};
+  } else if (turn.own.has_master()) {
+    // Its replicas get a moment to connect.
+    phase_ = Member{std::move(master), now, now + absl::Seconds(1)};
+  } else {
+    phase_ = Orphaned{std::move(master), now, now, now + kGracePeriod};
+  }
+  return std::nullopt;
+}
+
+// Empty `master`: it founds a group. An order stays in force until the new node has fulfilled it.
+Step Placement::Join(const std::string& master) {
+  if (state_.intent != Intent::kOrdered) state_.intent = Intent::kNone;
+  // Otherwise they are still the servers of this deployment.
+  if (state_.intent == Intent::kOrdered) state_.peers.clear();
+  state_.master = master;
+  state_.company = Company::kAlone;
+  state_.history = History::kEmpty;
+  state_.superseded_by.clear();
+  return {Step::kReplace};
+}
+
+Step Placement::Fork() {
+  Join("");
+  state_.intent = Intent::kNone;
+  state_.company = Company::kDetached;
+  state_.history = History::kYoung;
+  state_.peers.clear();
+  return {Step::kFork};
+}
+
+Step Placement::Refuse(const Turn& turn, std::string why) {
+  state_.master = seed_;
+  Settle(turn);
+  return {Step::kRefuse, std::move(why)};
+}
+
+// --- A start
+
+Placement::Next Placement::In(Starting, const Turn& turn) {
+  if (const Next step = LeaveIfCopy(turn)) return step;
+  switch (state_.intent) {
+    case Intent::kNone:
+    case Intent::kFollowRedis:  // the data say so, or a promotion has ended it
+      return Settle(turn);
+    case Intent::kUndecided:
+      phase_ = Undecided{turn.now};
+      break;
+    case Intent::kOrdered:
+      // Charts write a new file for each start. To a voter it names only a seed.
+      if (turn.own.SharesVotes()) return Settle(turn);
+      phase_ = state_.master.empty()
+                   ? Phase(Promoting{/*watched=*/true})
+                   : Obeying{Order(turn.now), /*from_file=*/true};
+      break;
+    case Intent::kFoundForRedis:
+      phase_ = FoundingForRedis{};
+      break;
+  }
+  return std::nullopt;
+}
+
+// Until the group has recorded its new address, the original may answer at the old one.
+Placement::Next Placement::LeaveIfCopy(const Turn& turn) {
+  const ServerFacts& own = turn.own;
   const auto self =
       std::ranges::find(own.members, own.name, &MemberStatus::name);
-  if (self == own.members.end() || self->address == own.address ||
-      now < look_for_original_at_)
+  if (self == own.members.end() || self->address == own.address)
     return std::nullopt;
-  look_for_original_at_ = now + kGracePeriod;  // a dead host takes a while
-  const auto original = look(self->address);
+  const auto original = turn.look(self->address);
   // The former address may still lead here.
   if (!original || original->name != own.name ||
       original->address == own.address || original->lineage != own.lineage)
     return std::nullopt;
   // The directory never overrules the file.
   state_.name = settings_.new_name;
-  state_.ordered = false;
-  const Step join = Join(settings_.replicaof);
-  return settings_.replicaof.empty() ? Step{Step::kFork} : join;
+  state_.intent = Intent::kNone;
+  state_.peers.clear();
+  return settings_.replicaof.empty() ? Fork() : Join(settings_.replicaof);
 }
 
-bool Placement::ObeysClaim(const ServerFacts& own, const std::string& by,
-                           Look look, MonoTime now) {
-  const std::optional<ServerFacts> other = look(by);
-  if (state_.detached) {
-    // As in Redis, only sentinels undo the order, and the operator gets time to tell the others.
-    state_.detached =
-        !(other && other->watched && other->is_master() &&
-          !own.Lists(other->name) && now - opened_at_ > 2 * kGracePeriod);
-    if (!state_.detached) claimed_by_ = by;  // once it shows as pending
-    return false;
-  }
-  // What it has promised that no failover loses, only an operator may give up.
-  if (strict_ && (own.has_keys || keeps_keys_)) {
-    if (own.has_keys && other && other->has_master() && !other->pending &&
-        !other->lineage.empty() && other->lineage != own.lineage)
-      state_.superseded_by = by;
-    return false;
-  }
-  if (strict_ && !other) suspected_until_ = now + 2 * kGracePeriod;
-  return other && YieldsTo(own, *other);
+// --- Without data
+
+Placement::Next Placement::In(Undecided phase, const Turn& turn) {
+  if (!turn.own.lineage.empty()) return Settle(turn);
+  // Its former group may have found its node.
+  if (!turn.own.members.empty()) return Step{};
+  return FoundOrJoin(turn.own, turn.look, turn.now - phase.since);
 }
 
-bool Placement::YieldsTo(const ServerFacts& own,
-                         const ServerFacts& claimer) const {
-  if (claimer.pending || claimer.lineage.empty()) return false;
-  // It may be about to find that it is superseded.
-  if (state_.established && own.has_keys && claimer.uptime < 2 * kGracePeriod)
-    return false;
-  if (claimer.lineage != own.lineage) return true;
-  // It is a fork.
-  return own.is_master() && claimer.is_master() && !own.Lists(claimer.name);
+Step Placement::FoundOrJoin(const ServerFacts& own, Look look,
+                            absl::Duration waited) {
+  if (const auto hint = HintedGroup(own, look)) return Join(*hint);
+  if (!state_.master.empty()) {
+    const auto source = SourceOf(look(state_.master), look);
+    const bool is_safe = source && (source->has_keys || source->is_redis);
+    return is_safe ? Join(state_.master) : Step{};
+  }
+  const std::vector<std::string>& hints = settings_.hints;
+  // A server that does not answer may have the group's data.
+  const auto all_answer = [&] {
+    return std::ranges::all_of(hints, [&](const std::string& hint) {
+      return hint == state_.address || look(hint);
+    });
+  };
+  const bool is_first = hints.empty() || hints.front() == state_.address;
+  const bool founds = waited >= kGracePeriod ? !settings_.strict || all_answer()
+                                             : is_first && all_answer();
+  return founds ? Join("") : Step{};
 }
 
-// While this server was down, its master has lost its disk and has begun anew.
-bool Placement::IsSuperseded(const ServerFacts& own, Look look) const {
-  if (seed_.empty() || strict_) return false;
-  const std::optional<ServerFacts> master = look(seed_);
-  return master && master->is_master() && !master->pending &&
-         master->established && !master->lineage.empty() &&
-         master->lineage != own.lineage && own.Lists(master->name);
+// A hint that leads to its group. One stale address may be a stranger's by now.
+std::optional<std::string> Placement::HintedGroup(const ServerFacts& own,
+                                                  Look look) const {
+  const std::vector<std::string>& hints = settings_.hints;
+  const auto is_hinted = [&](const MemberStatus& each) {
+    return std::ranges::count(hints, each.address) > 0;
+  };
+  const bool would_load =
+      state_.intent == Intent::kUndecided && settings_.files != History::kEmpty;
+  for (const std::string& hint : hints) {
+    const auto other = hint == seed_ ? std::nullopt : look(hint);
+    if (!other || other->lineage.empty() ||
+        (would_load && other->standing.history == History::kEmpty))
+      continue;
+    if (hint == hints.front() || AreRelated(own, *other) ||
+        std::ranges::count_if(other->members, is_hinted) > 1)
+      return hint;
+  }
+  return std::nullopt;
 }
 
-// nullopt: no real Redis is concerned.
-std::optional<Placement::Step> Placement::DecideAboutRedis(
-    const ServerFacts& own, Look look, MonoTime now) {
-  // The data say whom they follow, so that no stale file undoes a promotion.
-  state_.follows_redis = own.is_master() && !own.source.empty();
-  if (state_.follows_redis && !state_.ordered) {
-    state_.master = own.source;
-    // A vigil-server may have taken that Redis' place. If it is empty, this is the only copy.
-    if (!own.source_lost || now < look_at_source_at_) return Step{};
-    look_at_source_at_ = now + kGracePeriod;  // a dead host takes a while
-    const auto master = MasterBehind(look(own.source), look);
-    const bool joins = master && master->lineage != own.lineage &&
-                       !master->lineage.empty() &&
-                       (master->has_keys || !own.has_keys);
-    return joins ? Join(own.source) : Step{};
+Placement::Next Placement::In(Joining, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  if (!own.lineage.empty() || FollowsRedis(own)) return Settle(turn);
+  if (state_.master != seed_) return Join(state_.master);
+  if (seed_.empty() || own.has_master()) return Step{};
+  const auto seed = turn.look(seed_);
+  if (seed && seed->is_redis && IsNew(own)) return FoundForRedis();
+  if (const auto source = SourceOf(seed, turn.look);
+      source && !source->lineage.empty())
+    return source->name == seed->name ? Step{} : Join(seed->master_address);
+  const auto hint = HintedGroup(own, turn.look);
+  return hint ? Join(*hint) : Step{};
+}
+
+// --- In a group
+
+Placement::Next Placement::In(Member& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  if (own.lineage.empty() || !own.has_master() || FollowsRedis(own))
+    return Settle(turn, phase.master);
+  if (!own.has_keys) phase.keys_since = turn.now;
+  if (turn.now - phase.keys_since >= kEstablishedAfter)
+    state_.history = History::kEstablished;
+  // The operator's spelling stays until the master changes.
+  const std::string former = std::exchange(phase.master, own.master);
+  if ((!former.empty() && former != own.master) ||
+      own.is_master() != state_.master.empty())
+    state_.master = own.is_master() ? "" : own.master_address;
+
+  if (turn.lead)
+    return own.is_master() ? Meet(*turn.lead, turn)
+                           : MeetAsReplica(*turn.lead, turn);
+  if (!IsDue(phase.next_look, turn.now)) return Step{};
+  if (const Next step = LeaveIfCopy(turn)) return step;
+  const std::vector<std::string> missing = MissingServers(own, settings_.hints);
+  if (!own.is_master() || missing.empty()) return Step{};
+  return Meet({missing[phase.looks++ % missing.size()]}, turn);
+}
+
+Placement::Next Placement::In(Orphaned& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  if (own.lineage.empty() || own.has_master())
+    return Settle(turn, phase.master);
+  if (own.retired) {
+    for (const MemberStatus& member : own.members) {
+      const auto master = MasterBehind(turn.look(member.address), turn.look);
+      if (master && master->lineage == own.lineage)
+        return Join(master->address);
+    }
   }
-  if (state_.follows_redis && state_.master.empty()) {
-    state_.ordered = state_.follows_redis = false;
-    return Step{Step::kLeaveRedis};
+  if (IsDue(phase.next_look, turn.now)) {
+    if (const Next step = LeaveIfCopy(turn)) return step;
   }
-  const bool is_new =
-      own.lineage.empty() && !own.has_master() && !own.SharesVotes();
-  if (state_.master.empty() || !(state_.ordered || is_new)) return std::nullopt;
-  if (const auto target = look(state_.master); !target || !target->is_redis)
-    return std::nullopt;
-  if (is_new) {
-    const Step found = seed_.empty() ? Step{} : Join(state_.master);
-    state_.ordered = state_.follows_redis = true;
-    return found;
+  return turn.lead ? Meet(*turn.lead, turn) : FollowLine(phase, turn);
+}
+
+Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const bool votes = own.HasVoter(own.name);
+  if (state_.master.empty() || (own.strict && votes && own.has_keys)) return {};
+  // Its own group comes first: sentinels need this long to promote a single survivor.
+  const absl::Duration patience =
+      votes ? state_.down_after + 2 * kGracePeriod : kGracePeriod;
+  const auto master = turn.now - phase.since < patience
+                          ? std::nullopt
+                          : MasterBehind(turn.look(state_.master), turn.look);
+  const bool is_kin = master && master->lineage == own.lineage;
+  if (!master || (is_kin && master->Lists(own.name))) {
+    phase.apart_since = turn.now;
+    return {};
   }
+  // Its node may be about to find that master, which has only just appeared.
+  if (is_kin && turn.now - phase.apart_since < kGracePeriod) return {};
+  // A master that has lost its data takes along no replica that has more. But where nothing is
+  // stored, a master that restarts is meant to be empty.
+  const bool has_more = !is_kin && own.Lists(master->name) && own.has_keys &&
+                        (settings_.stores || own.SharesVotes()) &&
+                        Outranks(own, *master);
+  return has_more ? Step{} : Join(state_.master);
+}
+
+// --- Rivals
+
+// REQUIRES: it is master, or has none.
+Step Placement::Meet(const Lead& lead, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const auto server = turn.look(lead.address);
+  if (!server && lead.claimed && own.strict && own.is_master() &&
+      own.standing.history == History::kEmpty && !own.standing.named)
+    phase_ = Suspecting{turn.now + 2 * kGracePeriod};
+  const auto rival = LeaderOf(server, turn.look);
+  if (!rival) return {};
+  switch (Judge(own, *rival, lead.claimed)) {
+    case Verdict::kNoRivals:
+    case Verdict::kWaits:
+      return {};
+    case Verdict::kGoesOn:
+      return {Step::kTell, rival->address};
+    case Verdict::kFollows:
+    case Verdict::kRefuses:
+      break;
+  }
+  // Sentinels that have just started name nobody yet. Redis, too, waits for some seconds.
+  const bool may_change = rival->lineage == own.lineage ||
+                          own.standing.detached ||
+                          own.standing.history == History::kEstablished;
+  if (!may_change) return Yield({rival->address, lead.claimed}, turn.now);
+  phase_ =
+      Contesting{{rival->address, lead.claimed}, turn.now + 2 * kGracePeriod};
+  return {};
+}
+
+// Its master decides for the group.
+Step Placement::MeetAsReplica(const Lead& lead, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const auto master = turn.look(own.master_address);
+  if (!master) return {};
+  // So that a failover does not end the refusal.
+  if (const std::string& by = master->standing.superseded_by; !by.empty())
+    return Yield({by, lead.claimed}, turn.now);
+  // As Redis' sentinels correct a replica that follows a stranger.
+  const auto claimer = MasterBehind(turn.look(lead.address), turn.look);
+  const bool has_strayed = lead.claimed && claimer && claimer->standing.named &&
+                           claimer->Lists(own.name) && !own.standing.promised &&
+                           !AreRelated(*master, *claimer);
+  return has_strayed ? Join(claimer->address) : Step{};
+}
+
+// It stops taking writes. The next turn may give up its data.
+Step Placement::Yield(const Lead& rival, MonoTime now) {
+  state_.superseded_by = rival.address;
+  phase_ = Superseded{rival.claimed, now};
+  return {};
+}
+
+Placement::Next Placement::In(Suspecting phase, const Turn& turn) {
+  if (turn.now >= phase.until || turn.own.standing.named ||
+      !turn.own.is_master())
+    return Settle(turn);
+  return turn.lead ? Meet(*turn.lead, turn) : Step{};
+}
+
+Placement::Next Placement::In(Contesting phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  if (own.has_master() && !own.is_master()) {
+    state_.master = own.master_address;
+    return Settle(turn);
+  }
+  if (turn.now < phase.until) return Step{};
+  const auto rival = LeaderOf(turn.look(phase.rival.address), turn.look);
+  if (rival && Judge(own, *rival, phase.rival.claimed) >= Verdict::kFollows)
+    return Yield({rival->address, phase.rival.claimed}, turn.now);
+  Settle(turn);
+  return Step{};
+}
+
+Placement::Next Placement::In(Superseded& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const auto resume = [&] {
+    state_.superseded_by.clear();
+    Settle(turn);
+    return Step{};
+  };
+  if (!IsDue(phase.next_look, turn.now) && !turn.lead) return Step{};
+  if (own.has_master() && !own.is_master()) {
+    const auto master = turn.look(own.master_address);
+    return master && master->standing.superseded_by.empty() ? resume() : Step{};
+  }
+  const auto server = turn.look(state_.superseded_by);
+  // Its own replica.
+  if (server && server->master == own.name) return resume();
+  const auto rival = LeaderOf(server, turn.look);
+  switch (rival ? Judge(own, *rival, phase.claimed) : Verdict::kWaits) {
+    case Verdict::kNoRivals:
+    case Verdict::kGoesOn:
+      return resume();
+    case Verdict::kWaits:
+      // A rival that is out of reach goes on, and only quorum writes promise more than Redis does.
+      return own.standing.promised ? Step{} : resume();
+    case Verdict::kRefuses:
+      return Step{};
+    case Verdict::kFollows:
+      break;
+  }
+  Join(rival->address);
+  return Step{own.has_keys ? Step::kReplace : Step::kReplaceIfEmpty};
+}
+
+// --- Orders
+
+Placement::Next Placement::In(Obeying& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const auto target = turn.look(state_.master);
+  if (target && target->is_redis) return ObeyRedis(turn, phase.from_file);
+  // It has nothing to lose, and its node joins whatever group its seed has.
+  if (own.lineage.empty())
+    return state_.master != seed_ ? Join(state_.master) : Step{};
+  const bool can_reseed = seed_ != state_.master && settings_.stores;
+  switch (phase.order.Decide(own, target, can_reseed, turn.look, turn.now)) {
+    case Order::Outcome::kWait:
+      return Step{};
+    case Order::Outcome::kFulfilled:
+    case Order::Outcome::kOverruled:
+      return Settle(turn);
+    case Order::Outcome::kAbandoned:
+      state_.master = own.is_master() ? "" : own.master_address;
+      Settle(turn);
+      return Step{
+          Step::kRefuse,
+          "that server has not become master, so this one stays in its group"};
+    case Order::Outcome::kRefused:
+      return Refuse(turn,
+                    "this server votes in another group; remove it there "
+                    "first, with vigil-cli member remove");
+    case Order::Outcome::kHandOver:
+      return Step{Step::kHandOver, target->name};
+    case Order::Outcome::kReseed:
+      return Step{Step::kReopen};
+    case Order::Outcome::kJoin:
+      break;
+  }
+  return Join(state_.master);
+}
+
+Placement::Next Placement::In(Promoting phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  Settle(turn);
+  if (FollowsRedis(own)) return Step{Step::kLeaveRedis};
+  if (own.is_master()) return Step{};
+  // Once the sentinels are gone, this is how an operator gets a copy to play with.
+  const bool detaches = !phase.watched && !own.strict && own.has_master();
+  const bool stays = own.SharesVotes() && !detaches;
+  if (stays && own.has_master()) return Step{Step::kHandOver, own.name};
+  if (stays && own.strict) {
+    return Refuse(
+        turn,
+        "this server does not reach its master. The others may only be cut off "
+        "from it, and would lose their writes. If they are gone for good, run: "
+        "vigil-cli --address " +
+            own.address + " recover");
+  }
+  if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
+  if (stays) return Step{Step::kTakeOver};
+  if (own.HasVoter(own.name) && !detaches) return Step{};  // it elects itself
+  // A takeover spares a second copy in memory. But it would depose a master that lives,
+  // which Redis leaves alone.
+  if (!settings_.stores && !own.has_master() && !own.strict)
+    return Step{Step::kTakeOver};
+  return Fork();
+}
+
+// --- A real Redis as master
+
+Step Placement::ObeyRedis(const Turn& turn, bool from_file) {
+  const ServerFacts& own = turn.own;
+  if (IsNew(own)) return FoundForRedis();
   // After a migration, that Redis has old data, and its Sentinels may still give orders.
   if (!own.is_master() || (own.has_keys && own.source.empty())) {
     const std::string why =
         "that is a Redis, which only a master without keys of its own can "
         "follow";
-    if (!order_is_from_start_) return Refuse(why);
+    if (!from_file) return Refuse(turn, why);
     // A file gets no error reply, so its author counts on a replica. The order stays pending.
-    return Step{Step::kRefuse,
-                why +
-                    ". This server takes no writes. Send it REPLICAOF NO ONE, "
-                    "or start it without its folder"};
+    return {Step::kRefuse,
+            why +
+                ". This server takes no writes. Send it REPLICAOF NO ONE, or "
+                "start it without its folder"};
   }
-  state_.ordered = false;
-  state_.follows_redis = true;
+  return *In(FoundingForRedis{}, turn);
+}
+
+Step Placement::FoundForRedis() {
+  const Step found = seed_.empty() ? Step{} : Join(state_.master);
+  state_.intent = Intent::kFoundForRedis;
+  phase_ = FoundingForRedis{};
+  return found;
+}
+
+Placement::Next Placement::In(FoundingForRedis, const Turn& turn) {
+  if (!turn.own.is_master()) return Step{};
+  state_.intent = Intent::kFollowRedis;
+  phase_ = FollowingRedis{turn.now};
   return Step{Step::kFollowRedis, state_.master};
 }
 
-Placement::Step Placement::Join(const std::string& master) {
-  state_.master = master;
-  state_.voted = state_.replicated = state_.undecided = state_.follows_redis =
-      false;
-  state_.established = state_.detached = keeps_keys_ = false;
-  state_.superseded_by.clear();
-  suspected_until_.reset();
-  last_master_.clear();
-  return {Step::kReplace};
-}
-
-Placement::Step Placement::Refuse(std::string why) {
-  state_.ordered = false;
-  state_.master = seed_;
-  return {Step::kRefuse, std::move(why)};
-}
-
-void Placement::NoteMaster(const ServerFacts& own) {
-  state_.ordered = false;
-  state_.master = own.is_master() ? "" : own.master_address;
-  last_master_ = own.master;
-}
-
-Placement::Step Placement::Promote(const ServerFacts& own) {
-  state_.ordered = false;
-  if (own.is_master()) return {};
-  // Once the sentinels are gone, this is how an operator gets a copy to play with.
-  const bool detaches = !watched_ && !strict_ && own.has_master();
-  const bool stays = own.SharesVotes() && !detaches;
-  if (stays) {
-    if (own.has_master()) return {Step::kHandOver, own.name};
-    if (strict_) {
-      return Refuse(
-          "this server does not reach its master. The others may only be cut "
-          "off from it, and would lose their writes. If they are gone for "
-          "good, run: vigil-cli --address " +
-          own.address + " recover");
-    }
-  }
-  if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
-  if (stays) return {Step::kTakeOver};
-  if (own.HasVoter(own.name) && !detaches) return {};  // it is electing itself
-  // A takeover spares a second copy in memory. But it would depose a master that lives,
-  // which Redis leaves alone.
-  if (!settings_.stores && !own.has_master() && !strict_)
-    return {Step::kTakeOver};
-  state_.voted = false;
-  state_.detached = true;
-  return {Step::kFork};
-}
-
-// It has nothing to lose, and its node joins whatever group its seed has.
-Placement::Step Placement::Seek(const ServerFacts& own, Look look,
-                                MonoTime now) {
-  // Its former group may have found its node.
-  if (state_.undecided)
-    return own.members.empty() ? FoundOrJoin(look, now - had_master_at_)
-                               : Step{};
-  if (state_.master != seed_) return Join(state_.master);
-  if (state_.ordered || seed_.empty() || own.has_master() ||
-      settings_.hints.empty())
-    return {};
-  if (const auto seed = look(seed_); seed && !seed->lineage.empty()) return {};
-  for (const std::string& hint : settings_.hints) {
-    const std::optional<ServerFacts> other =
-        hint == seed_ ? std::nullopt : look(hint);
-    if (other && IsHintedGroup(hint, *other)) return Join(hint);
-  }
-  return {};
-}
-
-Placement::Step Placement::ObeyOrder(const ServerFacts& own, Look look,
-                                     MonoTime now) {
-  const std::optional<ServerFacts> target = look(state_.master);
-  // A failover overrules the order to follow a server that is down, as in Redis.
-  lost_master_ |= own.SharesVotes() && !own.has_master();
-  if (lost_master_ && own.is_master() && !target) {
-    NoteMaster(own);
-    return {};
-  }
-  const bool is_kin = target && target->lineage == own.lineage;
-  const bool together =
-      is_kin && own.has_master() &&
-      (target->master == own.master || target->name == own.master);
-  const bool was_pending = pending();
-  follows_target_ = together && !own.is_master();
-  if (follows_target_) {
-    // A target that has no vote may yet be promoted, by a fork. Then this server goes with it.
-    if (own.HasVoter(target->name) || own.SharesVotes()) state_.ordered = false;
-    last_master_ = own.master;
-  } else if (const auto master = was_pending && !together
-                                     ? MasterBehind(target, look)
-                                     : std::nullopt) {
-    return Approach(own, *master, now);
-  } else if (own.SharesVotes() && own.has_master() &&
-             now - ordered_at_ > 2 * kGracePeriod) {
-    // As Redis' sentinels correct a server that has a wrong master.
-    NoteMaster(own);
-    return {
-        Step::kRefuse,
-        "that server has not become master, so this one stays in its group"};
-  } else if (together && own.HasVoter(target->name)) {
-    return {Step::kHandOver, target->name};
-  }
-  apart_since_ = now;
-  if (is_kin && !own.has_master() && seed_ != state_.master && settings_.stores)
-    return {Step::kReopen};
-  return {};
-}
-
-// The order leads to `master`, which is not this server's.
-Placement::Step Placement::Approach(const ServerFacts& own,
-                                    const ServerFacts& master, MonoTime now) {
-  // A fork has the same lineage, too. Otherwise the nodes find each other, and keep their data.
-  const bool is_kin = master.lineage == own.lineage;
-  if (is_kin &&
-      (own.SharesVotes() || (master.Lists(own.name) && !own.is_master()))) {
-    if (!own.has_master() && seed_ != state_.master && settings_.stores)
-      return {Step::kReopen};
-    if (now - apart_since_ < kGracePeriod) return {};
-  }
-  const bool was_left_out = is_kin && !own.has_master() &&
-                            !master.Lists(own.name) &&
-                            master.members_version > own.members_version;
-  if (strict_ && own.SharesVotes() && !was_left_out &&
-      state_.superseded_by.empty())
-    return Refuse(
-        "this server votes in another group; remove it there first, with "
-        "vigil-cli member remove");
-  return Join(state_.master);
-}
-
-Placement::Step Placement::ObeyLine(const ServerFacts& own, Look look,
-                                    MonoTime now) {
-  if (state_.master.empty() ||
-      (strict_ && own.HasVoter(own.name) && own.has_keys))
-    return {};
-  // Its own group comes first: sentinels need this long to promote a single survivor.
-  const absl::Duration patience = own.HasVoter(own.name)
-                                      ? state_.down_after + 2 * kGracePeriod
-                                      : kGracePeriod;
-  const auto master = now - had_master_at_ < patience
-                          ? std::nullopt
-                          : MasterBehind(look(state_.master), look);
-  if (!master || (master->lineage == own.lineage && master->Lists(own.name))) {
-    apart_since_ = now;
-    return {};
-  }
-  // Its node may be about to find that master, which has only just appeared.
-  if (master->lineage == own.lineage)
-    return now - apart_since_ < kGracePeriod ? Step{} : Join(state_.master);
-  // Where nothing is stored, a master that restarts is meant to be empty.
-  const bool is_wiped_member =
-      own.Lists(master->name) && !master->SharesVotes() && !master->established;
-  return is_wiped_member && (settings_.stores || own.SharesVotes())
-             ? Step{}
-             : Join(state_.master);
+Placement::Next Placement::In(FollowingRedis& phase, const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  // The data say whom they follow, so that no stale file undoes a promotion.
+  if (!FollowsRedis(own)) return Settle(turn);
+  state_.master = own.source;
+  if (!own.source_lost || !IsDue(phase.next_look, turn.now)) return Step{};
+  // A vigil-server may have taken that Redis' place. If it is empty, this is the only copy.
+  const auto master = MasterBehind(turn.look(own.source), turn.look);
+  const bool joins = master && master->lineage != own.lineage &&
+                     !master->lineage.empty() &&
+                     (master->has_keys || !own.has_keys);
+  return joins ? Join(own.source) : Step{};
 }
 
 }  // namespace vigil::redis

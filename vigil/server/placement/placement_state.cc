@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -17,14 +19,27 @@ constexpr std::pair<const char*, std::string PlacementState::*> kTexts[] = {
     {"master", &PlacementState::master},
     {"file-master", &PlacementState::file_master},
     {"superseded-by", &PlacementState::superseded_by}};
-constexpr std::pair<const char*, bool PlacementState::*> kFlags[] = {
-    {"ordered", &PlacementState::ordered},
-    {"voted", &PlacementState::voted},
-    {"replicated", &PlacementState::replicated},
-    {"undecided", &PlacementState::undecided},
-    {"detached", &PlacementState::detached},
-    {"follows-redis", &PlacementState::follows_redis},
-    {"established", &PlacementState::established}};
+
+// In the order of the values. The first value has no line, and each other one the line "WORD yes".
+constexpr std::string_view kIntents[] = {"", "undecided", "ordered",
+                                         "founds-for-redis", "follows-redis"};
+constexpr std::string_view kCompanies[] = {"", "detached", "replicated",
+                                           "voted"};
+
+std::string LineOf(std::span<const std::string_view> words, auto value) {
+  const auto index = static_cast<size_t>(value);
+  return index == 0 ? "" : std::string(words[index]) + " yes\n";
+}
+
+// Version 0.3 wrote several lines for some values. The first one counts.
+template <typename Enum>
+bool ReadLine(std::span<const std::string_view> words, const ConfigLine& line,
+              Enum& value) {
+  const auto word = std::ranges::find(words, line.name);
+  if (word == words.end()) return false;
+  if (value == Enum{}) value = static_cast<Enum>(word - words.begin());
+  return true;
+}
 
 }  // namespace
 
@@ -32,10 +47,11 @@ std::string PlacementState::Encode() const {
   std::string text = "# Written by vigil-server.\n";
   for (const auto& [key, member] : kTexts)
     absl::StrAppend(&text, key, " ", Quoted(this->*member), "\n");
-  for (const auto& [key, member] : kFlags) {
-    if (this->*member) absl::StrAppend(&text, key, " yes\n");
-  }
-  return text + "down-after " + absl::FormatDuration(down_after) + "\n";
+  for (const std::string& peer : peers)
+    absl::StrAppend(&text, "peer ", Quoted(peer), "\n");
+  return absl::StrCat(text, LineOf(kIntents, intent),
+                      LineOf(kCompanies, company), LineOf(kHistories, history),
+                      "down-after ", absl::FormatDuration(down_after), "\n");
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
@@ -51,13 +67,15 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     if (auto* text = std::ranges::find_if(kTexts, is_it);
         text != std::end(kTexts)) {
       state.*text->second = value;
-    } else if (auto* flag = std::ranges::find_if(kFlags, is_it);
-               flag != std::end(kFlags)) {
-      state.*flag->second = value == "yes";
+    } else if (line.name == "peer") {
+      state.peers.push_back(value);
     } else if (line.name == "down-after") {
       if (!absl::ParseDuration(value, &state.down_after))
         return line.Error("no time");
-    } else if (!line.name.starts_with("successor")) {  // of version 0.2
+    } else if (!ReadLine(kIntents, line, state.intent) &&
+               !ReadLine(kCompanies, line, state.company) &&
+               !ReadLine(kHistories, line, state.history) &&
+               !line.name.starts_with("successor")) {  // of version 0.2
       return line.Error("unknown; was it written by a newer version?");
     }
   }

@@ -3,56 +3,69 @@
 #define VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/lines.h"
+#include "vigil/server/placement/server_facts.h"
 
 namespace vigil::redis {
 
 // Addresses are "host:port".
 struct PlacementState {
+  // What `master` is to it.
+  enum class Intent {
+    kNone,       // its master, or a way to that
+    kUndecided,  // not yet: it is empty, and waits to hear of a group
+    kOrdered,    // an operator's order, which is not fulfilled yet
+    kFoundForRedis,  // a real Redis, which it will follow once it has a group of its own
+    kFollowRedis,
+  };
+  // What it has been in its present group.
+  enum class Company {
+    kAlone,
+    kDetached,  // an operator has made it leave its former group, and no sentinel names it
+    kReplicated,  // one of several nodes
+    kVoted,       // one of several voters
+  };
+
   std::string name = {};     // of its node
   std::string address = {};  // at the last start
   // Its `replicaof`, as commands and failovers have changed it. Empty: none.
   std::string master = {};
   // The one in its file. If a start finds another one there, that is an order.
   std::string file_master = {};
-  bool ordered =
-      false;  // `master` is an operator's order, which is not fulfilled yet
-  bool voted = false;  // it has been one of several voters in this group
-
-  bool replicated = false;  // its group has other nodes
-
-  // It is empty and has no `master`, but other servers may know a group for it.
-  bool undecided = false;
-
-  // An operator has made it leave its former group, whose claims count only if that has sentinels.
-  bool detached = false;
-
-  // `master` is a real Redis. This server then has a group of its own, which follows that.
-  bool follows_redis = false;
-  // It has served keys for long, as master of this group. If it is a wiped member, the
-  // application has gone on without the old data.
-  bool established = false;
-  // Its group is strict, has keys, and has met an older group of its name at this address.
-  // It takes no writes until an operator has decided.
+  Intent intent = Intent::kNone;
+  Company company = Company::kAlone;
+  History history = History::kEmpty;
+  // The names of the voters with which it has been in this group, the latest last.
+  std::vector<std::string> peers = {};
+  // The address of a rival that outranks its group. It takes no writes.
   std::string superseded_by = {};
   // Of its node, as the sentinels last told it. Zero: not known.
   absl::Duration down_after = {};
 
+  bool is_for_redis() const {
+    return intent == Intent::kFoundForRedis || intent == Intent::kFollowRedis;
+  }
+  bool voted() const { return company == Company::kVoted; }
+  bool has_company() const { return company >= Company::kReplicated; }
+
   // Through which its node joins a group; its own address makes it wait. Empty: it founds one.
   std::string seed() const {
-    return undecided ? address : follows_redis ? "" : master;
+    return intent == Intent::kUndecided ? address
+           : is_for_redis()             ? ""
+                                        : master;
   }
 
   // Whether a new node gets its data from no other server.
-  bool founds() const { return seed().empty() && !follows_redis; }
+  bool founds() const { return seed().empty() && !is_for_redis(); }
 
   // Who may be master without an election: SentinelOptions::initial_master.
   std::string initial_master() const {
-    return master.empty() || follows_redis ? address : master;
+    return master.empty() || is_for_redis() ? address : master;
   }
 
   std::string Encode() const;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "vigil/redis/config/deployment.h"
 
@@ -11,17 +13,23 @@ ServerFacts ServerFacts::Of(const NodeStatus& status,
                             const std::string& followed) {
   const bool has_master =
       status.linked || status.role.role == NodeRole::kMaster;
-  return {.name = status.server.node_id,
-          .address = status.server.address,
-          .lineage = status.loading && followed.empty() ? "" : status.lineage,
-          .master = has_master ? status.role.master : "",
-          .master_address = status.role.master_address,
-          .members = status.members,
-          .members_version = status.members_version,
-          .has_keys = status.keys != 0,
-          .source = followed,
-          .retired = status.retired,
-          .strict = status.failover_mode == "strict"};
+  ServerFacts facts{
+      .name = status.server.node_id,
+      .address = status.server.address,
+      .lineage = status.loading && followed.empty() ? "" : status.lineage,
+      .master = has_master ? status.role.master : "",
+      .master_address = status.role.master_address,
+      .members = status.members,
+      .members_version = status.members_version,
+      .epoch = status.role.epoch,
+      .has_keys = status.keys != 0,
+      .strict = status.failover_mode == "strict",
+      .source = followed,
+      .retired = status.retired};
+  for (const ReplicaStatus& replica : status.replicas) {
+    if (replica.linked) facts.replicas.push_back(replica.address);
+  }
+  return facts;
 }
 
 bool ServerFacts::Lists(const std::string& node) const {
@@ -37,6 +45,30 @@ bool ServerFacts::HasVoter(const std::string& node) const {
 bool ServerFacts::SharesVotes() const {
   return HasVoter(name) &&
          std::ranges::count_if(members, Votes, &MemberStatus::kind) > 1;
+}
+
+std::optional<ServerFacts> MasterBehind(std::optional<ServerFacts> server,
+                                        Look look) {
+  if (server && !server->pending && server->has_master() &&
+      !server->is_master())
+    server = look(server->master_address);
+  return server && server->is_master() && !server->pending ? server
+                                                           : std::nullopt;
+}
+
+std::vector<std::pair<std::string, std::string>> Standing::ToInfo() const {
+  const auto flag = [](bool is) { return is ? "1" : "0"; };
+  return {
+      {"keys_history", std::string(kHistories[static_cast<size_t>(history)])},
+      {"holds_quorum_writes", flag(promised)},
+      {"detached", flag(detached)},
+      {"named_by_sentinels", flag(named)},
+      {"group_founded_ms", absl::StrCat(founded_ms)},
+      {"known_peers", absl::StrJoin(peers, ",")},
+      {"known_servers", absl::StrJoin(hints, ",")},
+      {"superseded_by", superseded_by},
+      {"master_established",  // for version 0.3
+       flag(history == History::kEstablished)}};
 }
 
 ServerInfo::ServerInfo(std::string_view text) {
@@ -79,17 +111,15 @@ ServerFacts ServerInfo::Facts() const {
       .address = Text("address"),
       .lineage = Text("master_replid"),
       .members_version = static_cast<uint64_t>(Number("members_version")),
+      .epoch = static_cast<uint64_t>(Number("epoch")),
       .pending = Number("replicaof_pending") != 0,
-      .established = Number("master_established") != 0,
-      .watched = Number("watched_by_sentinel") != 0,
-      .uptime = absl::Seconds(Number("uptime_in_seconds"))};
+      .strict = Text("failover_mode") == "strict"};
   if (is_master() || !Text("redis_source").empty()) {
     facts.master = facts.name;
     facts.master_address = facts.address;
   } else if (const auto at =
-                 Endpoint::Of(Text("master_host"), Text("master_port"));
-             at && Text("master_link_status") == "up") {
-    facts.master = Text("master_name");
+                 Endpoint::Of(Text("master_host"), Text("master_port"))) {
+    if (Text("master_link_status") == "up") facts.master = Text("master_name");
     facts.master_address = at->ToString();
   }
   for (const auto& [field, text] : fields_) {
@@ -103,7 +133,33 @@ ServerFacts ServerInfo::Facts() const {
                                  ? MemberKind::kReadReplica
                                  : MemberKind::kMember});
   }
+  facts.standing = StandingOf(facts);
   return facts;
+}
+
+Standing ServerInfo::StandingOf(const ServerFacts& server) const {
+  // The keys are counted now, and the rest is up to a moment old.
+  Standing standing{
+      .history = server.has_keys ? History::kYoung : History::kEmpty,
+      .promised = server.has_keys && server.strict && server.SharesVotes()};
+  const auto told = std::ranges::find(kHistories, Text("keys_history"));
+  if (told == std::end(kHistories)) {  // version 0.3
+    if (Number("master_established") != 0)
+      standing.history = History::kEstablished;
+    standing.founded_ms = server.members.size() > 1 ? 0 : INT64_MAX;
+    return standing;
+  }
+  standing.history =
+      std::max(standing.history, static_cast<History>(told - kHistories));
+  standing.promised |= Number("holds_quorum_writes") != 0;
+  standing.detached = Number("detached") != 0;
+  standing.named = Number("named_by_sentinels") != 0;
+  standing.founded_ms = static_cast<uint64_t>(Number("group_founded_ms"));
+  standing.peers = absl::StrSplit(Text("known_peers"), ',', absl::SkipEmpty());
+  standing.hints =
+      absl::StrSplit(Text("known_servers"), ',', absl::SkipEmpty());
+  standing.superseded_by = Text("superseded_by");
+  return standing;
 }
 
 }  // namespace vigil::redis

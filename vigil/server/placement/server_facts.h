@@ -4,14 +4,50 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "absl/time/time.h"
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/status.h"
 
 namespace vigil::redis {
+
+// How long servers wait for others that start at about the same time.
+inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
+
+// What a server has held in its present group.
+enum class History {
+  kEmpty,  // never a key
+  kYoung,  // keys
+  kLoaded,  // those of its RDB or append-only file, with which it has founded the group
+  kRestored,  // likewise, and somebody has put that file there: it is a backup
+  // Keys, which the group has served for a minute. If a member that lost its disk has founded it,
+  // the application has gone on without the old data.
+  kEstablished,
+};
+// In files and in INFO.
+inline constexpr std::string_view kHistories[] = {"empty", "young", "loaded",
+                                                  "restored", "established"};
+
+// What a server brings to a meeting with another group (rivalry.h).
+struct Standing {
+  History history = History::kEmpty;
+  bool promised = false;    // it may hold writes that a quorum has acknowledged
+  bool detached = false;    // see PlacementState::Company
+  bool named = false;       // sentinels agree on its group
+  uint64_t founded_ms = 0;  // its group, by the founder's wall clock
+  std::vector<std::string> peers = {};  // see PlacementState
+  std::vector<std::string> hints = {};  // the addresses in its files
+  std::string superseded_by = {};       // see PlacementState
+
+  // The fields of INFO from which ServerInfo reads it.
+  std::vector<std::pair<std::string, std::string>> ToInfo() const;
+};
 
 struct ServerFacts {
   std::string name = {};
@@ -19,21 +55,21 @@ struct ServerFacts {
   std::string lineage = {};  // empty: it has no data yet
   // Itself, or the one to which its link is up. Empty: it has none.
   std::string master = {};
-  std::string master_address = {};
+  std::string master_address = {};  // without a master: that of its replicaof
   std::vector<MemberStatus> members = {};  // with the read replicas
   uint64_t members_version = 0;
+  uint64_t epoch = 0;
   bool pending = false;   // it is about to follow another server
   bool is_redis = false;  // a real one; only its address is known
   bool has_keys = false;
+  bool strict = false;  // the mode of its group
+  Standing standing = {};
   // Known only of this server: the real Redis that its group follows, and more.
   std::string source = {};
   bool source_lost = false;  // its link to that Redis is down
   bool retired = false;      // see NodeStatus
-  bool strict = false;       // the mode of its group
-  // Known only of the others.
-  bool established = false;  // see PlacementState
-  bool watched = false;      // by a sentinel
-  absl::Duration uptime = {};
+  std::vector<std::string> replicas =
+      {};  // the addresses of those that are linked
 
   static ServerFacts Of(const NodeStatus& status,
                         const std::string& followed = {});
@@ -45,6 +81,14 @@ struct ServerFacts {
   // It is one of several voters, or holds such a place after the loss of its disk.
   bool SharesVotes() const;
 };
+
+// Asks the server at an address. nullopt: it does not answer, or is this one.
+using Look = absl::FunctionRef<std::optional<ServerFacts>(const std::string&)>;
+
+// The master that one gets by following `server`, in its own words. nullopt: there is none, or it
+// is about to follow another.
+std::optional<ServerFacts> MasterBehind(std::optional<ServerFacts> server,
+                                        Look look);
 
 // The fields of another server's answer to INFO.
 class ServerInfo {
@@ -64,6 +108,8 @@ class ServerInfo {
   ServerFacts Facts() const;
 
  private:
+  Standing StandingOf(const ServerFacts& server) const;
+
   std::map<std::string, std::string> fields_;
 };
 

@@ -1,0 +1,46 @@
+// The one rule for two groups of one deployment, however they came about. Pure.
+//
+// 1. Which groups are rivals. Those that share a lineage, or of which one knows the other's server
+//    by name, or whose files name each other's address. A mere address may be a stranger's by now.
+//    On a sentinel's word that is enough, as in Redis: then the master that it names goes on.
+//
+// 2. Which one goes on. The greater in this order:
+//
+//      it may hold a quorum's writes     of two, the older group
+//      it is established (History)       of two, the one that sentinels name; else the younger,
+//                                        to which the application has moved on
+//      it has had keys                   of two, the older group
+//      it has never had a key            likewise
+//      an operator has detached it
+//
+// 3. The other one follows it. But if that could lose a quorum's write or a restored backup, or
+//    would replace keys by nothing, it refuses all writes until an operator has decided.
+#ifndef VIGIL_SERVER_PLACEMENT_RIVALRY_H_
+#define VIGIL_SERVER_PLACEMENT_RIVALRY_H_
+
+#include <string>
+
+#include "vigil/server/placement/server_facts.h"
+
+namespace vigil::redis {
+
+enum class Verdict {
+  kNoRivals,
+  kGoesOn,
+  kWaits,  // the other one outranks it, but could not be followed now
+  kFollows,
+  kRefuses,
+};
+
+// What the server `own` does. Each of the two is a master, or has none. `claimed`: the other group,
+// or a sentinel that watches it, counts `own` as one of its servers.
+Verdict Judge(const ServerFacts& own, const ServerFacts& other, bool claimed);
+
+// Rule 1, without the sentinels.
+bool AreRelated(const ServerFacts& a, const ServerFacts& b);
+// Rule 2. A strict total order on servers of different names.
+bool Outranks(const ServerFacts& a, const ServerFacts& b);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_PLACEMENT_RIVALRY_H_
