@@ -19,7 +19,9 @@ cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
 
 if(TARGET vigil-server)
-  vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores)
+  vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores
+    SLOW Restarts.AllEndWithOneMasterOrAnExplanation)
+  set_tests_properties(deployment_test.slow PROPERTIES TIMEOUT 14400 RUN_SERIAL TRUE)
 endif()
 
 # What follows runs without sanitizers only: simulation_test has the same code under them.
