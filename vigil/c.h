@@ -70,6 +70,7 @@ const char* vigil_version(void);
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)
  *   tls_certificate_file, tls_key_file and tls_authority_file PATH
+ *   tls_optional true|false
  */
 int vigil_open(const char* options, vigil_node** node, vigil_error* error);
 

@@ -46,7 +46,7 @@ struct RedisServerOptions {
   // The port with TLS, likewise. `tls.client_certificates` demands a certificate
   // of the authority from each client; without it no authority is needed. The
   // files are read again when CONFIG SET names one of them;
-  // reload_period and check_host have no effect. (tls-port)
+  // reload_period and check_host have no effect, and `optional` is refused. (tls-port)
   std::optional<int> tls_port = {};
   TlsOptions tls = {};
 

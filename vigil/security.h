@@ -69,6 +69,11 @@ struct TlsOptions {
   // A folder with further authorities, under the names that `openssl rehash` gives them.
   std::string authority_directory = {};
 
+  // For moving a running group to TLS, or back (docs/security.md). The node accepts
+  // connections with and without TLS. It dials without TLS, and with it if the other node
+  // demands that. So it is no safer than a node without TLS: only `secrets` keep anybody out.
+  bool optional = false;
+
   friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
 };
 
@@ -87,7 +92,8 @@ struct ClientSecret {
 };
 
 struct SecurityOptions {
-  // Empty: connections are not encrypted. The same on all nodes.
+  // Empty: connections are not encrypted. A node without TLS and a node with it work together
+  // only if the second has TlsOptions::optional.
   std::optional<TlsOptions> tls = {};
 
   // The secret that all members share. It is never sent: before anything else,

@@ -43,10 +43,15 @@ struct Security {
   // Each is shown, and each is accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
   std::vector<ClientCredential> clients = {};  // accepted, never used
+  bool tls_is_optional = false;  // with `tls`: plain connections work, too
 
+  // Where a plain connection gets in, a certificate counts for nothing.
+  bool requires_certificate() const {
+    return tls && client_certificates && !tls_is_optional;
+  }
   // Whether a dialling node must authenticate first (authentication.h).
   bool requires_authentication() const {
-    return !secrets.empty() || (tls && client_certificates);
+    return !secrets.empty() || requires_certificate();
   }
 };
 

@@ -1,6 +1,7 @@
 #include "replication/dns/resolver.h"
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -69,6 +70,7 @@ struct Resolver::Host {
   absl::Status last_look_up ABSL_GUARDED_BY(mu);
   std::string redirection ABSL_GUARDED_BY(mu);
   std::optional<MonoTime> redirected_at ABSL_GUARDED_BY(mu);
+  std::atomic<bool> dials_tls{false};
 };
 
 Resolver::Resolver() : Resolver(LookUpOnAThread) {}
@@ -139,6 +141,14 @@ std::string Resolver::Follow(const std::string& alias, MonoTime now) {
   return host->redirected_at && now - *host->redirected_at < kRedirectionTime
              ? host->redirection
              : alias;
+}
+
+bool Resolver::DialsTls(const std::string& address) {
+  return HostAt(address)->dials_tls;
+}
+
+void Resolver::SetDialsTls(const std::string& address, bool tls) {
+  HostAt(address)->dials_tls = tls;
 }
 
 void Resolver::SetSeeds(std::vector<std::string> seeds) {

@@ -72,6 +72,10 @@ class Resolver {
   // The address to resolve in place of `alias`: mostly, the same.
   std::string Follow(const std::string& alias, MonoTime now);
 
+  // Where TLS is optional: whether the next connection to `address` uses it. At first, no.
+  bool DialsTls(const std::string& address);
+  void SetDialsTls(const std::string& address, bool tls);
+
   // The addresses that the operator has written.
   void SetSeeds(std::vector<std::string> seeds);
   bool IsSeed(const std::string& address);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <span>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -33,11 +34,11 @@ std::string PeerIn(const sockaddr_storage& peer) {
 
 Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets,
                    ConnectionSource source, ConnectionTable& connections,
-                   Take take, Logger logger)
+                   Intakes intakes, Logger logger)
     : sockets_(std::move(sockets)),
       source_(std::move(source)),
       connections_(connections),
-      take_(std::move(take)),
+      intakes_(std::move(intakes)),
       logger_(std::move(logger)),
       wake_(eventfd(0, EFD_CLOEXEC)),
       thread_("vigil-accept", [this] {
@@ -50,6 +51,7 @@ Acceptor::~Acceptor() {
   eventfd_write(wake_, 1);
   thread_.Join();
   if (wake_ >= 0) close(wake_);
+  for (const Silent& each : silent_) close(each.descriptor);
 }
 
 void Acceptor::Run() {
@@ -57,13 +59,18 @@ void Acceptor::Run() {
   for (const int socket :
        sockets_ ? sockets_->descriptors() : std::vector{source_.ready})
     sockets.push_back({.fd = socket, .events = POLLIN, .revents = 0});
+  const size_t listening = sockets.size();
   while (!stopped_) {
+    sockets.resize(listening);
+    for (const Silent& each : silent_)
+      sockets.push_back(
+          {.fd = each.descriptor, .events = POLLIN, .revents = 0});
     // A source serves others, too, who must not wait for room here.
     if (sockets_ && connections_.full()) {
       poll(nullptr, 0, kSweepMs);
     } else if (poll(sockets.data(), sockets.size(),
                     connections_.needs_sweeps() ? kSweepMs : -1) > 0) {
-      for (const pollfd& socket : sockets) {
+      for (const pollfd& socket : std::span(sockets).first(listening)) {
         if (socket.revents == 0 || stopped_) continue;
         if (!sockets_) {
           AcceptFromSource();
@@ -72,6 +79,7 @@ void Acceptor::Run() {
         }
       }
     }
+    SortByFirstByte();
     for (const auto& [host, why] : connections_.Sweep(SystemClock().Mono()))
       Warn("closed a connection of " + host, why);
   }
@@ -113,7 +121,24 @@ void Acceptor::AcceptFromSource() {
 void Acceptor::Admit(int listener, int descriptor, const std::string& peer) {
   CloseOnFork(descriptor);
   connections_.Add(descriptor, peer, SystemClock().Mono());
-  take_(listener, descriptor);
+  if (!intakes_.plain) return intakes_.usual(listener, descriptor);
+  silent_.push_back({listener, descriptor});
+}
+
+void Acceptor::SortByFirstByte() {
+  constexpr char kTlsHandshake = 0x16;  // RFC 8446, 5.1
+  for (auto it = silent_.begin(); it != silent_.end();) {
+    const auto [listener, descriptor] = *it;
+    char first = 0;
+    if (recv(descriptor, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
+        errno == EAGAIN) {
+      ++it;
+      continue;
+    }
+    it = silent_.erase(it);
+    (first == kTlsHandshake ? intakes_.usual : intakes_.plain)(listener,
+                                                               descriptor);
+  }
 }
 
 void Acceptor::Warn(const std::string& what, const std::string& why) {

@@ -6,8 +6,8 @@
 // of the process, which the disk and the application need, too. And after one
 // such failure it would never accept a connection again (grpc/grpc#31080).
 //
-// Thread-safety: `take` and the logger are called on its thread.
-// Lifetime: the destructor stops listening; no call of `take` follows.
+// Thread-safety: the intakes and the logger are called on its thread.
+// Lifetime: the destructor stops listening; no call of an intake follows.
 #ifndef VIGIL_REPLICATION_NET_ACCEPTOR_H_
 #define VIGIL_REPLICATION_NET_ACCEPTOR_H_
 
@@ -37,26 +37,40 @@ class Acceptor {
   // Gets the descriptor of a connection, which does not block, and must close it
   // some time. `listener` is the socket that accepted it, or -1.
   using Take = std::function<void(int listener, int descriptor)>;
+  struct Intakes {
+    Take usual;
+    // If it is set, it gets the connections that do not begin with a TLS handshake. Each
+    // connection then stays here until its first byte, within the bounds of the table.
+    Take plain = {};
+  };
 
   // `connections` must outlive it. If `sockets` is null, `source` takes their place.
   Acceptor(std::unique_ptr<ListeningSockets> sockets, ConnectionSource source,
-           ConnectionTable& connections, Take take, Logger logger);
+           ConnectionTable& connections, Intakes intakes, Logger logger);
   ~Acceptor();
 
  private:
+  struct Silent {
+    int listener;
+    int descriptor;
+  };
+
   void Run();
   // Accepts all that wait and have room. False: the process has no descriptor or
   // no memory left.
   bool Accept(int socket);
   void AcceptFromSource();
   void Admit(int listener, int descriptor, const std::string& peer);
+  // Hands on those of `silent_` that have spoken, or ended.
+  void SortByFirstByte();
   // Logs each `why` once a minute, however many hosts a stranger has.
   void Warn(const std::string& what, const std::string& why);
 
   const std::unique_ptr<ListeningSockets> sockets_;
   const ConnectionSource source_;
   ConnectionTable& connections_;
-  const Take take_;
+  const Intakes intakes_;
+  std::vector<Silent> silent_;
   const Logger logger_;
   LogRateLimiter log_limiter_;
   std::atomic<bool> stopped_{false};

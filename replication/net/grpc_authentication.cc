@@ -54,7 +54,7 @@ class GrpcAuthenticator final : public Authenticator {
                             Access needed) override {
     const auto now = credentials_.now();
     if (IsOpen(now->security.secrets) &&
-        !(now->security.tls && now->security.client_certificates)) {
+        !now->security.requires_certificate()) {
       // Only the method tells a client from a member here, and both write.
       connections_.Authenticated(
           context.peer(), needed == Access::kWrite ? Access::kMember : needed);
@@ -132,7 +132,7 @@ class GrpcAuthenticator final : public Authenticator {
   // may have expired.
   absl::Status VerifyAgain(const grpc::ServerContextBase& context,
                            const Security& security) {
-    if (!security.tls || !security.client_certificates) return absl::OkStatus();
+    if (!security.requires_certificate()) return absl::OkStatus();
     const auto shown = context.auth_context();
     const std::string certificate =
         Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);

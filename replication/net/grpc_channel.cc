@@ -49,6 +49,7 @@ struct UnaryChannel::Pending {
   Done done;
   UnaryCaller caller;
   int authentications_left = 2;
+  bool redialled = false;
 };
 
 UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials,
@@ -122,6 +123,7 @@ std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(
   std::shared_ptr<Peer>& peer = peers_[address];
   if (peer == nullptr ||
       peer->connection.credentials()->number != credentials->number ||
+      peer->connection.HasSwitchedKind() ||
       (peer->doubted && peer->connection.IsOutdated()) ||
       (now - peer->made_at > kFailingPeerKept &&
        peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {
@@ -173,7 +175,28 @@ void UnaryChannel::Send(Pending& call, const std::string& pass) {
       });
 }
 
+bool UnaryChannel::Redial(Pending& call) {
+  Pending* next = nullptr;
+  {
+    MutexLock lock(mu_);
+    if (call.caller.cancelled()) return false;
+    const std::shared_ptr<Peer> peer = PeerAt(call.peer->connection.address());
+    next = new Pending{
+        .number = call.number,
+        .peer = peer,
+        .path = call.path,
+        .request = call.request,
+        .done = std::move(call.done),
+        .caller = UnaryCaller(loop_, peer->connection, call.caller.deadline()),
+        .redialled = true};
+    calls_[next->number].reset(next);
+  }
+  Begin(*next);
+  return true;
+}
+
 void UnaryChannel::End(Pending& call, UnaryResult result) {
+  if (call.caller.switched_kind() && !call.redialled && Redial(call)) return;
   if (result.reply.ok()) {
     call.peer->doubted = false;
   } else if (result.refusal.ok() && !result.cancelled &&

@@ -7,7 +7,8 @@
 //
 // A pass becomes void when it expires, when the peer restarts, and when the
 // credentials or the connection change. The peer has then not looked at the
-// request. No other call is repeated.
+// request. Where TLS is optional, a call that has found a peer of the other kind begins again,
+// once: so its caller does not take that peer for dead. No other call is repeated.
 //
 // Thread-safety: thread-safe.
 // Lifetime: `loop` and `credentials` must outlive it. What `done` uses must live
@@ -69,6 +70,8 @@ class UnaryChannel {
   void Begin(Pending& call);
   void Authenticate(Pending& call);
   void Send(Pending& call, const std::string& pass);
+  // Replaces `call` by one on a new connection. False: it is cancelled.
+  bool Redial(Pending& call);
   void End(Pending& call, UnaryResult result);
 
   GrpcLoop& loop_;

@@ -133,6 +133,7 @@ class GrpcClientStream {
   }
 
   void OnFinished() {
+    connection_.SwitchKindAfter(status_);  // for the owner's next stream
     // A write may not have ended yet.
     writer_.Finish(
         [this] { End(error_.ok() ? connection_.InWords(status_) : error_); });

@@ -19,6 +19,13 @@ std::string TargetOf(const std::string& endpoint) {
   return "ipv6:" + absl::StrReplaceAll(endpoint, {{"%", "%25"}});
 }
 
+std::shared_ptr<const Credentials::Version> OfOneKind(
+    Credentials::Version credentials, bool tls) {
+  credentials.security.tls = tls;
+  credentials.security.tls_is_optional = false;
+  return std::make_shared<Credentials::Version>(std::move(credentials));
+}
+
 }  // namespace
 
 GrpcConnection::GrpcConnection(
@@ -27,8 +34,11 @@ GrpcConnection::GrpcConnection(
     size_t message_bytes_max, grpc::ChannelArguments arguments, bool decompress)
     : resolver_(resolver),
       address_(std::move(address)),
-      credentials_(std::move(credentials)),
       dialled_(resolver_.Follow(address_, SystemClock().Mono())),
+      may_switch_kind_(credentials->security.tls_is_optional),
+      credentials_(may_switch_kind_
+                       ? OfOneKind(*credentials, resolver_.DialsTls(dialled_))
+                       : std::move(credentials)),
       endpoint_(resolver_.Resolve(dialled_, SystemClock().Mono())) {
   if (endpoint_.empty()) return;
   const std::string authority = AuthorityOf(address_);
@@ -67,6 +77,17 @@ std::string GrpcConnection::NextEndpoint() const {
 bool GrpcConnection::IsOutdated() const {
   return NextEndpoint() != endpoint_ ||
          resolver_.Follow(address_, SystemClock().Mono()) != dialled_;
+}
+
+bool GrpcConnection::SwitchKindAfter(const grpc::Status& status) const {
+  if (!may_switch_kind_ || !SuggestsOtherKind(status, security().tls))
+    return false;
+  resolver_.SetDialsTls(dialled_, !security().tls);
+  return true;
+}
+
+bool GrpcConnection::HasSwitchedKind() const {
+  return may_switch_kind_ && resolver_.DialsTls(dialled_) != security().tls;
 }
 
 absl::Status GrpcConnection::Explain(const absl::Status& why) const {

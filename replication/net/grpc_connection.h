@@ -4,6 +4,9 @@
 // gRPC gets one endpoint and no name to look up, so all its versions dial alike.
 // TLS still checks the certificate against the address.
 //
+// Where TLS is optional, a connection is still of one kind, plain or TLS, and security() is
+// that of its kind. If the peer seems to be of the other kind, so is the next connection.
+//
 // Thread-safety: thread-safe. Lifetime: the resolver must outlive the last call.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
 #define VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
@@ -53,6 +56,11 @@ class GrpcConnection {
   std::string NextEndpoint() const;
   bool IsOutdated() const;
 
+  // For a call that has failed. True: it has not left this node, and a new connection, which
+  // will be of the other kind, may do better.
+  bool SwitchKindAfter(const grpc::Status& status) const;
+  bool HasSwitchedKind() const;
+
   absl::Status InWords(const grpc::Status& status) const {
     return FailureInWords(status, address_, security().tls);
   }
@@ -63,8 +71,9 @@ class GrpcConnection {
  private:
   Resolver& resolver_;
   std::string address_;
-  std::shared_ptr<const Credentials::Version> credentials_;
   std::string dialled_;
+  bool may_switch_kind_;
+  std::shared_ptr<const Credentials::Version> credentials_;
   std::string endpoint_;
   std::shared_ptr<grpc::Channel> channel_;
 };

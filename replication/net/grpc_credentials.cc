@@ -181,6 +181,20 @@ class ReloadedServerCredentials {
 constexpr int kUnacknowledgedMsMax = 3000;
 constexpr int kDayMs = 24 * 60 * 60 * 1000;
 
+// A peer's own error may quote these words, but does not begin with them.
+bool FailedToConnect(const grpc::Status& status) {
+  return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+         status.error_message().starts_with("failed to connect");
+}
+
+// A read meets the end or a reset, a write a reset or a broken pipe: whichever
+// comes first.
+bool WasCut(std::string_view message) {
+  return message.find("Socket closed") != message.npos ||
+         message.find("reset") != message.npos ||
+         message.find("Broken pipe") != message.npos;
+}
+
 }  // namespace
 
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
@@ -244,13 +258,7 @@ absl::Status FailureInWords(const grpc::Status& status,
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": it does not speak TLS"));
   }
-  // A read meets the end or a reset, a write a reset or a broken pipe: whichever
-  // comes first.
-  const bool cut = absl::StrContains(message, "failed to connect") &&
-                   (absl::StrContains(message, "Socket closed") ||
-                    absl::StrContains(message, "reset") ||
-                    absl::StrContains(message, "Broken pipe"));
-  if (cut) {
+  if (FailedToConnect(status) && WasCut(message)) {
     return absl::UnavailableError(absl::StrCat(
         address, " closed the connection before it answered: either it ",
         tls ? "does not accept this node's certificate"
@@ -258,6 +266,14 @@ absl::Status FailureInWords(const grpc::Status& status,
         ", or it ended (", message, ")"));
   }
   return absl::UnavailableError(message);
+}
+
+// A TLS port cuts a plain connection. A plain port answers TLS in many ways, or not at all.
+bool SuggestsOtherKind(const grpc::Status& status, bool tls) {
+  if (!FailedToConnect(status)) return false;
+  const std::string message = status.error_message();
+  return tls ? !absl::StrContains(message, "Connection refused")
+             : WasCut(message);
 }
 
 }  // namespace vigil::replication

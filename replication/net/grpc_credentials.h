@@ -47,6 +47,11 @@ inline grpc::Status ToGrpc(const absl::Status& status) {
 absl::Status FailureInWords(const grpc::Status& status,
                             const std::string& address, bool tls);
 
+// Whether no connection came about, in a way that may mean that the peer is of the other kind:
+// without TLS if `tls`, else with it. Never if the port is closed, or if a connection that was
+// made has ended: those tell a sentinel that a process has died.
+bool SuggestsOtherKind(const grpc::Status& status, bool tls);
+
 }  // namespace vigil::replication
 
 #endif  // VIGIL_REPLICATION_NET_GRPC_CREDENTIALS_H_

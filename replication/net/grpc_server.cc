@@ -86,7 +86,9 @@ absl::Status GrpcServer::Listen(const std::string& address,
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
 
   credentials_ = MakeServerCredentials(credentials);
-  Acceptor::Take take = AddIntake(builder, credentials_);
+  Acceptor::Intakes intakes{AddIntake(builder, credentials_)};
+  if (credentials.now()->security.tls_is_optional)
+    intakes.plain = AddIntake(builder, grpc::InsecureServerCredentials());
   if (!loop_->StartServer(services))
     return CannotListen(address, "gRPC does not start");
   if (!credentials.now()->security.requires_authentication() &&
@@ -95,11 +97,12 @@ absl::Status GrpcServer::Listen(const std::string& address,
         logger, LogSeverity::kWarning,
         "listens on " + address +
             " without authentication: anyone who reaches it can read and "
-            "change all data. Set security.secrets or security.tls");
+            "change all data. Set security.secrets, or security.tls that is "
+            "not optional");
   }
   acceptor_ =
       std::make_unique<Acceptor>(std::move(sockets_), source_, connections,
-                                 std::move(take), std::move(logger));
+                                 std::move(intakes), std::move(logger));
   return absl::OkStatus();
 }
 

@@ -56,6 +56,7 @@ bool UnaryCaller::cancelled() const {
 
 UnaryResult UnaryCaller::TakeResult() {
   rpc_ = nullptr;  // before its context, which has its memory
+  switched_kind_ = connection_.SwitchKindAfter(status_);
   if (status_.ok()) return {.reply = FromBuffer(reply_), .sent = true};
   absl::Status error(static_cast<absl::StatusCode>(status_.error_code()),
                      status_.error_message());

@@ -71,6 +71,9 @@ class UnaryCaller {
   // Also cancels all later calls. Does not block.
   void Cancel();
   bool cancelled() const;
+  MonoTime deadline() const { return deadline_; }
+  // What GrpcConnection::SwitchKindAfter has said of the latest call.
+  bool switched_kind() const { return switched_kind_; }
 
  private:
   UnaryResult TakeResult();
@@ -85,6 +88,7 @@ class UnaryCaller {
   std::unique_ptr<grpc::ClientAsyncResponseReader<grpc::ByteBuffer>> rpc_;
   grpc::ByteBuffer reply_;
   grpc::Status status_;
+  bool switched_kind_ = false;
   std::function<void(UnaryResult)> done_;
   GrpcEvent finished_{
       [this](bool) { std::exchange(done_, nullptr)(TakeResult()); }};

@@ -50,6 +50,8 @@ Allowed ParseOption(const std::string& name, const std::string& text,
     if (name == its_name)
       return option_text::Parse(text, (tls ? *tls : tls.emplace()).*file);
   }
+  if (name == "tls_optional")
+    return option_text::Parse(text, (tls ? *tls : tls.emplace()).optional);
   if (name == "secret")
     return option_text::Parse(text, options.security.secrets.emplace_back());
   if (name == "members") return ParseMembers(text, options);

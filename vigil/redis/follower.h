@@ -40,7 +40,7 @@ struct RedisFollowerOptions {
   std::string user = {};
   std::string password = {};
 
-  // Only the files are used. Any certificate of the authority is accepted. (tls-replication)
+  // Only the files and `optional` are used. Any certificate of the authority is accepted. (tls-replication)
   std::optional<TlsOptions> tls = {};
 
   // The address under which Redis lists this replica. Empty: the host from which it

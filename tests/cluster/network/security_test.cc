@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "replication/net/grpc_authentication.h"
+#include "replication/net/grpc_channel.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
@@ -364,6 +365,64 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
                              told.set_value(pass.status());
                            });
   return told.get_future().get();
+}
+
+// How the first call of a new channel ends. kUnimplemented: it has reached the node.
+absl::StatusCode FirstCall(const std::string& address,
+                           replication::Security security) {
+  const replication::Credentials credentials(std::move(security));
+  std::promise<absl::StatusCode> told;
+  replication::GrpcLoop loop;
+  replication::UnaryChannel channel(loop, credentials, 1 << 20);
+  channel.Call(address, "/no.Such/Method", "", absl::Seconds(20),
+               [&](const auto&, const replication::UnaryResult& result) {
+                 told.set_value(result.reply.status().code());
+               });
+  return told.get_future().get();
+}
+
+TEST(NodeSecurity, AGroupMovesToTlsAndBackOneNodeAtATime) {
+  using enum absl::StatusCode;
+  const TestAuthority authority;
+  const auto issued = authority.Issue("client");
+  const replication::Security plain{.secrets = {kSecret}};
+  replication::Security tls = plain;
+  tls.tls = true;
+  tls.material = {issued.certificate, issued.key, authority.certificate()};
+  replication::Security either = tls;
+  either.tls_is_optional = true;
+  replication::Security stranger = either;
+  stranger.secrets = {"some other secret of 30"};
+
+  Nodes group([](Options& o) { o.security.secrets = {kSecret}; });
+  group.Open();
+  enum Kind { kPlain, kOptional, kRequired };
+  int step = 0;
+  for (const Kind kind : {kOptional, kRequired, kOptional, kPlain}) {
+    for (size_t i = 0; i < 3; ++i) {
+      SCOPED_TRACE(absl::StrCat("step ", ++step));
+      Options& o = group.options[i];
+      o.security.tls = Pem(authority, o.node_id);
+      o.security.tls->optional = kind == kOptional;
+      if (kind == kPlain) o.security.tls.reset();
+      group.nodes[i].reset();
+      group.nodes[i] = std::make_unique<LiveNode>(o);
+      ASSERT_TRUE(group.at(i).status().ok()) << group.at(i).status();
+      const std::string key = absl::StrCat(step);
+      ASSERT_TRUE(group.SetOnTheMaster(key).ok());
+      for (const auto& node : group.nodes) {
+        ASSERT_TRUE(Eventually([&] { return (*node)->Get(key).ok(); }))
+            << node->LogText();
+      }
+      ASSERT_TRUE(group.AllAreWelcome());
+    }
+    const std::string& address = group.options[0].members[0].address;
+    EXPECT_EQ(FirstCall(address, plain) == kUnimplemented, kind != kRequired);
+    EXPECT_EQ(FirstCall(address, tls) == kUnimplemented, kind != kPlain);
+    // A cut connection would count as a sign that the process has died.
+    EXPECT_EQ(FirstCall(address, either), kUnimplemented);
+    EXPECT_EQ(FirstCall(address, stranger), kUnauthenticated);
+  }
 }
 
 TEST(NodeSecurity, ReplacedFilesAreUsedAndTheOldOnesRefused) {

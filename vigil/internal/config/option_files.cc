@@ -96,6 +96,7 @@ absl::StatusOr<replication::Security> SecurityOf(
   security.material = *std::move(material);
   security.client_certificates = options.tls->client_certificates;
   security.check_host = options.tls->check_host;
+  security.tls_is_optional = options.tls->optional;
   return security;
 }
 
@@ -112,6 +113,7 @@ absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
   security.client_certificates =
       !material.certificate.empty() || !material.key.empty();
   security.check_host = tls.check_host;
+  security.tls_is_optional = tls.optional;
   const absl::Status fits = replication::CheckClientMaterial(material);
   if (fits.ok()) return security;
   return absl::InvalidArgumentError(absl::StrCat("tls: ", fits.message()));

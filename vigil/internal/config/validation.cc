@@ -211,7 +211,8 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
   if (security.tls) {
     CheckTls(*security.tls, check);
     // Otherwise it would look secure, and let anybody in.
-    check.That(security.tls->client_certificates || !secrets.empty(),
+    check.That(security.tls->client_certificates || security.tls->optional ||
+                   !secrets.empty(),
                "security.tls.client_certificates", "false",
                "true, or false together with security.secrets");
   }

@@ -22,11 +22,11 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given,
   if (!done.ok()) return done;
   MutexLock lock(mu_);
   const Security& now = credentials_.now()->security;
-  if (now.tls != read->tls ||
+  if (now.tls != read->tls || now.tls_is_optional != read->tls_is_optional ||
       (now.tls && now.client_certificates != read->client_certificates)) {
     return absl::FailedPreconditionError(
-        "TLS and client certificates cannot be switched on or off while the "
-        "node runs");
+        "TLS, tls.optional and client certificates cannot be switched on or "
+        "off while the node runs");
   }
   options_ = options;
   credentials_.Replace(std::move(*read));

@@ -21,10 +21,17 @@ RespClient::RespClient(const Endpoint& to, Descriptor connected,
 absl::StatusOr<RespClient> RespClient::Open(
     const Endpoint& server, const ServerCredentials& credentials,
     const Limits& limits) {
+  bool uses_tls = credentials.tls.has_value();
+  if (uses_tls && credentials.tls->optional) {
+    // A port with TLS closes this connection. It must not be sent the password.
+    auto plain = Open(server, {}, limits);
+    if (!plain.ok()) return plain;
+    uses_tls = absl::IsUnavailable(plain->Ask({"PING"}).status());
+  }
   auto connected = Connect(server, limits.timeout);
   if (!connected.ok()) return connected.status();
   RespClient client(server, *std::move(connected), limits);
-  if (credentials.tls) {
+  if (uses_tls) {
     if (auto s = client.StartTls(*credentials.tls); !s.ok()) return s;
   }
   if (!credentials.password.empty()) {

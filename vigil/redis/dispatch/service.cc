@@ -26,6 +26,8 @@ absl::Status RedisServerOptions::Validate() const {
           unix_socket_permissions, "0 to 0777");
   require(acl_file.empty() || users.empty(), "acl_file", acl_file,
           "empty if there are users");
+  require(!tls.optional, "tls.optional", "true",
+          "false: `port` is without TLS");
   require(ack != Ack::kDefault, "ack", "kDefault", "another Ack");
   require(threads >= 0 && threads <= 128, "threads", threads, "0 to 128");
   for (const auto& [name, time] : {std::pair("auth_timeout", auth_timeout),
