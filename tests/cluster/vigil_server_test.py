@@ -1021,6 +1021,54 @@ class Tls(Test):
         master.redis.set("key", "value")
         until(lambda: replica.redis.get("key") == "value")
 
+    def test_a_group_moves_to_tls_one_process_at_a_time(self):
+        root = self.issue()
+        master = self.server()
+        servers = [master, self.replica(master), self.replica(master)]
+        sentinels = [self.sentinel(master, "sentinel down-after-milliseconds m 1000") for _ in range(2)]
+        for each in servers + sentinels:
+            each.tls_port = self.deployment.free_port()
+            each.command += ["--tls-port", str(each.tls_port), "--tls-cert-file", root / "crt",
+                             "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt"]
+            each.redis = redis.Redis("127.0.0.1", each.tls_port, decode_responses=True, ssl=True,
+                                     ssl_cert_reqs="none", ssl_certfile=root / "crt", ssl_keyfile=root / "key")
+            each.start().ready()
+
+        def write_where_the_sentinels_say(key):
+            ports = {announced_port(each, "m") for each in sentinels}
+            return len(ports) == 1 and any(ports & {each.port, each.tls_port} and each.redis.set(key, "v")
+                                           for each in servers)
+
+        def group_works(key):
+            until(lambda: write_where_the_sentinels_say(key))
+            until(lambda: all(votes(each) and each.redis.get(key) for each in servers))
+
+        def restart(process, *more):
+            process.stop(signal.SIGTERM)
+            process.command += more
+            process.start().ready()
+            group_works(f"{process.port} {more}")
+
+        def answers_plain_grpc(port):
+            with socket.create_connection(("127.0.0.1", port), timeout=60) as link:
+                link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+                with contextlib.suppress(ConnectionResetError):
+                    return link.recv(9, socket.MSG_WAITALL)[3:4] == b"\x04"  # SETTINGS
+
+        group_works("first")
+        self.assertTrue(answers_plain_grpc(master.port))
+        self.assertFalse(answers_plain_grpc(master.tls_port))
+        for each in servers[::-1] + sentinels:
+            restart(each, "--tls-replication", "yes")
+        self.assertFalse(answers_plain_grpc(master.port))
+        for each in servers + sentinels:
+            restart(each, "--port", "0")
+        servers.sort(key=lambda each: each.redis.role()[0] == "master")
+        servers.pop().stop()
+        group_works("after a failover")
+        self.assertEqual([each.redis.get("first") for each in servers], ["v", "v"])
+        self.assertEqual(list(root.glob("*/*.replaced-*")), [])
+
     def test_replication_over_tls(self):
         root = self.issue()
         ports = [self.deployment.free_port() for _ in range(2)]

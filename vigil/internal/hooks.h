@@ -174,6 +174,9 @@ class SharedPort {
   virtual void Leave() = 0;
 };
 
+// Whether a node would start with these certificates. Reads the files.
+absl::Status CheckCertificates(const TlsOptions& tls);
+
 // As Node::Open, but the node opens no port, unless `port` is null. Its address in
 // Options::members must lead to `port`; Options::listen only names it in the status.
 //

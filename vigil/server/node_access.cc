@@ -21,8 +21,22 @@ Config NodeAccess::Completed(const Config& from) const {
 }
 
 SecurityOptions NodeAccess::SecurityOf(const Config& from) const {
-  return open_master_ ? OpenSecurityOf(from)
-                      : GroupSecurityOf(Completed(from), master_.has_value());
+  SecurityOptions security =
+      open_master_ ? OpenSecurityOf(from)
+                   : GroupSecurityOf(Completed(from), master_.has_value());
+  if (!security.tls) security.tls = optional_tls();
+  return security;
+}
+
+ServerCredentials NodeAccess::LoginOf(const Config& from) const {
+  ServerCredentials login = GroupCredentialsOf(from, /*as_replica=*/true);
+  if (!login.tls) login.tls = optional_tls();
+  return login;
+}
+
+std::optional<TlsOptions> NodeAccess::optional_tls() const {
+  const MutexLock lock(mutex_);
+  return optional_tls_;
 }
 
 ClientOptions NodeAccess::ClientCredentials() const {
@@ -54,8 +68,7 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
 
 absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   const Config present = Completed(config());
-  const ServerCredentials login =
-      GroupCredentialsOf(present, /*as_replica=*/true);
+  const ServerCredentials login = LoginOf(present);
   auto connection = ServerConnection::Open(server, login);
   if (!connection.ok()) return connection.status();
   if (connection->has_no_password() && !present.Text("masterauth").empty() &&
@@ -96,8 +109,7 @@ std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
       !present.Text("masterauth").empty() ||
       !present.Text("group-secret").empty())
     return false;
-  const auto connection = ServerConnection::Open(
-      *master_, GroupCredentialsOf(present, /*as_replica=*/true));
+  const auto connection = ServerConnection::Open(*master_, LoginOf(present));
   if (!connection.ok()) return std::nullopt;
   return connection->has_no_password();
 }
@@ -108,6 +120,11 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   master_ = Endpoint::Parse(placement_state.master);
   voted_ = placement_state.voted();
   shut_out_ = false;
+  if (optional_tls()) {  // certificates that have expired must not stop a server that needs none
+    const std::optional<TlsOptions> usable = OptionalTlsOf(present, process_);
+    const MutexLock lock(mutex_);
+    optional_tls_ = usable;
+  }
   if (AwaitsPassword(Completed(present))) {
     process_.Notice(
         "This server has no masterauth. It takes that of the first server "
@@ -140,7 +157,11 @@ absl::Status NodeAccess::Start(Node& node) {
 absl::Status NodeAccess::Set(Node& node, const Config& changed) {
   const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
-  const SecurityOptions security = SecurityOf(changed);
+  SecurityOptions security = SecurityOf(changed);
+  // The running node cannot do without certificates, so it keeps the old ones if need be.
+  const std::optional<TlsOptions> renewed =
+      optional_tls() ? OptionalTlsOf(changed, process_) : std::nullopt;
+  if (renewed) security.tls = renewed;
   if (Addresses(changed).port() != 0 &&
       (security.secrets != before.secrets || security.tls != before.tls)) {
     if (absl::Status s = secret_.Set(node, security); !s.ok()) return s;
@@ -148,6 +169,7 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
   {
     const MutexLock lock(mutex_);
     config_ = changed;
+    if (renewed) optional_tls_ = renewed;
   }
   Refresh(node.status().members);
   return absl::OkStatus();

@@ -22,6 +22,7 @@
 #include "vigil/client.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"
+#include "vigil/server/peers/group_access.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/peers/secret_change.h"
 #include "vigil/server/placement/placement_state.h"
@@ -33,7 +34,10 @@ namespace vigil::redis {
 class NodeAccess {
  public:
   NodeAccess(const Config& given, PortSwitch& port, const Process& process)
-      : port_(port), process_(process), config_(given) {}
+      : port_(port),
+        process_(process),
+        config_(given),
+        optional_tls_(OptionalTlsOf(given, process)) {}
 
   // For a node that is about to be opened.
   SecurityOptions Prepare(const PlacementState& placement_state,
@@ -72,6 +76,9 @@ class NodeAccess {
   // `from`, with the login that was offered, if it needs that.
   Config Completed(const Config& from) const;
   SecurityOptions SecurityOf(const Config& from) const;
+  // With which it logs in to others.
+  ServerCredentials LoginOf(const Config& from) const;
+  std::optional<TlsOptions> optional_tls() const;
   // Gives the node the secret of the login that was offered.
   void TakeOffer(Node& node);
   // To the servers that refuse this node's secret, and to the one that a sentinel has named.
@@ -94,6 +101,7 @@ class NodeAccess {
   Mutex turn_;  // one change of the node's secrets at a time
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
+  std::optional<TlsOptions> optional_tls_ ABSL_GUARDED_BY(mutex_);
   ServerCredentials offered_ ABSL_GUARDED_BY(mutex_);
   std::optional<Endpoint> offer_to_ ABSL_GUARDED_BY(mutex_);
   // A copy, because `secret_` is locked while it asks other servers.

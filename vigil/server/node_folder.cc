@@ -10,7 +10,9 @@
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "vigil/backup.h"
+#include "vigil/server/peers/addresses.h"
 #include "vigil/server/process/system.h"
+#include "vigil/server/seen_files.h"
 
 namespace vigil::redis {
 namespace {
@@ -64,7 +66,8 @@ NodeFolder::NodeFolder(int port)
 
 absl::Status NodeFolder::Acquire(const Config& config) {
   stores_ = !config.wants_no_disk();
-  absl::Status status = AdoptRestoredData();
+  absl::Status status = AdoptOtherPort(config);
+  if (status.ok()) status = AdoptRestoredData();
   if (status.ok() && !IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
       // A process has ended between the two renames of Replace.
@@ -84,6 +87,24 @@ absl::Status NodeFolder::Acquire(const Config& config) {
       path_.string(),
       ". To keep them, set appendonly yes. To start without them, move that "
       "folder away"));
+}
+
+// tls-replication decides which of its two ports names a server's files.
+absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
+  const Addresses addresses(config);
+  const NodeFolder other(addresses.other_port());
+  if (addresses.other_port() == 0 || IsThere(path_) ||
+      IsThere(Sibling(".new")) || IsLocked(other.path_))
+    return absl::OkStatus();
+  std::error_code error;
+  const auto move = [&error](const fs::path& from, const fs::path& to) {
+    if (!error && IsThere(from)) fs::rename(from, to, error);
+  };
+  // The folder is last, so a start goes on after a crash in between.
+  move(SeenFiles::PathOf(addresses.other_port()),
+       SeenFiles::PathOf(addresses.port()));
+  move(other.path_, path_);
+  return FileStatus(path_, error);
 }
 
 // vigil-cli has restored a backup as the folder itself, where `data` belongs. A start goes on

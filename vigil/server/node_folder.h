@@ -64,6 +64,7 @@ class NodeFolder {
     return path_.string() + suffix;
   }
 
+  absl::Status AdoptOtherPort(const Config& config) const;
   absl::Status AdoptRestoredData() const;
   absl::Status CheckOtherPorts() const;
   absl::Status Create();

@@ -71,9 +71,13 @@ bool IsByVigil(const std::string& file) {
   return absl::StrContains(BytesOfFile(file, 0, 32), rdb::kVigilField);
 }
 
+std::string SeenFiles::PathOf(int port) {
+  return absl::StrCat(kSeenPrefix, port);
+}
+
 SeenFiles::SeenFiles(const Config& config)
     : dump_(config.Text("dbfilename")),
-      path_(absl::StrCat(kSeenPrefix, Addresses(config).port())),
+      path_(PathOf(Addresses(config).port())),
       text_(ReadWholeFile(path_).value_or("")) {}
 
 bool SeenFiles::Has(const std::string& file) const {

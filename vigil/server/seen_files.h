@@ -23,6 +23,8 @@ class SeenFiles {
  public:
   // Reads the list.
   explicit SeenFiles(const Config& config);
+  // Of the list of the server at `port`.
+  static std::string PathOf(int port);
 
   // Without a list, as after a change of the port, nothing shows that a file was replaced.
   bool exists() const { return !text_.empty(); }

@@ -22,6 +22,7 @@
 #include "vigil/redis/net/server.h"
 #include "vigil/redis/session/session.h"
 #include "vigil/server/modes.h"
+#include "vigil/server/peers/group_access.h"
 #include "vigil/server/sentinel_port/master_monitor.h"
 #include "vigil/server/sentinel_port/scripts.h"
 #include "vigil/server/sentinel_port/sentinel_file.h"
@@ -52,9 +53,14 @@ class Sentinel {
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
-        owner_{host.config,     addresses_,
-               process,         host.run_id,
-               config.announce, std::bind_front(&Sentinel::OnEvent, this)} {}
+        owner_{host.config,
+               addresses_,
+               process,
+               host.run_id,
+               config.announce,
+               addresses_.tls() ? addresses_.tls()
+                                : OptionalTlsOf(host.config, process),
+               std::bind_front(&Sentinel::OnEvent, this)} {}
 
   void AddCommands(CommandTable& table);
   // Null: the port is closing.

@@ -67,6 +67,11 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
   return OpenOnSharedPort(nullptr, options, work);
 }
 
+absl::Status CheckCertificates(const TlsOptions& tls) {
+  const absl::Status valid = SecurityOptions{.tls = tls}.Validate();
+  return valid.ok() ? CertificatesOf(tls).status() : valid;
+}
+
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
     std::shared_ptr<SharedPort> port, const Options& options,
     const WorkOptions& work) {

@@ -65,6 +65,7 @@ void ServerSection(Facts& facts, Fields& fields) {
   fields.Add("process_id", getpid());
   fields.Add("run_id", host.run_id);
   fields.Add("tcp_port", options->port.value_or(options->tls_port.value_or(0)));
+  if (options->tls_port) fields.Add("tls_port", *options->tls_port);
   fields.Add("server_time_usec", absl::ToUnixMicros(absl::Now()));
   fields.Add("uptime_in_seconds", uptime);
   fields.Add("uptime_in_days", uptime / 86400);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {
@@ -32,6 +33,11 @@ int Addresses::announced_port() const {
   return announced != 0 ? announced : port();
 }
 
+int Addresses::other_port() const {
+  if (port() == 0) return 0;
+  return static_cast<int>(config_.Number(tls() ? "port" : "tls-port"));
+}
+
 std::optional<TlsOptions> Addresses::tls() const {
   const bool only_tls =
       config_.Number("port") == 0 && config_.Number("tls-port") != 0;
@@ -43,6 +49,18 @@ std::optional<TlsOptions> Addresses::tls() const {
     tls.authority_file = tls.certificate_file;
   tls.check_host = false;  // as in Redis
   return tls;
+}
+
+absl::StatusOr<TlsOptions> Addresses::OptionalTls() const {
+  if (tls() || other_port() == 0) return absl::NotFoundError("");
+  TlsOptions optional = config_.PortOptions().tls;
+  if (optional.authority_file.empty())
+    return absl::InvalidArgumentError("tls-ca-cert-file is missing");
+  optional.check_host = false;
+  optional.optional = true;
+  if (absl::Status s = CheckCertificates(optional); !s.ok())
+    return absl::InvalidArgumentError(s.message());
+  return optional;
 }
 
 std::string Addresses::OwnHost(const std::string& route) const {
@@ -62,6 +80,13 @@ bool Addresses::IsOwnHost(const std::string& host) const {
   return std::ranges::any_of(bound_, [&](const std::string& bound) {
     return std::ranges::find_first_of(wanted, Resolve(bound)) != wanted.end();
   });
+}
+
+bool Addresses::IsOwn(const Endpoint& server) const {
+  const bool is_other_port =
+      announced_port() == port() && server.port == other_port();
+  return (server.port == announced_port() || is_other_port) &&
+         IsOwnHost(server.host);
 }
 
 std::string Addresses::ListenHost(const std::string& own) const {

@@ -102,6 +102,18 @@ SecurityOptions OpenSecurityOf(const Config& config) {
   return security;
 }
 
+std::optional<TlsOptions> OptionalTlsOf(const Config& config,
+                                        const Process& process) {
+  const absl::StatusOr<TlsOptions> tls = Addresses(config).OptionalTls();
+  if (tls.ok()) return *tls;
+  if (!absl::IsNotFound(tls.status()))
+    process.Notice(
+        "These certificates serve only clients, not servers or sentinels with "
+        "tls-replication: " +
+        std::string(tls.status().message()));
+  return std::nullopt;
+}
+
 bool IsLocked(const SecurityOptions& security) {
   return std::ranges::count(security.secrets, NobodysSecret()) > 0;
 }

@@ -4,12 +4,14 @@
 #ifndef VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
 #define VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
 
+#include <optional>
 #include <string>
 
 #include "vigil/client.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/security.h"
 #include "vigil/server/peers/openssl_connection.h"
+#include "vigil/server/process/process.h"
 
 namespace vigil::redis {
 
@@ -27,6 +29,9 @@ Config WithLogin(Config config, const ServerCredentials& login);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
 // Of a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);
+// As Addresses::OptionalTls. It logs why a server with both ports has none.
+std::optional<TlsOptions> OptionalTlsOf(const Config& config,
+                                        const Process& process);
 bool IsLocked(const SecurityOptions& security);
 // Whether anybody gets in without a secret.
 bool IsOpen(const SecurityOptions& security);

@@ -17,6 +17,7 @@ namespace {
 
 // gRPC sends at once, and dials again if it was taken for a Redis client.
 constexpr absl::Duration kUndecidedTimeMax = absl::Seconds(1);
+constexpr char kTlsHandshake = 0x16;  // RFC 8446, 5.1
 constexpr int kSwitchedAtOnce = 64;
 constexpr absl::Duration kSwitchPause = absl::Milliseconds(10);
 
@@ -36,22 +37,23 @@ absl::StatusOr<int> PortSwitch::Listen() {
   in_use_ = redis_sockets_ = *opened;
   epoll_ = Descriptor(epoll_create1(EPOLL_CLOEXEC));
   timer_ = Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC));
-  int ends[2];
-  if (!WatchInput(epoll_, timer_) || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
-    return SystemError("cannot open the port");
-  Descriptor relay(ends[0]);
-  to_redis_ = Descriptor(ends[1]);
-  if (port_ == 0) return epoll_.get();
+  if (!WatchInput(epoll_, timer_)) return SystemError("cannot open the port");
+  if (!is_shared_) return epoll_.get();
   std::vector<ListeningSocket>& all = (*opened)->all;
-  for (ListeningSocket& each : all) {
-    if (each.port != port_) continue;
-    if (!WatchInput(epoll_, each.descriptor))
+  for (ListeningSocket& each : std::exchange(all, {})) {
+    if (each.port != 0 && !WatchInput(epoll_, each.descriptor))
       return SystemError("cannot open the port");
-    listeners_.push_back(std::move(each.descriptor));
+    (each.port != 0 ? listeners_ : all).push_back(std::move(each));
   }
-  std::erase_if(all, [this](const auto& each) { return each.port == port_; });
-  all.push_back(
-      {std::move(relay), port_, options_.tls_port == port_, /*relay=*/true});
+  for (const bool tls : {false, true}) {
+    const std::optional<int> port = tls ? options_.tls_port : options_.port;
+    if (!port) continue;
+    int ends[2];
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+      return SystemError("cannot open the port");
+    all.push_back({Descriptor(ends[0]), *port, tls, /*relay=*/true});
+    (tls ? to_redis_tls_ : to_redis_) = Descriptor(ends[1]);
+  }
   return epoll_.get();
 }
 
@@ -62,9 +64,8 @@ PortSwitch::DuplicateSockets() {
     return Descriptor(fcntl(socket.get(), F_DUPFD_CLOEXEC, 0));
   };
   const auto sockets = std::make_shared<PortSockets>();
-  for (const Descriptor& each : listeners_)
-    sockets->all.push_back(
-        {duplicate(each), port_, options_.tls_port == port_});
+  for (const ListeningSocket& each : listeners_)
+    sockets->all.push_back({duplicate(each.descriptor), each.port, each.tls});
   if (const auto others = in_use_.lock()) {
     for (const auto& [socket, port, tls, relay] : others->all)
       sockets->all.push_back({duplicate(socket), port, tls, relay});
@@ -87,8 +88,8 @@ std::vector<int> PortSwitch::Accept() {
     const bool may_wait =
         now < it->deadline && undecided_.size() <= undecided_max;
     const bool due = std::exchange(it->has_news, false) || !may_wait;
-    it = due && Route(it->socket, may_wait, to_node) ? undecided_.erase(it)
-                                                     : std::next(it);
+    it = due && Route(*it, may_wait, to_node) ? undecided_.erase(it)
+                                              : std::next(it);
   }
   if (!undecided_.empty())
     next = std::min(next, undecided_.front().deadline - now);
@@ -102,34 +103,38 @@ bool PortSwitch::AcceptSome(MonoTime now) {
   // The Redis port evicts and refuses to keep the whole reserve. It must catch up.
   const size_t spared = DescriptorReserve() / 2;
   if (FreeDescriptors(spared) < spared) return false;
-  for (const Descriptor& listener : listeners_) {
+  for (const auto& [listener, port, tls, relay] : listeners_) {
     auto accepted = redis::Accept(listener.get(), absl::ZeroDuration());
     if (!accepted.ok()) return false;
     if (*accepted && WatchInput(epoll_, (*accepted)->descriptor))
-      undecided_.push_back({std::move(**accepted), now + kUndecidedTimeMax});
+      undecided_.push_back(
+          {std::move(**accepted), now + kUndecidedTimeMax, tls});
     WatchInput(epoll_, listener, EPOLL_CTL_MOD);  // a new edge, if more wait
   }
   return true;
 }
 
-bool PortSwitch::Route(AcceptedSocket& socket, bool may_wait,
+bool PortSwitch::Route(Undecided& connection, bool may_wait,
                        std::vector<int>& to_node) {
+  AcceptedSocket& socket = connection.socket;
   const int number = socket.descriptor.get();
   WireProtocol protocol = WireProtocol::kRedis;
   if (admitted_ >= (socket.peer.is_local ? Hosts::kLocal : Hosts::kAll)) {
     char bytes[kFirstBytesMax];
     const ssize_t size = recv(number, bytes, sizeof bytes, MSG_PEEK);
     if (size < 0 && errno == EAGAIN) protocol = WireProtocol::kUndecided;
-    if (size > 0)
-      protocol = ProtocolOf({bytes, static_cast<size_t>(size)},
-                            options_.tls_port == port_);
+    if (size > 0) {
+      connection.tls |= options_.tls_port && bytes[0] == kTlsHandshake;
+      protocol = ProtocolOf({bytes, static_cast<size_t>(size)}, connection.tls);
+    }
   }
   if (protocol == WireProtocol::kUndecided && may_wait) return false;
   epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, number, nullptr);
+  const Descriptor& to_redis = connection.tls ? to_redis_tls_ : to_redis_;
   if (protocol == WireProtocol::kGrpc) {
     to_node.push_back(socket.descriptor.Release());
   } else if (!refuses_clients_ &&
-             write(to_redis_.get(), &number, sizeof number) > 0) {
+             write(to_redis.get(), &number, sizeof number) > 0) {
     socket.descriptor.Release();
   }
   return true;

@@ -1,8 +1,11 @@
-// PortSwitch: the server's one port. It runs on the thread with which the node accepts,
+// PortSwitch: the server's port. It runs on the thread with which the node accepts,
 // so a busy Redis port keeps no server out. Between two nodes, connections wait.
 //
 //   accept ─▶ first bytes ─┬─ gRPC, from a host that is admitted ─▶ the node
 //                          └─ all others ─▶ a pipe ─▶ the Redis port
+//
+// A server with a plain port and a TLS port shares both. The TLS port takes only TLS. The plain
+// port takes TLS, too, because its group may know the server by that port while it moves to TLS.
 //
 // It holds few connections, and briefly. One that stays undecided is a Redis client, to
 // which that port's limits and time-outs apply.
@@ -25,9 +28,9 @@ namespace vigil::redis {
 
 class PortSwitch final : public SharedPort {
  public:
-  // Of the sockets that `options` name, those of `port` are shared.
+  // `port` is the node's. Unless it is 0, the TCP sockets that `options` name are shared.
   PortSwitch(RedisServerOptions options, int port)
-      : options_(std::move(options)), port_(port) {}
+      : options_(std::move(options)), is_shared_(port != 0) {}
 
   absl::StatusOr<int> Listen() override;  // opens all the sockets, once
   std::vector<int> Accept() override;
@@ -52,21 +55,22 @@ class PortSwitch final : public SharedPort {
   struct Undecided {
     AcceptedSocket socket;
     MonoTime deadline;
+    bool tls;
     bool has_news = true;
   };
 
   // False: descriptors are scarce.
   bool AcceptSome(MonoTime now);
   // False: it has to wait for more bytes.
-  bool Route(AcceptedSocket& socket, bool may_wait, std::vector<int>& to_node);
+  bool Route(Undecided& connection, bool may_wait, std::vector<int>& to_node);
 
   const RedisServerOptions options_;
-  const int port_;
-  std::vector<Descriptor> listeners_;
+  const bool is_shared_;
+  std::vector<ListeningSocket> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
   std::weak_ptr<const PortSockets>
       in_use_;  // the same, also when they are taken
-  Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1};
+  Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1}, to_redis_tls_{-1};
   std::list<Undecided> undecided_;  // the oldest first
   std::atomic<Hosts> admitted_ = Hosts::kNone;
   std::atomic<bool> refuses_clients_ = false;

@@ -19,6 +19,12 @@ constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
 // A Redis that is failed over goes on taking writes, which are lost.
 constexpr absl::Duration kSurveyPause = absl::Milliseconds(100);
 
+bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
+  const auto plain = info.Number("tcp_port"), tls = info.Number("tls_port");
+  return one != other &&
+         ((one == plain && other == tls) || (one == tls && other == plain));
+}
+
 }  // namespace
 
 MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
@@ -76,7 +82,7 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
 absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(
     const Endpoint& server, const MonitorConfig& config) const {
   return ServerConnection::Open(
-      server, {config.auth_user, config.auth_pass, owner_.addresses.tls()});
+      server, {config.auth_user, config.auth_pass, owner_.tls});
 }
 
 bool MasterMonitor::Answers(const Endpoint& server,
@@ -177,8 +183,7 @@ void MasterMonitor::Round() {
 
 void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
   const RedisSurvey survey = own_.surveyor.Survey(
-      config.servers,
-      {config.auth_user, config.auth_pass, owner_.addresses.tls()});
+      config.servers, {config.auth_user, config.auth_pass, owner_.tls});
   WithView([&](MasterView& view) { view.OnSurvey(survey, SteadyNow()); });
   if (Snapshot().watches_redis()) return;
   own_.surveyor = {};
@@ -210,6 +215,10 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
+    // In a move to TLS, the port that is not the node's will be closed. Clients must not get it.
+    if (node && AreItsTwoPorts(*info, server.port, node->port))
+      view.OnFound(info->Text("address"), {server.host, node->port},
+                   /*one_port=*/true);
     view.OnFound(info->Text("address"), server,
                  node && node->port == info->Number("tcp_port"));
   });
@@ -255,9 +264,9 @@ void MasterMonitor::Link(const MasterView& seen) {
                          .quorum = seen.quorum(),
                          .down_after = *TimesOf(seen.config()).down_after,
                          .secret = own_.secret,
-                         .tls = ClientOf({.tls = owner_.addresses.tls()}).tls,
+                         .tls = ClientOf({.tls = owner_.tls}).tls,
                          .name = owner_.id};
-  if (options.secret.empty() && options.tls &&
+  if (options.secret.empty() && options.tls && !options.tls->optional &&
       !options.tls->client_certificates)
     options.secret = kPublicSecret;
   std::vector<std::string> nodes;

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -36,6 +37,7 @@ class MasterMonitor {
     const Process& process;
     std::string id;
     Endpoint announce;
+    std::optional<TlsOptions> tls;  // towards the servers
     std::function<void(MasterView&, const PublishedEvent&)> on_event;
   };
 
