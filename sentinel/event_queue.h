@@ -1,4 +1,4 @@
-// EventQueue: the events that wait for the monitor's thread.
+// EventQueue: the events that wait for the monitor's thread, or for a witness.
 //
 // Its length is bounded: the core has few open questions, the monitor limits
 // those of the peers, and several nudges count as one.
@@ -9,6 +9,7 @@
 #define VIGIL_SENTINEL_EVENT_QUEUE_H_
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,11 +24,21 @@ namespace vigil::sentinel {
 
 class EventQueue {
  public:
+  // `on_put` is called under the queue's lock, and not after Close().
+  explicit EventQueue(std::function<void()> on_put = {})
+      : on_put_(std::move(on_put)) {}
+
   void Put(Event event) {
     MutexLock lock(mu_);
     if (closed_) return;
     events_.push_back(std::move(event));
     changed_.NotifyOne();
+    if (on_put_) on_put_();
+  }
+
+  bool empty() {
+    MutexLock lock(mu_);
+    return events_.empty();
   }
 
   // Makes Take return TimePassed, so that the thread steps the core now.
@@ -62,6 +73,7 @@ class EventQueue {
   }
 
  private:
+  const std::function<void()> on_put_;
   Mutex mu_;
   CondVar changed_;
   std::deque<Event> events_ ABSL_GUARDED_BY(mu_);

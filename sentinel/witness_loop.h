@@ -1,7 +1,7 @@
-// WitnessLoop: the thread that runs a Witness.
+// WitnessLoop: runs a Witness, as a job of a Scheduler.
 //
 // Thread-safety: Trouble() and Put() on any thread; the rest on one at a time.
-// Lifetime: `transport` and `clock` outlive it.
+// Lifetime: `transport`, `scheduler` and `clock` outlive it.
 #ifndef VIGIL_SENTINEL_WITNESS_LOOP_H_
 #define VIGIL_SENTINEL_WITNESS_LOOP_H_
 
@@ -13,10 +13,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/base/out_of_memory.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
-#include "engine/concurrency/thread.h"
+#include "engine/concurrency/scheduler.h"
 #include "sentinel/event_queue.h"
 #include "sentinel/protocol/transport.h"
 #include "sentinel/witness/witness_core.h"
@@ -25,28 +24,24 @@ namespace vigil::sentinel {
 
 class WitnessLoop {
  public:
-  // `on_report` is called on the thread, for each change.
-  WitnessLoop(const Options& options, Transport& transport, const Clock& clock,
+  // `on_report` is called on the scheduler's thread, for each change.
+  WitnessLoop(const Options& options, Transport& transport,
+              Scheduler& scheduler, const Clock& clock,
               std::function<void(const WitnessReport&)> on_report)
       : transport_(transport),
         clock_(clock),
         on_report_(std::move(on_report)),
-        core_(options, clock.Mono()) {}
+        core_(options, clock.Mono()),
+        job_(scheduler, [this] { return Step(); }) {}
   ~WitnessLoop() { Stop(); }
 
-  absl::Status Start() {
-    auto thread = Thread::Start("vigil-witness", [this] {
-      while (!HadMemory([this] { Run(); })) continue;  // it has no vote to lose
-    });
-    if (!thread.ok()) return thread.status();
-    thread_ = *std::move(thread);
-    return absl::OkStatus();
-  }
+  // kResourceExhausted: there is no thread.
+  absl::Status Start() { return job_.Start(); }
 
   // From then on it does not use the transport. Idempotent.
   void Stop() {
     queue_->Close();
-    thread_.Join();
+    job_.Stop();
   }
 
   void Put(Event event) { queue_->Put(std::move(event)); }
@@ -58,30 +53,37 @@ class WitnessLoop {
   }
 
  private:
-  void Run() {
-    MonoTime wake = clock_.Mono();
-    WitnessReport reported;
-    while (const std::optional<Event> event = queue_->Take(wake)) {
-      std::vector<Ask> asks;
-      WitnessReport report;
-      {
-        MutexLock lock(mu_);
-        asks = core_.Step(*event, clock_.Mono());
-        wake = core_.wake();
-        report = core_.report();
-      }
-      for (const Ask& ask : asks) Send(ask, transport_, queue_);
-      if (report != reported) on_report_(reported = std::move(report));
+  // One event, so that the witnesses of a scheduler take turns.
+  MonoTime Step() {
+    const MonoTime now = clock_.Mono();
+    const std::optional<Event> event = queue_->Take(/*deadline=*/now);
+    if (!event) return Scheduler::kIdle;
+    std::vector<Ask> asks;
+    WitnessReport report;
+    MonoTime wake;
+    {
+      MutexLock lock(mu_);
+      asks = core_.Step(*event, clock_.Mono());
+      wake = core_.wake();
+      report = core_.report();
     }
+    for (const Ask& ask : asks) Send(ask, transport_, queue_);
+    if (report != reported_) {
+      on_report_(report);
+      reported_ = std::move(report);
+    }
+    return queue_->empty() ? wake : now;
   }
 
   Transport& transport_;
   const Clock& clock_;
   const std::function<void(const WitnessReport&)> on_report_;
-  const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
+  const std::shared_ptr<EventQueue> queue_ =
+      std::make_shared<EventQueue>([this] { job_.Wake(); });
   mutable Mutex mu_;
   WitnessCore core_ ABSL_GUARDED_BY(mu_);
-  Thread thread_;
+  WitnessReport reported_;
+  Scheduler::Job job_;
 };
 
 }  // namespace vigil::sentinel

@@ -231,6 +231,18 @@ class OneSentinel(Test):
                              capture_output=True, check=False, timeout=60)
         self.assertRegex(ran.stderr, "a sentinel has no metrics-port")
 
+    def test_more_masters_take_no_more_threads(self):
+        master = self.server().start().ready()
+
+        def threads(masters):
+            sentinel = self.sentinel(master, *(f"sentinel monitor m{i} 127.0.0.1 {master.port} 2"
+                                               for i in range(1, masters))).start().ready()
+            # It has a run id from INFO when its witness has reported.
+            until(lambda: all(each["runid"] for each in sentinel.redis.sentinel_masters().values()))
+            return len(os.listdir(f"/proc/{sentinel.child.pid}/task"))
+
+        self.assertLess(threads(50), threads(10) + 10)  # gRPC's own come and go
+
     def test_monitor_without_a_thread_is_an_error(self):
         port, stack = self.deployment.free_port(), 64 << 20
         sentinel = self.deployment.add(["--sentinel", "--port", port], port)

@@ -47,12 +47,13 @@ TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
   MemberThatListens a;
   network.Attach("a:1", &a);
   WitnessReport last;
+  Scheduler scheduler("vigil-client", 1);
   WitnessLoop witness({.group = "g",
                        .name = "w",
                        .join = {"a:1"},
                        .quorum = 2,
                        .down_after = absl::Milliseconds(200)},
-                      network, clock,
+                      network, scheduler, clock,
                       [&](const WitnessReport& report) { last = report; });
   EXPECT_EQ(witness.Trouble(), "a:1: no answer yet");
   std::future<WitnessVote> told = a.told.get_future();

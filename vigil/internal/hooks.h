@@ -13,8 +13,17 @@
 #include "absl/status/statusor.h"
 #include "vigil/node.h"
 
+namespace vigil {
+struct ClientRuntime;  // client/client_runtime.h
+}
+
 #pragma GCC visibility push(default)
 namespace vigil {
+
+class Client;
+struct ClientOptions;
+class Witness;
+struct WitnessOptions;
 
 // A TransactResult, and whether the transaction took elements out of a collection, and returned them.
 struct CommitResult {
@@ -185,6 +194,17 @@ absl::Status CheckCertificates(const TlsOptions& tls);
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
     std::shared_ptr<SharedPort> port, const Options& options,
     const WorkOptions& work);
+
+// Threads that any number of clients and witnesses can share, as those of a sentinel do. The
+// threads end with the last of these, and the last copy of the result. A callback that takes its
+// time delays those of all. Errors as for Witness::Start.
+absl::StatusOr<std::shared_ptr<ClientRuntime>> StartClientRuntime();
+// As Client::Connect and Witness::Start, which are these with a null `runtime`: one of their own.
+absl::StatusOr<std::unique_ptr<Client>> ConnectOn(
+    std::shared_ptr<ClientRuntime> runtime, const ClientOptions& options,
+    Duration wait);
+absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(
+    std::shared_ptr<ClientRuntime> runtime, const WitnessOptions& options);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -14,7 +14,9 @@
 #include "absl/strings/str_split.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
+#include "engine/concurrency/scheduler.h"
 #include "engine/record/glob.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/metrics.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/commands/server_state.h"
@@ -49,18 +51,20 @@ absl::Status CheckScripts(const MonitorConfig& config) {
 class Sentinel {
  public:
   Sentinel(const ServerHost& host, const SentinelConfig& config,
-           const Process& process)
+           const Process& process, std::shared_ptr<ClientRuntime> runtime)
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
-        owner_{host.config,
-               addresses_,
-               process,
-               host.run_id,
-               config.announce,
-               addresses_.tls() ? addresses_.tls()
-                                : OptionalTlsOf(host.config, process),
-               std::bind_front(&Sentinel::OnEvent, this)} {}
+        owner_{.config = host.config,
+               .addresses = addresses_,
+               .process = process,
+               .id = host.run_id,
+               .announce = config.announce,
+               .tls = addresses_.tls() ? addresses_.tls()
+                                       : OptionalTlsOf(host.config, process),
+               .on_event = std::bind_front(&Sentinel::OnEvent, this),
+               .runtime = std::move(runtime),
+               .rounds = rounds_} {}
 
   void AddCommands(CommandTable& table);
   // Null: the port is closing.
@@ -114,6 +118,8 @@ class Sentinel {
   const ServerHost& host_;
   const bool deny_scripts_;
   const Addresses addresses_;
+  // A round takes about a millisecond for each server nearby, and a second for a dead one.
+  Scheduler rounds_{"vigil-monitor", /*threads_max=*/8};
   const MasterMonitor::Owner owner_;
   // Its lock is taken before all others.
   SentinelFile file_{{host_.rewrite, [this] { return Present(); },
@@ -394,7 +400,9 @@ absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
   }
   host.run_id = config.id.empty() ? NewRunId() : config.id;
   process.Notice("Sentinel ID is " + host.run_id);
-  Sentinel sentinel(host, config, process);
+  const auto runtime = StartClientRuntime();
+  if (!runtime.ok()) return runtime.status();
+  Sentinel sentinel(host, config, process, *runtime);
   host.sentinel_info = [&] { return sentinel.Info(); };
   for (const MonitorConfig& monitor : config.monitors) {
     if (absl::Status s = sentinel.Watch(monitor); !s.ok()) return s;

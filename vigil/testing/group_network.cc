@@ -166,7 +166,8 @@ std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address,
 
 ClientNetwork GroupNetwork::ForClient(const std::string& address) {
   return {.to_nodes = std::make_unique<AdminCalls>(questions_, address),
-          .to_master = std::make_unique<ForwardCalls>(writes_, address)};
+          .to_master = std::make_unique<ForwardCalls>(writes_, address),
+          .scheduler = std::make_shared<Scheduler>("vigil-client", 1)};
 }
 
 void GroupNetwork::SetFaults(const std::string& a, const std::string& b,

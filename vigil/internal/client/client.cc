@@ -9,8 +9,8 @@
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/client/client_parts.h"
-#include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/read/read_through.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -326,14 +326,18 @@ class ClientImpl final : public Client {
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
     const ClientOptions& options, Duration wait) {
+  return ConnectOn(/*runtime=*/nullptr, options, wait);
+}
+
+absl::StatusOr<std::unique_ptr<Client>> ConnectOn(
+    std::shared_ptr<ClientRuntime> runtime, const ClientOptions& options,
+    Duration wait) {
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   absl::StatusOr<replication::Security> security = SecurityOf(options);
   if (!security.ok()) return security.status();
-  // No more than a node without a disk needs.
-  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
-      !s.ok())
-    return s;
-  return ConnectOver(MakeGrpcClientNetwork(*std::move(security)), options,
+  const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
+  if (!on.ok()) return on.status();
+  return ConnectOver(MakeGrpcClientNetwork(*on, *std::move(security)), options,
                      wait);
 }
 

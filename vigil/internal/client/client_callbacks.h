@@ -7,7 +7,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -17,6 +19,7 @@
 #include "vigil/client.h"
 #include "vigil/internal/client/group_view.h"
 #include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/feeds.h"
 #include "vigil/internal/watch/reporter.h"
 
@@ -24,10 +27,17 @@ namespace vigil {
 
 class ClientCallbacks {
  public:
-  explicit ClientCallbacks(const ClientOptions& options)
+  // `shared`: an executor with one thread, in place of its own.
+  explicit ClientCallbacks(const ClientOptions& options,
+                           std::shared_ptr<Executor> shared = nullptr)
       : on_topology_(options.on_topology),
         on_event_(options.on_event),
-        reporter_(Options{.logger = options.logger}) {}
+        reporter_(Options{.logger = options.logger}),
+        is_shared_(shared != nullptr),
+        executor_(shared ? std::move(shared)
+                         : std::make_shared<Executor>(ExecutorOptions{
+                               .exceptions = reporter_.exceptions()})) {}
+  ~ClientCallbacks() { gate_->Close(); }
 
   // Each may repeat what was passed before; only what is new is delivered.
   void OnTopology(Topology topology) {
@@ -35,7 +45,7 @@ class ClientCallbacks {
     if (!on_topology_ || !Differs(topology_, topology)) return;
     topology_ = std::move(topology);
     if (std::exchange(posted_, true)) return;
-    executor_.Post([this] {
+    Post([this] {
       Topology latest;
       {
         MutexLock again(mu_);
@@ -58,18 +68,26 @@ class ClientCallbacks {
     uint64_t number = reply.next_event - reply.events.size();
     for (Event event : reply.events) {
       if (number++ < cursor.next_event) continue;
-      if (executor_.waiting() >= EventFeed::kEventsMax) return;
+      if (executor_->waiting() >= EventFeed::kEventsMax) return;
       event.missed = number - 1 - std::exchange(cursor.next_event, number);
-      executor_.Post([this, node, event] {
+      Post([this, node, event] {
         Run("on_event", [&] { on_event_(node, event); });
       });
     }
   }
 
-  Executor& executor() { return executor_; }
+  // As those of Executor, but Stop() ends these tasks, even if the executor goes on.
+  void Post(std::function<void()> task) {
+    executor_->Post(CallbackGate::Guard(gate_, std::move(task)));
+  }
+  void PostAfter(absl::Duration delay, std::function<void()> task) {
+    executor_->PostAfter(delay, CallbackGate::Guard(gate_, std::move(task)));
+  }
+  // Whoever posts to it directly must wait for those tasks.
+  Executor& executor() { return *executor_; }
   // How a task of the executor calls the application. `name` is for the log.
   void Run(const char* name, absl::FunctionRef<void()> call) {
-    if (!muted_) executor_.exceptions().Run(name, call);
+    if (!muted_) executor_->exceptions().Run(name, call);
   }
   void Warn(const std::string& text) const {
     LogMessage(reporter_.logger(), LogSeverity::kWarning, text);
@@ -81,11 +99,12 @@ class ClientCallbacks {
   void Mute() { muted_ = true; }
   // As those of Executor.
   void Retry() {
-    executor_.Retry();
+    executor_->Retry();
     reporter_.Retry();
   }
   void Stop() {
-    executor_.Stop();
+    gate_->Close();
+    if (!is_shared_) executor_->Stop();
     reporter_.Close(kLoggerGrace);
   }
 
@@ -109,8 +128,10 @@ class ClientCallbacks {
       false;  // a delivery of it has not begun yet
   // By name: a node may answer at two addresses.
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
+  const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
+  const bool is_shared_;
   // Last: it uses the rest.
-  Executor executor_{{.exceptions = reporter_.exceptions()}};
+  const std::shared_ptr<Executor> executor_;
 };
 
 }  // namespace vigil

@@ -1,4 +1,4 @@
-// ClientNetwork: the transports through which a client reaches the nodes.
+// ClientNetwork: the transports through which a client reaches the nodes, and the threads that use them.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
 
@@ -6,6 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/concurrency/executor.h"
+#include "engine/concurrency/scheduler.h"
 #include "vigil/client.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/rpc/admin_transport.h"
@@ -16,6 +18,9 @@ struct ClientNetwork {
   std::shared_ptr<void> carrier;  // what must outlive the two
   std::unique_ptr<admin::AdminTransport> to_nodes;
   std::unique_ptr<ForwardTransport> to_master;
+  std::shared_ptr<Scheduler> scheduler;
+  std::shared_ptr<Executor> callbacks =
+      nullptr;  // null: the client has its own
 };
 
 // Implements Client::Connect, with any network. REQUIRES: the options are valid.

@@ -8,7 +8,6 @@
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
-#include "replication/net/grpc_server.h"
 #include "vigil/internal/client/remote_transaction.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
@@ -44,19 +43,23 @@ ForwarderOptions MakeForwarderOptions() {
 
 }  // namespace
 
-ClientNetwork MakeGrpcClientNetwork(replication::Security security) {
-  struct Carrier {
-    const replication::Credentials credentials;
-    replication::GrpcServer server;  // only its loop: it does not listen
-  };
-  const std::shared_ptr<Carrier> grpc(
-      new Carrier{replication::Credentials(std::move(security))});
+ClientNetwork MakeGrpcClientNetwork(
+    const std::shared_ptr<ClientRuntime>& runtime,
+    replication::Security security) {
+  const auto credentials =
+      std::make_shared<replication::Credentials>(std::move(security));
+  replication::GrpcLoop& loop = runtime->network.loop();
   const size_t bytes_max = MastersMessageBytesMax();
-  return {grpc,
-          admin::MakeGrpcAdminTransport(grpc->server.loop(), grpc->credentials,
-                                        bytes_max),
-          MakeGrpcForwardTransport(grpc->server.loop(), grpc->credentials,
-                                   bytes_max)};
+  struct Carrier {
+    std::shared_ptr<ClientRuntime> runtime;
+    std::shared_ptr<replication::Credentials> credentials;
+  };
+  return {
+      .carrier = std::make_shared<Carrier>(Carrier{runtime, credentials}),
+      .to_nodes = admin::MakeGrpcAdminTransport(loop, *credentials, bytes_max),
+      .to_master = MakeGrpcForwardTransport(loop, *credentials, bytes_max),
+      .scheduler = {runtime, &runtime->scheduler},
+      .callbacks = runtime->callbacks};
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
@@ -65,8 +68,8 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
       forwarder_(std::make_shared<Forwarder>(
           MakeForwarderOptions(), *network_.to_master,
           /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
-      callbacks_(options),
-      poller_(options, *network_.to_nodes, callbacks_,
+      callbacks_(options, network_.callbacks),
+      poller_(options, *network_.to_nodes, *network_.scheduler, callbacks_,
               [this](std::optional<ForwardRoute> route) {
                 watches_.SetMaster(route ? route->address : "");
                 waits_->SetMaster(route ? route->address : "");

@@ -23,6 +23,7 @@
 #include "vigil/internal/client/client_async.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/client_network.h"
+#include "vigil/internal/client/client_runtime.h"
 #include "vigil/internal/client/client_waits.h"
 #include "vigil/internal/client/client_watches.h"
 #include "vigil/internal/client/group_poller.h"
@@ -32,7 +33,9 @@
 
 namespace vigil {
 
-ClientNetwork MakeGrpcClientNetwork(replication::Security security);
+ClientNetwork MakeGrpcClientNetwork(
+    const std::shared_ptr<ClientRuntime>& runtime,
+    replication::Security security);
 
 class ClientParts {
  public:

@@ -94,7 +94,7 @@ void ClientWatches::Begin(Poll& poll) {
       [this, &poll, asked](admin::RpcResult result) {
         const absl::Duration pause =
             result.reply.ok() ? absl::ZeroDuration() : kChangesRetryPause;
-        callbacks_.executor().PostAfter(
+        callbacks_.PostAfter(
             pause, [this, &poll, asked, reply = std::move(result.reply)] {
               OnAnswer(poll, asked, reply);
             });

@@ -21,21 +21,16 @@ absl::Status ClientClosed() {
 }  // namespace
 
 GroupPoller::GroupPoller(const ClientOptions& options,
-                         admin::AdminTransport& transport,
+                         admin::AdminTransport& transport, Scheduler& scheduler,
                          ClientCallbacks& callbacks, OnRoute on_route)
     : transport_(transport),
       callbacks_(callbacks),
       on_route_(std::move(on_route)),
-      view_(options.addresses, options.group) {}
-
-absl::Status GroupPoller::Start() {
-  const absl::Status held = worker_.Hold();
-  if (held.ok()) worker_.Wake();
-  return held;
-}
+      view_(options.addresses, options.group),
+      job_(scheduler, [this] { return BeginPolls(); }) {}
 
 void GroupPoller::Stop() {
-  worker_.Stop();
+  job_.Stop();
   MutexLock lock(mu_);
   stopped_ = true;
   changed_.NotifyAll();
@@ -44,7 +39,7 @@ void GroupPoller::Stop() {
 MonoTime GroupPoller::BeginPolls() {
   callbacks_.Retry();
   const MonoTime now = SystemClock().Mono();
-  MonoTime next = Worker::kIdle;
+  MonoTime next = Scheduler::kIdle;
   std::vector<std::pair<std::string, admin::PollRequest>> due;
   std::vector<std::string> gone;
   {
@@ -100,7 +95,7 @@ void GroupPoller::OnAnswer(const std::string& address,
   on_route_(view_.route());
   callbacks_.OnTopology(view_.topology());
   changed_.NotifyAll();
-  worker_.Wake();
+  job_.Wake();
 }
 
 absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {

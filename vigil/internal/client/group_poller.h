@@ -3,7 +3,7 @@
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe. `on_route` is called under its lock.
-// Lifetime: `transport` and `callbacks` must outlive it. Before it is destroyed, call
+// Lifetime: `transport`, `scheduler` and `callbacks` must outlive it. Before it is destroyed, call
 // Stop() and close the transport.
 #ifndef VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
 #define VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
@@ -17,7 +17,7 @@
 #include "absl/status/statusor.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
-#include "engine/concurrency/worker.h"
+#include "engine/concurrency/scheduler.h"
 #include "vigil/client.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/group_view.h"
@@ -30,10 +30,11 @@ class GroupPoller {
   using OnRoute = std::function<void(std::optional<ForwardRoute>)>;
 
   GroupPoller(const ClientOptions& options, admin::AdminTransport& transport,
-              ClientCallbacks& callbacks, OnRoute on_route);
+              Scheduler& scheduler, ClientCallbacks& callbacks,
+              OnRoute on_route);
 
   // kResourceExhausted: there is no thread.
-  absl::Status Start();
+  absl::Status Start() { return job_.Start(); }
   // Begins no more polls, and ends the waits below with kCancelled. Idempotent.
   void Stop();
 
@@ -66,7 +67,7 @@ class GroupPoller {
   std::map<std::string, Poll> polls_ ABSL_GUARDED_BY(mu_);  // by address
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   // Last: it uses the rest.
-  Worker worker_{"vigil-client", [this] { return BeginPolls(); }};
+  Scheduler::Job job_;
 };
 
 }  // namespace vigil

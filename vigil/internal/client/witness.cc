@@ -5,12 +5,12 @@
 #include "engine/base/random.h"
 #include "engine/concurrency/fork.h"
 #include "replication/auth/authentication.h"
-#include "replication/net/grpc_server.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "sentinel/witness_loop.h"
-#include "vigil/internal/config/headroom.h"
+#include "vigil/internal/client/client_runtime.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/validation.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/tasks/exit_hook.h"
 
 namespace vigil {
@@ -40,10 +40,12 @@ absl::StatusOr<replication::Security> SecurityOfWitness(
 }
 
 struct WitnessParts {
-  WitnessParts(const WitnessOptions& options, replication::Security security)
-      : given(options),
+  WitnessParts(std::shared_ptr<ClientRuntime> on, const WitnessOptions& options,
+               replication::Security security)
+      : runtime(std::move(on)),
+        given(options),
         credentials(std::move(security)),
-        loop(CoreOptionsOf(options), *transport, clock,
+        loop(CoreOptionsOf(options), *transport, runtime->scheduler, clock,
              [this](const WitnessReport& report) {
                if (given.on_report) given.on_report(report);
              }) {}
@@ -54,12 +56,12 @@ struct WitnessParts {
     transport.reset();
   }
 
+  const std::shared_ptr<ClientRuntime> runtime;
   const SystemClock clock;
   const WitnessOptions given;
   replication::Credentials credentials;
-  replication::GrpcServer network;  // only its loop: it does not listen
   std::unique_ptr<sentinel::Transport> transport =
-      sentinel::MakeGrpcTransport(network.loop(), credentials);
+      sentinel::MakeGrpcTransport(runtime->network.loop(), credentials);
   sentinel::WitnessLoop loop;
 };
 
@@ -117,12 +119,17 @@ std::string WitnessSecret(const std::string& members_secret) {
 
 absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
     const WitnessOptions& options) {
+  return StartWitnessOn(/*runtime=*/nullptr, options);
+}
+
+absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(
+    std::shared_ptr<ClientRuntime> runtime, const WitnessOptions& options) {
   auto security = SecurityOfWitness(options);
   if (!security.ok()) return security.status();
-  if (absl::Status s = CheckHeadroomToOpen({.join = options.addresses});
-      !s.ok())
-    return s;
-  auto parts = std::make_unique<WitnessParts>(options, *std::move(security));
+  const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
+  if (!on.ok()) return on.status();
+  auto parts =
+      std::make_unique<WitnessParts>(*on, options, *std::move(security));
   if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
   return std::make_unique<WitnessImpl>(std::move(parts));
 }

@@ -39,7 +39,7 @@ absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
     return changeable(options) == changeable(witness_options_)
                ? absl::OkStatus()
                : running->SetOptions(options);
-  auto started = Witness::Start(options);
+  auto started = StartWitnessOn(runtime_, options);
   if (!started.ok()) return started.status();
   SetWitness(*std::move(started));
   return absl::OkStatus();
@@ -67,7 +67,7 @@ absl::Status GroupLink::Update(WitnessOptions options,
     listener_.on_event(event);
   };
   SetClient(nullptr);  // two would report each event twice
-  auto made = Client::Connect(client_options_, absl::ZeroDuration());
+  auto made = ConnectOn(runtime_, client_options_, absl::ZeroDuration());
   if (!made.ok()) return made.status();
   SetClient(*std::move(made));
   return absl::OkStatus();

@@ -3,8 +3,9 @@
 // Its Witness judges the master, but only pings. Its Client hears of each change at once, and
 // wakes the witness; it also carries the operator's commands.
 //
-// Thread-safety: Update and Reset on one thread; the rest on any.
+// Thread-safety: Update and Reset one at a time; the rest on any.
 // Lifetime: the destructor waits for the callbacks, which run under none of its locks.
+// Those of all links share two threads, so they must not wait.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
 #define VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
 
@@ -16,6 +17,7 @@
 
 #include "engine/concurrency/mutex.h"
 #include "vigil/client.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/witness.h"
 
 namespace vigil::redis {
@@ -27,7 +29,8 @@ class GroupLink {
     std::function<void(const Topology&)> on_topology;
     std::function<void(const Event&)> on_event;
   };
-  explicit GroupLink(Listener listener) : listener_(std::move(listener)) {}
+  GroupLink(std::shared_ptr<ClientRuntime> runtime, Listener listener)
+      : runtime_(std::move(runtime)), listener_(std::move(listener)) {}
   ~GroupLink() { Reset(); }
 
   // Connects, or applies what has changed. `nodes`: the addresses that the witness has reported.
@@ -45,6 +48,7 @@ class GroupLink {
   void SetWitness(std::shared_ptr<Witness> next);
   void SetClient(std::shared_ptr<Client> next);
 
+  const std::shared_ptr<ClientRuntime> runtime_;
   const Listener listener_;
   WitnessOptions witness_options_;
   ClientOptions client_options_;

@@ -30,7 +30,8 @@ bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
 MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
     : owner_(owner),
       view_(config),
-      link_({[this](const WitnessReport& report) { OnReport(report); },
+      link_(owner.runtime,
+            {[this](const WitnessReport& report) { OnReport(report); },
              [this](const Topology& topology) {
                WithView([&](MasterView& view) { view.OnTopology(topology); });
              },
@@ -45,15 +46,7 @@ MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
 
 MasterMonitor::~MasterMonitor() {
   stopping_ = true;
-  news_.Notify();
-  thread_.Join();
-}
-
-absl::Status MasterMonitor::Start() {
-  auto thread = Thread::Start("vigil-monitor", [this] { Run(); });
-  if (!thread.ok()) return thread.status();
-  thread_ = *std::move(thread);
-  return absl::OkStatus();
+  job_.Stop();
 }
 
 void MasterMonitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
@@ -76,7 +69,7 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
         (report.master.empty() || report.epoch != view.report().epoch);
     view.OnReport(report, SteadyNow());
   });
-  if (!is_failover) news_.Notify();  // questions would slow a failover down
+  if (!is_failover) OnNews();  // questions would slow a failover down
 }
 
 absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(
@@ -112,7 +105,7 @@ absl::Status MasterMonitor::Failover() {
 
 void MasterMonitor::Reset() {
   resetting_ = true;
-  news_.Notify();
+  OnNews();
 }
 
 // Sentinels that do this at the same time choose the same servers, so the floor holds.
@@ -133,26 +126,28 @@ void MasterMonitor::RemoveTheDead(const MasterView& seen) {
   }
 }
 
-// --- The thread
+// --- The rounds
 
-void MasterMonitor::Run() {
-  uint64_t seen = 0;
-  for (absl::Duration pause = kRoundPauseMin; !stopping_;) {
-    if (resetting_.exchange(false)) {
-      RemoveTheDead(Snapshot());
-      link_.Reset();
-      WithView([](MasterView& view) { view.Reset(SteadyNow()); });
-      Link(Snapshot());
-    }
-    Round();
-    if (Snapshot().watches_redis()) pause = kSurveyPause;
-    if (const auto witness = link_.witness();
-        witness && pause == kRoundPauseMax)
-      WarnOnce("No server answers", witness->health());
-    const bool has_news = news_.WaitPast(seen, SystemClock().Mono() + pause);
-    if (has_news) seen = news_.Seen();
-    pause = has_news ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
+void MasterMonitor::OnNews() {
+  has_news_ = true;
+  job_.Wake();
+}
+
+MonoTime MasterMonitor::Step() {
+  absl::Duration& pause = own_.pause;
+  pause = has_news_.exchange(false) ? kRoundPauseMin
+                                    : std::min(2 * pause, kRoundPauseMax);
+  if (resetting_.exchange(false)) {
+    RemoveTheDead(Snapshot());
+    link_.Reset();
+    WithView([](MasterView& view) { view.Reset(SteadyNow()); });
+    Link(Snapshot());
   }
+  Round();
+  if (Snapshot().watches_redis()) pause = kSurveyPause;
+  if (const auto witness = link_.witness(); witness && pause == kRoundPauseMax)
+    WarnOnce("No server answers", witness->health());
+  return SystemClock().Mono() + pause;
 }
 
 void MasterMonitor::Round() {
@@ -187,7 +182,7 @@ void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
   WithView([&](MasterView& view) { view.OnSurvey(survey, SteadyNow()); });
   if (Snapshot().watches_redis()) return;
   own_.surveyor = {};
-  news_.Notify();
+  OnNews();
 }
 
 // Asks a Redis port for its node's address, and how to get in there.

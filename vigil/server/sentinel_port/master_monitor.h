@@ -1,24 +1,25 @@
 // MasterMonitor: a sentinel's watch over one master. The shell of MasterView.
 //
-// A witness says who is master (GroupLink). The monitor's thread learns the group's name and
+// A witness says who is master (GroupLink). In its rounds, the monitor learns the group's name and
 // secret on a Redis port. Once a second it asks each server for INFO, greets the other sentinels
-// there, and passes on the times of sentinel.conf. No failover waits for that thread.
+// there, and passes on the times of sentinel.conf. A round blocks, on a thread that the monitors
+// share. No failover waits for a round.
 //
 // Thread-safety: thread-safe. `on_event` is called under its lock.
-// Lifetime: the destructor waits for the thread, for seconds if servers hang.
+// Lifetime: the destructor waits for the round, for seconds if servers hang.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 #define VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 
 #include <atomic>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
 #include "engine/concurrency/mutex.h"
-#include "engine/concurrency/signal.h"
-#include "engine/concurrency/thread.h"
+#include "engine/concurrency/scheduler.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/process/process.h"
@@ -39,13 +40,15 @@ class MasterMonitor {
     Endpoint announce;
     std::optional<TlsOptions> tls;  // towards the servers
     std::function<void(MasterView&, const PublishedEvent&)> on_event;
+    std::shared_ptr<ClientRuntime> runtime;  // for the links
+    Scheduler& rounds;
   };
 
   MasterMonitor(const MonitorConfig& config, const Owner& owner);
   ~MasterMonitor();
 
-  // kResourceExhausted: the system refuses the thread.
-  absl::Status Start();
+  // kResourceExhausted: the system refuses a thread.
+  absl::Status Start() { return job_.Start(); }
   // Runs `use` under the lock, and then reports the events of the view.
   void WithView(absl::FunctionRef<void(MasterView&)> use);
   // SENTINEL FAILOVER. It waits for a handover, but not for the replacement of a silent master.
@@ -56,7 +59,8 @@ class MasterMonitor {
  private:
   MasterView Snapshot();
   void OnReport(const WitnessReport& report);
-  void Run();
+  void OnNews();
+  MonoTime Step();
   void Round();
   void SurveyRedis(const MonitorConfig& config);
   absl::StatusOr<ServerConnection> ConnectTo(const Endpoint& server,
@@ -80,9 +84,9 @@ class MasterMonitor {
   MasterView view_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> resetting_ = false;
-  Signal news_;  // for the thread: a report, or one of these two
+  std::atomic<bool> has_news_ = true;  // a report, or a reset
 
-  struct {              // the thread's
+  struct {              // the job's
     std::string group;  // empty: no server has answered
     std::string secret;
     std::string password;  // the auth-pass with which these two were learnt
@@ -91,9 +95,10 @@ class MasterMonitor {
     std::map<std::string, std::string> passed_on;  // to each run of a node
     std::map<std::string, absl::Status> errors;    // the last of each kind
     RedisSurveyor surveyor;
+    absl::Duration pause;  // after the last round
   } own_;
+  Scheduler::Job job_{owner_.rounds, [this] { return Step(); }};
   GroupLink link_;  // its callbacks use the above
-  Thread thread_;
 };
 
 }  // namespace vigil::redis
