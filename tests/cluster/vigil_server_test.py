@@ -18,6 +18,7 @@ import subprocess
 import sys
 import threading
 import unittest
+import unittest.mock
 import urllib.request
 
 import redis
@@ -1035,6 +1036,8 @@ class Tls(Test):
 
     def test_a_group_moves_to_tls_one_process_at_a_time(self):
         root = self.issue()
+        # For each connection, redis-py would parse all of the system's authorities.
+        self.enterContext(unittest.mock.patch.dict(os.environ, SSL_CERT_FILE=os.devnull))
         master = self.server()
         servers = [master, self.replica(master), self.replica(master)]
         sentinels = [self.sentinel(master, "sentinel down-after-milliseconds m 1000") for _ in range(2)]
