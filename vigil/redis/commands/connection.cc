@@ -19,7 +19,7 @@ namespace {
 
 // False: it has replied with the error.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
-  if (LogIn(call.session(), call[0], user, guess)) return true;
+  if (LogIn(call.session().client(), call[0], user, guess)) return true;
   return Reject(
       call, "WRONGPASS invalid username-password pair or user is disabled.");
 }
@@ -86,7 +86,7 @@ void Hello(Call& call) {
   }
   if (auth_at != 0 && !Authenticate(call, call[auth_at], call[auth_at + 1]))
     return;
-  if (session.needs_auth()) {
+  if (session.client().needs_auth()) {
     return call.reply.Error(
         "NOAUTH HELLO must be called with the client already authenticated, "
         "otherwise the HELLO AUTH <user> <pass> option can be used to "
@@ -95,7 +95,7 @@ void Hello(Call& call) {
   }
   if (name_at != 0) session.state().name = call[name_at];
   session.state().protocol = static_cast<int>(*protocol);
-  session.PublishInfo();  // messages are encoded by it
+  session.client().PublishInfo();  // messages are encoded by it
   session.FlushPushed();
   call.reply.set_protocol(session.state().protocol);
   ReplyHello(call);
@@ -112,13 +112,13 @@ void Echo(Call& call) { call.reply.Bulk(call[1]); }
 
 void Quit(Call& call) {
   call.reply.Ok();
-  call.session().CloseAfterReply();
+  call.session().client().CloseAfterReply();
 }
 
 void Reset(Call& call) {
-  call.session().Reset();
+  call.session().client().Reset();
   call.session().FlushPushed();
-  call.session().PublishInfo();
+  call.session().client().PublishInfo();
   call.reply.Status("RESET");
 }
 
@@ -137,7 +137,7 @@ bool HasType(const Mailbox& client, std::string_view type) {
 }
 
 void ClientList(Call& call) {
-  call.session().PublishInfo();
+  call.session().client().PublishInfo();
   auto clients = call.service().clients().List();
   if (call.size() == 4 && Is(call[2], "type")) {
     if (!CheckClientType(call, call[3])) return;
@@ -161,7 +161,7 @@ void ClientList(Call& call) {
 }
 
 void ClientInfoCommand(Call& call) {
-  call.session().PublishInfo();
+  call.session().client().PublishInfo();
   call.reply.Verbatim(
       ClientLine(call.session().mailbox(), call.session().now()));
 }
@@ -207,7 +207,7 @@ bool FilterClients(Call& call, size_t i,
 }
 
 void ClientKill(Call& call) {
-  call.session().PublishInfo();
+  call.session().client().PublishInfo();
   auto clients = call.service().clients().List();
   const bool by_address = call.size() == 3;
   bool skip_me = !by_address;
@@ -229,7 +229,7 @@ void ClientKill(Call& call) {
   for (const auto& client : clients) {
     const bool me = client.get() == &call.session().mailbox();
     if (me && skip_me) continue;
-    me ? call.session().CloseAfterReply() : client->Kill();
+    me ? call.session().client().CloseAfterReply() : client->Kill();
     ++killed;
   }
   by_address ? call.reply.Ok() : call.reply.Integer(killed);
@@ -324,7 +324,7 @@ void ClientSetInfo(Call& call) {
 // Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
 void ClientAck(Call& call) {
   if (call.size() == 2)
-    return call.reply.Bulk(option_text::Format(call.session().ack()));
+    return call.reply.Bulk(option_text::Format(call.session().client().ack()));
   Ack ack = Ack::kMemory;
   const bool parsed = !option_text::Parse(std::string(call[2]), ack);
   // A group has up to 7 members.

@@ -22,7 +22,7 @@ bool IsMaster(const Call& call) {
 
 // A server logs in wherever it is sent. The user of the servers has that password already.
 bool MayLearnMasterAuth(const State& state, const Call& call) {
-  const acl::User& user = call.session().user();
+  const acl::User& user = call.session().client().user();
   const RedisCommand* const replicaof =
       call.service().commands().Find("replicaof");
   const std::string_view words[] = {"replicaof", "no", "one"};

@@ -141,7 +141,8 @@ void SendFile(Session& session, std::shared_ptr<std::FILE> file) {
     std::string part(kPartBytes, '\0');
     part.resize(std::fread(part.data(), 1, part.size(), file.get()));
     session.output().tail().append(part);
-    if (part.empty()) resume([&session](Reply&) { session.CloseAfterReply(); });
+    if (part.empty())
+      resume([&session](Reply&) { session.client().CloseAfterReply(); });
     return session.now();
   });
 }

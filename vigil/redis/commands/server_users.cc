@@ -139,7 +139,9 @@ void AclGetUser(Call& call) {
   }
 }
 
-void AclWhoAmI(Call& call) { call.reply.Bulk(call.session().user().name()); }
+void AclWhoAmI(Call& call) {
+  call.reply.Bulk(call.session().client().user().name());
+}
 
 void AclTooManyArguments(Call& call) {
   call.reply.Error(SubcommandError("acl", call[1]));

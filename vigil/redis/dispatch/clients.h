@@ -62,6 +62,10 @@ class Clients {
     return absl::FromUnixMillis(writes || pause_all_ ? pause_end_ms_.load()
                                                      : 0);
   }
+  // Cheap while there is no pause, so that each command can ask.
+  bool IsPaused(bool writes, absl::Time now) const {
+    return pause_end_ms_ != 0 && PausedUntil(writes) > now;
+  }
 
  private:
   std::atomic<bool> monitored_ = false;

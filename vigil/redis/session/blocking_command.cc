@@ -20,8 +20,8 @@ BlockingCommand::~BlockingCommand() {
   });
 }
 
-absl::Time BlockingCommand::Wait(std::optional<Proxy> proxy, absl::Time now) {
-  Context::Effects::Block block = *std::exchange(request, std::nullopt);
+absl::Time BlockingCommand::Wait(Context::Effects::Block block,
+                                 std::optional<Proxy> proxy, absl::Time now) {
   if (!block.again.empty()) words_ = std::move(block.again);
   arguments_.assign(words_.begin(), words_.end());
   service_.ready_clients().Exclusively([&] {

@@ -53,13 +53,10 @@ class BlockingCommand final : private ReadyClients::Waiter {
         words_(arguments.begin(), arguments.end()) {}
   ~BlockingCommand();
 
-  // What the last run has asked for.
-  std::optional<Context::Effects::Block> request;
-  // CLIENT UNBLOCK came during a run, with or without ERROR.
-  std::optional<bool> unblock;
-
-  // Grants the request, and returns when the waiting ends. The mailbox is woken at each turn.
-  absl::Time Wait(std::optional<Proxy> proxy, absl::Time now);
+  // Grants what the last run has asked for, and returns when the waiting ends. The mailbox is
+  // woken at each turn.
+  absl::Time Wait(Context::Effects::Block block, std::optional<Proxy> proxy,
+                  absl::Time now);
   bool has_waited() const { return deadline_.has_value(); }
   // Some errors have other words for a client that has waited. The reply is from `begin` on.
   void RewordError(Reply& reply, size_t begin) const;

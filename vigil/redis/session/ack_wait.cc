@@ -1,0 +1,36 @@
+#include "vigil/redis/session/ack_wait.h"
+
+namespace vigil::redis {
+namespace {
+
+// Of IfMissed::kWaitOn, once the input has ended: the client may be gone.
+constexpr absl::Duration kAckOvertime = absl::Minutes(10);
+constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
+
+}  // namespace
+
+void AckWait::Ask(absl::Time now) {
+  if (!std::exchange(active_, true)) since_ = now;
+  ask_again_at_ = absl::InfiniteFuture();
+  request_ = output_.last();
+  asked_ = output_.last().receipt;
+}
+
+void AckWait::OnAnswer(const absl::Status& status, absl::Time now,
+                       bool input_ended) {
+  // A command that was under way may have added its reply.
+  if (output_.last().receipt != asked_) return Ask(now);
+  const bool undecided = absl::IsDeadlineExceeded(status) ||
+                         absl::IsUnavailable(status) ||
+                         absl::IsResourceExhausted(status);
+  if (undecided &&
+      output_.last().if_missed == OutputBuffer::IfMissed::kWaitOn &&
+      (!input_ended || now < since_ + kAckOvertime)) {
+    ask_again_at_ = now + kAckRetryPause;
+    return;
+  }
+  output_.Release(status.ok());
+  active_ = false;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,206 @@
+#include "vigil/redis/session/client_connection.h"
+
+#include <string>
+#include <utility>
+
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/ack_batch.h"
+
+namespace vigil::redis {
+namespace {
+
+// A stranger gets no more than this of our memory by never reading.
+constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
+
+constexpr std::string_view kProtectedModeError =
+    "DENIED Redis is running in protected mode: it has no password, and so "
+    "accepts only clients on its own machine. Set a password (requirepass), "
+    "or, if no stranger can reach this port, turn protected-mode off.";
+
+// Empty: none. It may evict a stranger to make room.
+std::string_view ConnectionRefusal(const ClientConnection& client) {
+  const RedisServerOptions& options = client.options();
+  Clients& clients = client.service().clients();
+  // Where nobody has to authenticate, a silent client is as good as a new one.
+  const bool may_evict = client.needs_auth() || options.tls_port;
+  if (clients.size() > options.clients_max &&
+      !(may_evict && clients.EvictStranger()))
+    return kMaxClientsError;
+  if (options.protected_mode && client.user().nopass() &&
+      !client.mailbox().peer().is_local)
+    return kProtectedModeError;
+  return {};
+}
+
+bool MayKeepSubscriptions(const SessionState& state) {
+  for (const ChannelKind topic : {kChannel, kPattern, kShardChannel}) {
+    for (const std::string& name : state.subscriptions[topic]) {
+      if (!state.login.user->AllowsChannel(name, topic == kPattern))
+        return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+ClientConnection::ClientConnection(Service& service, Peer peer,
+                                   std::function<void()> wake, absl::Time now)
+    : service_(service),
+      mailbox_(service.clients().Add(std::move(peer))),
+      options_version_(service.options_version()),
+      options_(service.options()),
+      now_(now) {
+  mailbox_->SetWake(std::move(wake));
+  state_.login = service_.users().Anonymous();
+  info_.connected_at = info_.active_at = now;
+  PublishInfo();
+  Admit();
+}
+
+ClientConnection::~ClientConnection() {
+  mailbox_->SetWake(nullptr);
+  Reset();
+  service_.clients().Remove(*mailbox_);
+}
+
+void ClientConnection::Admit() {
+  if (const std::string_view refusal = ConnectionRefusal(*this);
+      !refusal.empty()) {
+    // It is no stranger: it has no place that it could give to another.
+    NewReply().Error(refusal);
+    CloseAfterReply();
+    return service_.statistics().Add(Counter::kRejectedConnections);
+  }
+  service_.clients().AddStranger(*mailbox_);
+  service_.statistics().Add(Counter::kConnections);
+}
+
+void ClientConnection::RenewOptions() {
+  options_version_ = service_.options_version();
+  options_ = service_.options();
+}
+
+void ClientConnection::RenewLogin() {
+  if (service_.users().Renew(state_.login) && MayKeepSubscriptions(state_))
+    return;
+  // A subscriber must not get what was pushed since.
+  state_.is_subscriber() ? Close() : CloseAfterReply();
+}
+
+void ClientConnection::Reset() {
+  for (const ChannelKind topic : {kChannel, kPattern, kShardChannel}) {
+    for (const std::string& name : state_.subscriptions[topic])
+      service_.channels().Unsubscribe(topic, name, *mailbox_);
+  }
+  if (state_.monitor) service_.clients().SetMonitor(*mailbox_, false);
+  if (state_.tracking) service_.tracking().Stop(mailbox_->id());
+  state_ = {};
+  state_.login = service_.users().Anonymous();
+}
+
+Context ClientConnection::NewContext() const {
+  const bool tracked = state_.tracking && state_.tracking->tracks_reads();
+  const bool no_loop = state_.tracking && state_.tracking->no_loop;
+  return {service_,
+          nullptr,
+          state_.database,
+          tracked ? mailbox_->id() : 0,
+          user().allows_everything() ? nullptr : state_.login.user,
+          no_loop ? mailbox_->id() : 0,
+          state_.no_touch};
+}
+
+RunMode ClientConnection::run_mode() const {
+  return {
+      .ack = ack(),
+      .forward = options_->forward_writes,
+      .manual_flush = options_->append_only && OnlyPersists(service_, ack())};
+}
+
+OwnedRun ClientConnection::NewJob(CommandQueue queue, bool is_exec) const {
+  return {std::move(queue), NewContext(), is_exec, state_.protocol,
+          output_bytes_max()};
+}
+
+void ClientConnection::SetTime(absl::Time now) {
+  now_ = now;
+  // It has sent or read something since the info was published.
+  if (input_.bytes().size() != info_.input_bytes ||
+      output_.size() < info_.output_bytes)
+    NoteActivity();
+}
+
+void ClientConnection::PublishInfo(bool blocked, bool paused) {
+  info_.name = state_.name;
+  info_.user = user().name();
+  info_.database = state_.database;
+  info_.protocol = state_.protocol;
+  info_.channels = state_.subscriptions[kChannel].size();
+  info_.patterns = state_.subscriptions[kPattern].size();
+  info_.shard_channels = state_.subscriptions[kShardChannel].size();
+  info_.queued =
+      state_.in_multi ? static_cast<int64_t>(state_.queue.size()) : -1;
+  info_.input_bytes = input_.bytes().size();
+  info_.output_bytes = output_.size();
+  info_.blocked = blocked;
+  info_.paused = paused;
+  info_.monitor = state_.monitor;
+  info_.no_evict = state_.no_evict;
+  info_.no_touch = state_.no_touch;
+  info_.watched = state_.queue.watched().size();
+  mailbox_->SetInfo(info_);
+}
+
+size_t ClientConnection::output_bytes_max() const {
+  if (needs_auth()) return kUnauthenticatedOutputBytesMax;
+  const size_t limit = state_.has_subscriber_limits()
+                           ? options_->subscriber_output_bytes_max
+                           : options_->output_bytes_max;
+  return limit == 0 ? SIZE_MAX : limit;
+}
+
+void ClientConnection::EnforceLimits(size_t parser_bytes, Waits waits) {
+  if (input_.bytes().size() + parser_bytes + state_.queue.memory_bytes() >
+      options_->input_bytes_max) {
+    Overflowed(Counter::kInputLimitDisconnections,
+               "its input is over the limit (client-query-buffer-limit)");
+  }
+  const auto& soft_limit = state_.has_subscriber_limits()
+                               ? options_->subscriber_output_soft_limit
+                               : options_->output_soft_limit;
+  if (output_.WatchSoftLimit(soft_limit, now_) < now_) OutputOverflowed();
+  if (silence_deadline(waits) <= now_) Close();
+}
+
+absl::Time ClientConnection::silence_deadline(Waits waits) const {
+  absl::Time deadline = absl::InfiniteFuture();
+  // CLIENT PAUSE holds back AUTH, too.
+  if (waits.for_command) return deadline;
+  if (stranger_ && needs_auth())
+    deadline = info_.connected_at + options_->auth_timeout;
+  if (options_->idle_timeout == absl::ZeroDuration() || waits.for_ack ||
+      state_.has_subscriber_limits())
+    return deadline;
+  return std::min(deadline, info_.active_at + options_->idle_timeout);
+}
+
+void ClientConnection::OutputOverflowed() {
+  Overflowed(
+      Counter::kOutputLimitDisconnections,
+      "its unread replies are over the limit (client-output-buffer-limit)");
+}
+
+void ClientConnection::Overflowed(Counter counter, std::string_view why) {
+  if (phase_ != Phase::kClosed) service_.statistics().Add(counter);
+  Disconnect(why);
+}
+
+void ClientConnection::Disconnect(std::string_view why) {
+  if (std::exchange(phase_, Phase::kClosed) == Phase::kClosed) return;
+  service_.Log(LogSeverity::kWarning,
+               Concat({"the Redis client ", mailbox_->peer().address,
+                       " is disconnected: ", why}));
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,92 @@
+#include "vigil/redis/session/completion.h"
+
+#include <string>
+#include <utility>
+
+#include "vigil/redis/session/admission.h"
+
+namespace vigil::redis {
+
+void Completion::Commit(const Context& context, const RunResult& result) {
+  const CommitResult& applied = result.applied;
+  if (applied.changed || applied.pending)
+    NoteWrite(applied, result.one_write, client_.run_mode());
+  const Context::Effects& effects = context.effects;
+  block_ = effects.block;
+  LogScriptDenials(client_, effects);
+  Channels& channels = client_.service().channels();
+  if (effects.published) channels.Published(applied.receipt);
+  for (const auto& [channel, message] : effects.local_messages)
+    channels.PublishLocally(channel, message);
+  if (!effects.monitor_lines.empty()) TellMonitors(effects.monitor_lines);
+}
+
+void Completion::NoteWrite(const CommitResult& applied, bool one_write,
+                           const RunMode& mode) {
+  using IfMissed = OutputBuffer::IfMissed;
+  if (applied.changed) client_.state().last_write = applied.receipt;
+  if (applied.pending || (applied.changed && mode.manual_flush))
+    unacknowledged_ = {applied.receipt, mode.ack,
+                       !applied.popped ? IfMissed::kFail
+                       : one_write     ? IfMissed::kSend
+                                       : IfMissed::kWaitOn};
+}
+
+void Completion::Record(const RedisCommand& command, Arguments arguments,
+                        int database, int64_t nanoseconds,
+                        std::string_view reply) {
+  if (has_blocked_) return;
+  ClientConnection& client = client_;
+  Service& service = client.service();
+  service.statistics().AddCall(command, nanoseconds, reply.starts_with('-'));
+  if (const absl::Duration took = absl::Nanoseconds(nanoseconds);
+      took >= client.options().slow_log_threshold &&
+      !command.has(kSkipSlowLog)) {
+    service.statistics().slow_log().Add(
+        {0, client.now(), took, Abridged(command, arguments),
+         client.mailbox().peer().address, client.state().name},
+        client.options().slow_log_length);
+  }
+  if (service.clients().monitored() && !command.has(kAdmin)) {
+    const Peer& peer = client.mailbox().peer();
+    const std::string source =
+        peer.is_unix ? "unix:" + peer.address.substr(0, peer.address.rfind(':'))
+                     : peer.address;
+    TellMonitors(MonitorLine(database, source, command, arguments));
+  }
+}
+
+void Completion::TellMonitors(std::string_view lines) {
+  client_.service().clients().TellMonitors(
+      lines, client_.options().subscriber_output_bytes_max);
+}
+
+std::optional<Context::Effects::Block> Completion::TakeBack() {
+  if (!block_) return std::nullopt;
+  client_.NewReply().Truncate(begin_);
+  unacknowledged_.reset();
+  has_blocked_ = true;
+  return std::exchange(block_, std::nullopt);
+}
+
+void Completion::End() {
+  using Replies = SessionState::Replies;
+  std::string& tail = client_.output().tail();
+  Replies& replies = client_.state().replies;
+  if (tail.size() > begin_ && tail[begin_] == '-')
+    client_.service().statistics().AddError(
+        std::string_view(tail).substr(begin_));
+  if (replies != Replies::kOn) {
+    tail.resize(begin_);
+    if (replies == Replies::kSkip) replies = Replies::kOn;
+    if (replies == Replies::kSkipNext) replies = Replies::kSkip;
+  }
+  if (unacknowledged_) {
+    client_.output().Hold(begin_, *unacknowledged_);
+    unacknowledged_.reset();
+  }
+  block_.reset();  // within EXEC or a script, a command asks in vain
+  has_blocked_ = false;
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,88 @@
+#include "vigil/redis/session/job_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "vigil/redis/dispatch/forwarding.h"
+#include "vigil/redis/resp/text.h"
+#include "vigil/redis/session/admission.h"
+
+namespace vigil::redis {
+
+std::string ExecAbortError(std::string_view cause) {
+  if (cause.starts_with("ERR ")) cause.remove_prefix(4);
+  return Concat({"EXECABORT Transaction discarded because of: ", cause});
+}
+
+void JobRunner::Exec(Reply& reply) {
+  SessionState& state = client_.state();
+  RecheckQueue(client_);
+  const auto job = std::make_shared<OwnedRun>(
+      client_.NewJob(std::move(state.queue), /*is_exec=*/true));
+  state.EndMulti();
+  // A CLIENT CACHING runs after the reads, so all of them are tracked.
+  if (state.tracking && state.tracking->opt_in &&
+      std::ranges::any_of(job->queue.entries(), [](const auto& entry) {
+        return entry.command->name == "client|caching";
+      }))
+    job->context.tracker = client_.mailbox().id();
+  const std::optional<RunResult> result =
+      RunNow(job->context, job->MakePlan(), client_.run_mode(),
+             [&] { job->Run(CommandQueue::Values::kBorrowed); });
+  result ? Finish(*job, *result, reply) : RunElsewhere(job, reply);
+}
+
+void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
+  if (!client_.options().forward_writes ||
+      client_.service().node()->role().role == NodeRole::kMaster)
+    return RunOnWorker(job, reply);
+  auto answered = [this, job, resume = suspension_.Delegate()](
+                      absl::StatusOr<CallResult> called) {
+    resume([this, job, answer = std::move(called)](Reply& later) {
+      const std::optional<RunResult> result = TakeAnswer(*job, answer);
+      result ? Finish(*job, *result, later) : RunOnWorker(job, later);
+    });
+  };
+  forwarded_ = Forward(*job, client_.ack(), client_.options().write_timeout,
+                       std::move(answered));
+  if (!forwarded_) RunOnWorker(job, reply);
+}
+
+void JobRunner::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
+  // `this` is used only by what is returned, which runs only if the session is there.
+  suspension_.Offload(reply, [this, job, ack = client_.ack(),
+                              timeout = client_.options().write_timeout] {
+    const RunResult result =
+        RunWaiting(job->context, job->MakePlan(), ack, timeout,
+                   [&] { job->Run(CommandQueue::Values::kBorrowed); });
+    return [this, job, result](Reply& later) { Finish(*job, result, later); };
+  });
+}
+
+void JobRunner::Finish(OwnedRun& job, const RunResult& result, Reply& reply) {
+  if (!result.error.empty()) {
+    // EXECABORT would say that nothing was applied.
+    return reply.Error(job.is_exec && !result.outcome_unknown
+                           ? ExecAbortError(result.error)
+                           : result.error);
+  }
+  completion_.Commit(job.context, result);
+  if (job.queue.watched_key_changed()) return reply.NullArray();
+  if (job.is_exec) reply.Array(job.queue.size());
+  SessionState& state = client_.state();
+  is_finishing_ = true;
+  job.context.session = &session_;
+  job.queue.Finish(
+      job.context, reply,
+      [&](const RedisCommand& command, Arguments arguments, int database,
+          int64_t nanoseconds, std::string_view written) {
+        state.database = database;
+        completion_.Record(command, arguments, database, nanoseconds, written);
+        if (job.is_exec && written.starts_with('-'))
+          client_.service().statistics().AddError(written);
+      });
+  is_finishing_ = false;
+  if (job.is_exec && state.tracking) state.tracking->excepted = false;
+}
+
+}  // namespace vigil::redis

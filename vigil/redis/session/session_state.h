@@ -1,0 +1,55 @@
+// SessionState: what commands change about their connection. RESET restores it.
+#ifndef VIGIL_REDIS_SESSION_SESSION_STATE_H_
+#define VIGIL_REDIS_SESSION_SESSION_STATE_H_
+
+#include <array>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "vigil/operation.h"
+#include "vigil/redis/dispatch/runner.h"
+#include "vigil/redis/dispatch/users.h"
+#include "vigil/redis/pubsub/channels.h"
+#include "vigil/redis/pubsub/tracking.h"
+
+namespace vigil::redis {
+
+struct SessionState {
+  enum class Replies { kOn, kOff, kSkipNext, kSkip };
+
+  std::string name;
+  int database = 0;
+  int protocol = 2;
+  Login login;
+  std::optional<Ack> ack;  // else that of the options
+  Receipt last_write;      // for WAIT; index 0: none
+  Replies replies = Replies::kOn;
+  bool monitor = false;
+  bool no_evict = false;
+  bool no_touch = false;
+  bool rdb_only = false;  // by REPLCONF: of SYNC it wants only the file
+  std::optional<TrackingMode> tracking;
+
+  bool in_multi = false;
+  bool multi_failed = false;  // a command could not be queued
+  CommandQueue queue;         // with the watched keys
+
+  std::array<std::set<std::string, std::less<>>, kTopics> subscriptions;
+
+  void EndMulti() {
+    in_multi = multi_failed = false;
+    queue = {};
+  }
+  bool has_subscriber_limits() const { return is_subscriber() || monitor; }
+  bool is_subscriber() const {
+    return !subscriptions[kChannel].empty() ||
+           !subscriptions[kPattern].empty() ||
+           !subscriptions[kShardChannel].empty();
+  }
+};
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_SESSION_SESSION_STATE_H_
