@@ -359,6 +359,19 @@ TEST_F(RedisSession, ATrackingClientIsToldOnceOfEachKeyThatItHasRead) {
   EXPECT_EQ(client_.Next(), ">2\r\n$10\r\ninvalidate\r\n_\r\n");
 }
 
+TEST_F(RedisSession, EachFlushAllInvalidatesOnce) {
+  for (const std::string mode : {"", "bcast"}) {
+    TestClient reader(service_);
+    reader("hello 3");
+    reader("client tracking on " + mode);
+    for (int flushes = 0; flushes < 2; ++flushes) {
+      client_("flushall");
+      EXPECT_EQ(reader.Next(), ">2\r\n$10\r\ninvalidate\r\n_\r\n");
+      EXPECT_EQ(reader("ping"), "+PONG\r\n");
+    }
+  }
+}
+
 TEST_F(RedisSession, AnInvalidationComesBeforeTheNextReply) {
   const std::string invalidated =
       ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({"k"});

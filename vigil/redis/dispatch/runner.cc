@@ -148,7 +148,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
                                 const RunMode& mode,
                                 absl::FunctionRef<void()> body) {
   Node& node = *context.service.node();
-  const Tracking::NoLoop no_loop(context.no_loop);
+  const Tracking::TransactionScope scope(context.no_loop);
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
@@ -191,7 +191,7 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
                      absl::Duration timeout, absl::FunctionRef<void()> body) {
   context.effects = {};   // of an attempt that could not wait
   context.stale = false;  // what counts is the master's data
-  const Tracking::NoLoop no_loop(context.no_loop);
+  const Tracking::TransactionScope scope(context.no_loop);
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
   options.ack = ack;

@@ -106,6 +106,9 @@ void Tracking::Forget(Keys::iterator key, uint64_t except) {
 }
 
 void Tracking::ForgetAll() {
+  // FLUSHALL comes once for each database. It holds all locks, so nobody else reads in between.
+  if (flush_ == Flush::kTold && keys_.empty()) return;
+  if (flush_ == Flush::kNotYet) flush_ = Flush::kTold;
   for (const auto& [id, tracker] : trackers_) Invalidate(tracker, {});
   keys_.clear();
   key_bytes_ = 0;

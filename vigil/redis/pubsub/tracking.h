@@ -50,11 +50,18 @@ class Tracking {
     size_t output_bytes_max = 0;
   };
 
-  // While it exists, this thread writes for a client that is not to be told (NOLOOP). 0: none.
-  class NoLoop {
+  // While it exists, this thread runs one transaction of a client.
+  class TransactionScope {
    public:
-    explicit NoLoop(uint64_t client) { writer_ = client; }
-    ~NoLoop() { writer_ = 0; }
+    // `no_loop`: that client, if it is not to be told of its own writes; else 0.
+    explicit TransactionScope(uint64_t no_loop) {
+      writer_ = no_loop;
+      flush_ = Flush::kNotYet;
+    }
+    ~TransactionScope() {
+      writer_ = 0;
+      flush_ = Flush::kOutside;
+    }
   };
 
   // Replaces an earlier tracker of that client.
@@ -79,6 +86,9 @@ class Tracking {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
+  // Whether the transaction of this thread has told all clients to drop all keys.
+  enum class Flush { kOutside, kNotYet, kTold };
+  static inline constinit thread_local Flush flush_ = Flush::kOutside;
   static inline constinit thread_local uint64_t writer_ = 0;
 
   Mutex mutex_;
