@@ -9,14 +9,26 @@
 #include "absl/strings/str_cat.h"
 
 namespace vigil::redis {
+namespace {
 
-absl::Status Catalog::Refresh(Transaction& data, TransactionHost& host) {
+// Not the version, which can come twice: within a transaction, or after a failover.
+std::string ChecksumOfLibraries(Transaction& data) {
   const auto [name, database] = rdb::kLibrariesKey;
   const std::string_view value =
       data.Find(name, {database}).value_or(ValueView{}).data;
-  // Not the version, which can come twice: within a transaction, or after a failover.
-  const std::string checksum(
+  return std::string(
       value.substr(value.size() - std::min(value.size(), sizeof(uint64_t))));
+}
+
+absl::Status NameIsTaken(const lua::Function& function) {
+  return absl::AlreadyExistsError("ERR Function " + function.name +
+                                  " already exists");
+}
+
+}  // namespace
+
+absl::Status Catalog::Refresh(Transaction& data, TransactionHost& host) {
+  const std::string checksum = ChecksumOfLibraries(data);
   if (checksum == checksum_) return absl::OkStatus();
   const auto stored = rdb::GetLibraries(data);
   if (!stored.ok()) return absl::DataLossError(ErrorOf(stored.status()));
@@ -38,19 +50,13 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
         !added.contains(name)) {
       library = known->second;
     } else {
-      const std::string text = absl::AsciiStrToLower(source);
-      lua::Library loaded{absl::StrCat("library ", ++loads_), source,
-                          absl::StrContains(text, "'info'") ||
-                              absl::StrContains(text, "\"info\"")};
-      status = interpreter_.Load(name, loaded, host.limits(), host);
-      library = std::make_shared<const lua::Library>(std::move(loaded));
+      status = Load(name, source, host, library);
     }
     for (const lua::Function& function : library->functions) {
       const auto entry = functions.try_emplace(
           absl::AsciiStrToLower(function.name), Entry{&*library, &function});
       if (entry.first->second.library != &*library)
-        status.Update(absl::AlreadyExistsError("ERR Function " + function.name +
-                                               " already exists"));
+        status.Update(NameIsTaken(function));
     }
     return status;
   };
@@ -69,6 +75,38 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
   functions_ = std::move(functions);
   checksum_.reset();
   return absl::OkStatus();
+}
+
+absl::Status Catalog::Append(Transaction& data, const std::string& name,
+                             std::string_view source, TransactionHost& host) {
+  std::shared_ptr<const lua::Library> library;
+  if (absl::Status s = Load(name, source, host, library); !s.ok()) return s;
+  std::unordered_map<std::string, Entry> functions;
+  for (const lua::Function& function : library->functions) {
+    const std::string lower = absl::AsciiStrToLower(function.name);
+    if (functions_.contains(lower)) return NameIsTaken(function);
+    functions.try_emplace(lower, Entry{&*library, &function});
+  }
+  if (absl::Status s = rdb::AppendLibrary(data, source); !s.ok())
+    return {s.code(), ErrorOf(s)};
+  checksum_.reset();  // in case that memory runs out in between
+  libraries_[name] = std::move(library);
+  functions_.merge(functions);
+  checksum_ = ChecksumOfLibraries(data);
+  return absl::OkStatus();
+}
+
+absl::Status Catalog::Load(const std::string& name, std::string_view source,
+                           TransactionHost& host,
+                           std::shared_ptr<const lua::Library>& library) {
+  const std::string text = absl::AsciiStrToLower(std::string(source));
+  lua::Library loaded{
+      absl::StrCat("library ", ++loads_), std::string(source),
+      absl::StrContains(text, "'info'") || absl::StrContains(text, "\"info\"")};
+  const absl::Status status =
+      interpreter_.Load(name, loaded, host.limits(), host);
+  library = std::make_shared<const lua::Library>(std::move(loaded));
+  return status;
 }
 
 const Catalog::Entry* Catalog::Find(std::string_view function) const {

@@ -37,6 +37,11 @@ class Catalog {
   // and their functions have new names.
   absl::Status Assume(const rdb::Libraries& kept, const rdb::Libraries& added,
                       TransactionHost& host);
+  // Adds a library to the store and to the catalog, without a look at the others. Fails, with
+  // no effect, unless it runs and its functions have new names.
+  // REQUIRES: Refresh came last, and has found no library of this name.
+  absl::Status Append(Transaction& data, const std::string& name,
+                      std::string_view source, TransactionHost& host);
 
   const Loaded& libraries() const { return libraries_; }
   // By its name in any case; null if there is none.
@@ -44,6 +49,11 @@ class Catalog {
   size_t function_count() const { return functions_.size(); }
 
  private:
+  // Sets `library`, also if it fails: then without functions.
+  absl::Status Load(const std::string& name, std::string_view source,
+                    TransactionHost& host,
+                    std::shared_ptr<const lua::Library>& library);
+
   lua::Interpreter& interpreter_;
   Loaded libraries_;
   std::unordered_map<std::string, Entry> functions_;  // in lower case

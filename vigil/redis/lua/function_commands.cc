@@ -85,6 +85,17 @@ class Functions {
     return Succeeds(call, catalog_.Assume(kept, added, host));
   }
 
+  bool LoadNew(Call& call, const std::string& name, std::string_view source) {
+    TransactionHost host(call);
+    const MutexLock lock(mutex_);
+    if (!catalog_.Refresh(call.data(), host).ok() ||
+        catalog_.libraries().contains(name))
+      return false;
+    if (Succeeds(call, catalog_.Append(call.data(), name, source, host)))
+      call.reply.Bulk(name);
+    return true;
+  }
+
   void FCall(Call& call) {
     TransactionHost host(call);
     const MutexLock lock(mutex_);
@@ -188,7 +199,8 @@ void AddFunctionCommands(CommandTable& table) {
   const auto run = [&](void (Functions::*method)(Call&)) {
     return std::bind_front(method, functions);
   };
-  AddLibraryCommands(table, std::bind_front(&Functions::Check, functions));
+  AddLibraryCommands(table, std::bind_front(&Functions::Check, functions),
+                     std::bind_front(&Functions::LoadNew, functions));
   constexpr KeySpec kKeys = KeySpec::Counted(2);
   table.Add(
       "scripting",

@@ -51,14 +51,15 @@ bool StoreLibraries(Call& call, rdb::Libraries kept, rdb::Libraries added,
   return call.Check(rdb::SetLibraries(call.data(), kept));
 }
 
-void FunctionLoad(const CheckLibraries& check, Call& call) {
+void FunctionLoad(const CheckLibraries& check, const LoadNewLibrary& load_new,
+                  Call& call) {
   for (size_t i = 2; i + 1 < call.size(); ++i) {
     if (!Is(call[i], "replace"))
       return call.reply.Error(Concat({"ERR Unknown option given: ", call[i]}));
   }
   const std::string_view source = call.arguments.back();
   const std::optional<std::string> name = ReadLibraryName(call, source);
-  if (!name) return;
+  if (!name || (load_new && load_new(call, *name, source))) return;
   const auto present = rdb::GetLibraries(call.data());
   if (!call.Check(present)) return;
   if (call.size() == 3 && present->contains(*name))
@@ -115,7 +116,8 @@ void FunctionDump(Call& call) {
 
 }  // namespace
 
-void AddLibraryCommands(CommandTable& table, const CheckLibraries& check) {
+void AddLibraryCommands(CommandTable& table, const CheckLibraries& check,
+                        const LoadNewLibrary& load_new) {
   // Their key is none of their arguments.
   constexpr uint32_t kFlags = kAllKeys | kNoScript;
   table.Add("scripting",
@@ -123,7 +125,7 @@ void AddLibraryCommands(CommandTable& table, const CheckLibraries& check) {
              {"function|dump", 2, kFlags | kReadOnly, FunctionDump},
              {"function|flush", -2, kFlags | kWrite, FunctionFlush},
              {"function|load", -3, kFlags | kWrite | kDenyOom,
-              std::bind_front(FunctionLoad, check)},
+              std::bind_front(FunctionLoad, check, load_new)},
              {"function|restore", -3, kFlags | kWrite | kDenyOom,
               std::bind_front(FunctionRestore, check)}});
 }

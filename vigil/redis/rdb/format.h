@@ -66,12 +66,13 @@ inline constexpr uint8_t kLength14 = 0x40, kLength32 = 0x80, kLength64 = 0x81;
 // The flags of a stream's entry.
 inline constexpr int kEntryDeleted = 1, kEntryHasSharedNames = 2;
 
+inline constexpr uint64_t kCrc64Polynomial = 0x95AC9329AC4BC9B5u;
 inline constexpr auto kCrc64Table = [] {
   std::array<uint64_t, 256> table{};
   for (uint64_t byte = 0; byte < table.size(); ++byte) {
     uint64_t& crc = table[byte] = byte;
     for (int bit = 0; bit < 8; ++bit)
-      crc = (crc >> 1) ^ (crc & 1) * 0x95AC9329AC4BC9B5u;
+      crc = (crc >> 1) ^ (crc & 1) * kCrc64Polynomial;
   }
   return table;
 }();
@@ -80,6 +81,17 @@ inline constexpr auto kCrc64Table = [] {
 inline uint64_t Crc64(std::string_view bytes, uint64_t crc = 0) {
   for (const char byte : bytes)
     crc = kCrc64Table[(crc ^ static_cast<uint8_t>(byte)) & 0xFF] ^ (crc >> 8);
+  return crc;
+}
+
+// The inverse: given the CRC of something that ends with `bytes`, that of what is before them.
+inline uint64_t Crc64Before(std::string_view bytes, uint64_t crc) {
+  for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte) {
+    // The polynomial has its highest bit set, so that bit tells whether it was added.
+    for (int bit = 0; bit < 8; ++bit)
+      crc = crc >> 63 ? (crc ^ kCrc64Polynomial) << 1 | 1 : crc << 1;
+    crc ^= static_cast<uint8_t>(*byte);
+  }
   return crc;
 }
 

@@ -59,4 +59,25 @@ absl::Status SetLibraries(Transaction& data, const Libraries& libraries) {
       .status();
 }
 
+absl::Status AppendLibrary(Transaction& data, std::string_view source) {
+  constexpr size_t kVersionBytes = 2, kChecksumBytes = 8;
+  const auto [name, database] = kLibrariesKey;
+  const auto value = data.Find(name, {database});
+  if (!value)
+    return SetLibraries(data, {{LibraryName(source), std::string(source)}});
+  if (value->data.size() < kVersionBytes + kChecksumBytes)
+    return absl::DataLossError("the stored libraries are damaged");
+  // The library takes the place of the payload's end, and its checksum goes on from the old one.
+  const size_t offset = value->data.size() - kVersionBytes - kChecksumBytes;
+  Input end(value->data.substr(offset));
+  const std::string version = end.Bytes(kVersionBytes);
+  const uint64_t before =
+      Crc64Before(version, end.LittleEndian(kChecksumBytes));
+  Output out;
+  out.Byte(Opcode::kFunctions).String(source).bytes.append(version);
+  out.LittleEndian(Crc64(out.bytes, before), kChecksumBytes);
+  return data.SetRange(name, offset, out.bytes, {.database = database})
+      .status();
+}
+
 }  // namespace vigil::redis::rdb

@@ -30,6 +30,8 @@ absl::StatusOr<std::vector<std::string>> ReadLibraries(
 // REQUIRES: the transaction may use kLibrariesKey.
 absl::StatusOr<Libraries> GetLibraries(Transaction& data);
 absl::Status SetLibraries(Transaction& data, const Libraries& libraries);
+// Reads none of the other libraries, and logs only this one. REQUIRES: its name is new.
+absl::Status AppendLibrary(Transaction& data, std::string_view source);
 
 }  // namespace vigil::redis::rdb
 

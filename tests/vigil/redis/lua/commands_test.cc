@@ -4,6 +4,7 @@
 
 #include <future>
 #include <string>
+#include <vector>
 
 #include "tests/vigil/redis/test_client.h"
 #include "vigil/redis/rdb/libraries.h"
@@ -157,6 +158,27 @@ TEST_F(ScriptCommands, FunctionsAreThoseOfTheStoreWhoeverChangesIt) {
                   .ok());
   EXPECT_EQ(client_("fcall f 0"), ":3\r\n");
   EXPECT_EQ(client_("function delete broken"), "+OK\r\n");
+}
+
+// Rewriting all libraries would sort them by name.
+TEST_F(ScriptCommands, ANewLibraryIsAppendedToThoseThatAreStored) {
+  std::vector<std::string> sources;
+  for (const std::string name : {"c", "b", "a"}) {
+    sources.push_back(
+        LibraryOf(name, "return 1 --[[" + std::string(3000, 'x') + "]]"));
+    EXPECT_EQ(BulkOf(Load(sources.back())), name);
+  }
+  EXPECT_THAT(
+      Load("#!lua name=d\nredis.register_function('A', function() end)"),
+      HasSubstr("Function A already exists"));
+  client_("multi");
+  Load(LibraryOf("undone", "return 1"));
+  Eval("io.open('x')");
+  EXPECT_THAT(client_("exec"), StartsWith("-"));
+  EXPECT_THAT(client_("fcall undone 0"), HasSubstr("not found"));
+  EXPECT_EQ(client_("fcall a 0"), ":1\r\n");
+  const auto stored = node_->Get(rdb::kLibrariesKey.name, {kProtectedDatabase});
+  EXPECT_TRUE(rdb::ReadLibraries(stored.value().data).value() == sources);
 }
 
 TEST_F(ScriptCommands, AFunctionIsShownKilledUndoneAndCalledAgain) {
