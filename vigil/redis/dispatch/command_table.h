@@ -78,6 +78,9 @@ struct RedisCommand {
   // If set, it changes the words of a call so that the master can run them (forwarding.h),
   // or returns false.
   std::function<bool(Call&, std::vector<std::string>&)> make_portable = {};
+  // If set, it tells whether a call of this kMayWrite command is sure to write nothing, so that
+  // CLIENT PAUSE WRITE need not hold it back. It is asked outside of any transaction.
+  std::function<bool(Call&)> only_reads = {};
 
   // Set by the table.
   std::string_view category = {};

@@ -59,6 +59,18 @@ class Scripting {
     return true;
   }
 
+  bool OnlyReads(Call& call) const {
+    const auto declares = [](const Script& script) {
+      return (script.flags.value_or(0) & lua::kNoWrites) != 0;
+    };
+    if (call.command.name == "evalsha") {
+      const auto script = FindBySha(call[1]);
+      return script != nullptr && declares(*script);
+    }
+    const absl::StatusOr<Script> script = Script::Parse(call[1]);
+    return script.ok() && declares(*script);
+  }
+
   void Load(Call& call) {
     const auto script = Compile(call, call[2], ScriptCache::Origin::kLoad);
     if (script != nullptr) call.reply.Bulk(script->sha);
@@ -146,6 +158,7 @@ class Scripting {
 void AddScriptCommands(CommandTable& table) {
   const auto scripting = std::make_shared<Scripting>();
   const auto portable = std::bind_front(&Scripting::MakePortable, scripting);
+  const auto only_reads = std::bind_front(&Scripting::OnlyReads, scripting);
   const auto run = [scripting](void (Scripting::*method)(Call&)) {
     return [scripting, method](Call& call) { (*scripting.*method)(call); };
   };
@@ -154,11 +167,11 @@ void AddScriptCommands(CommandTable& table) {
   constexpr uint32_t kCache = kNoScript | kPure;
   table.Add("scripting",
             {{"eval", -3, kRunsScript | kMayWrite, run(&Scripting::Eval), kKeys,
-              portable},
+              portable, only_reads},
              {"eval_ro", -3, kRunsScript | kReadOnly, run(&Scripting::Eval),
               kKeys, portable},
              {"evalsha", -3, kRunsScript | kMayWrite, run(&Scripting::EvalSha),
-              kKeys, portable},
+              kKeys, portable, only_reads},
              {"evalsha_ro", -3, kRunsScript | kReadOnly,
               run(&Scripting::EvalSha), kKeys, portable},
              {"script|debug", 3, kNoScript, run(&Scripting::Debug)},

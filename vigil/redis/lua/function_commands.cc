@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
 #include "absl/time/clock.h"
 #include "engine/concurrency/clock.h"
@@ -158,17 +159,19 @@ class Functions {
       if (shown_.running != nullptr) return shown_.Write(call.reply);
     }
     FunctionStats idle;
-    absl::Status refreshed;
-    const auto count = [&](Transaction& data) {
-      TransactionHost host(call);
-      const MutexLock lock(mutex_);
-      refreshed = catalog_.Refresh(data, host);
-      idle = {catalog_.libraries().size(), catalog_.function_count()};
-      return absl::OkStatus();
+    const auto count = [&](const Catalog& catalog) {
+      idle = {catalog.libraries().size(), catalog.function_count()};
     };
-    const auto read = call.service().node()->Transact(
-        {rdb::kLibrariesKey}, count, {.read_only = true, .ack = Ack::kMemory});
-    if (call.Check(read) && Succeeds(call, refreshed)) idle.Write(call.reply);
+    if (Consult(call, count)) idle.Write(call.reply);
+  }
+
+  bool OnlyReads(Call& call) {
+    uint32_t flags = 0;
+    Consult(call, [&](const Catalog& catalog) {
+      if (const Catalog::Entry* const found = catalog.Find(call[1]))
+        flags = found->function->flags;
+    });
+    return (flags & lua::kNoWrites) != 0;
   }
 
   // As SCRIPT KILL, and like that without the lock.
@@ -178,6 +181,21 @@ class Functions {
   }
 
  private:
+  // Shows `look` the present catalog, in a transaction of its own. False: it has replied an error.
+  bool Consult(Call& call, absl::FunctionRef<void(const Catalog&)> look) {
+    absl::Status refreshed;
+    const auto body = [&](Transaction& data) {
+      TransactionHost host(call);
+      const MutexLock lock(mutex_);
+      refreshed = catalog_.Refresh(data, host);
+      if (refreshed.ok()) look(catalog_);
+      return absl::OkStatus();
+    };
+    const auto read = call.service().node()->Transact(
+        {rdb::kLibrariesKey}, body, {.read_only = true, .ack = Ack::kMemory});
+    return call.Check(read) && Succeeds(call, refreshed);
+  }
+
   void Show(const FunctionStats& stats) {
     const MutexLock lock(shown_mutex_);
     shown_ = stats;
@@ -204,7 +222,9 @@ void AddFunctionCommands(CommandTable& table) {
   constexpr KeySpec kKeys = KeySpec::Counted(2);
   table.Add(
       "scripting",
-      {{"fcall", -3, kRunsScript | kMayWrite, run(&Functions::FCall), kKeys},
+      {{"fcall", -3, kRunsScript | kMayWrite, run(&Functions::FCall), kKeys,
+        /*make_portable=*/nullptr,
+        std::bind_front(&Functions::OnlyReads, functions)},
        {"fcall_ro", -3, kRunsScript | kReadOnly, run(&Functions::FCall), kKeys},
        {"function|kill", 2, kNoScript | kAllowBusy, run(&Functions::Kill)},
        {"function|list", -2, kNoScript | kReadOnly | kAllKeys,

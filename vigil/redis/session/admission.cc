@@ -45,6 +45,16 @@ bool NeedsLinkedReplica(const SessionState& state,
   return !command.has(kWrite | kStale);
 }
 
+bool MayWrite(ClientConnection& client, const RedisCommand& command,
+              Arguments arguments) {
+  if (!command.only_reads) return command.has(kWrite | kMayWrite);
+  Context context = client.NewContext();
+  std::string unused;
+  Reply reply(unused, 2);
+  Call call(context, command, arguments, reply);
+  return !command.only_reads(call);
+}
+
 }  // namespace
 
 std::string CommandRefusal(ClientConnection& client,
@@ -73,14 +83,16 @@ std::string CommandRefusal(ClientConnection& client,
 }
 
 std::optional<absl::Time> PausedUntil(ClientConnection& client,
-                                      const RedisCommand& command) {
+                                      const RedisCommand& command,
+                                      Arguments arguments) {
   const Clients& clients = client.service().clients();
   if (!clients.IsPaused(/*writes=*/true, client.now())) return std::nullopt;
-  uint32_t flags = command.flags;
-  if (client.state().in_multi && command.name == "exec")
-    flags |= client.state().queue.flags();
-  const absl::Time until =
-      clients.PausedUntil((flags & (kWrite | kMayWrite)) != 0);
+  bool writes = MayWrite(client, command, arguments);
+  if (client.state().in_multi && command.name == "exec") {
+    for (const CommandQueue::Entry& entry : client.state().queue.entries())
+      writes = writes || MayWrite(client, *entry.command, entry.arguments);
+  }
+  const absl::Time until = clients.PausedUntil(writes);
   return until > client.now() ? std::optional(until) : std::nullopt;
 }
 

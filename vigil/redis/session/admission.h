@@ -17,7 +17,8 @@ std::string CommandRefusal(ClientConnection& client,
                            const RedisCommand& command, Arguments arguments);
 // The end of the CLIENT PAUSE that holds the command back, if one does.
 std::optional<absl::Time> PausedUntil(ClientConnection& client,
-                                      const RedisCommand& command);
+                                      const RedisCommand& command,
+                                      Arguments arguments);
 // The part of CommandRefusal that is about the user's rights.
 std::string RightsRefusal(ClientConnection& client, const RedisCommand& command,
                           Arguments arguments);

@@ -91,7 +91,7 @@ void Session::Dispatch(Arguments arguments) {
   }
   const std::string refusal = CommandRefusal(client_, *command, arguments);
   if (!refusal.empty()) return Reject(command, refusal);
-  if (const auto until = PausedUntil(client_, *command))
+  if (const auto until = PausedUntil(client_, *command, arguments))
     return suspension_.Pause(*until);
   if (state().tracking) FlushPushed();  // what its own pipeline has invalidated
 

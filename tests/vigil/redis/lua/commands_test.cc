@@ -181,6 +181,39 @@ TEST_F(ScriptCommands, ANewLibraryIsAppendedToThoseThatAreStored) {
   EXPECT_TRUE(rdb::ReadLibraries(stored.value().data).value() == sources);
 }
 
+TEST_F(ScriptCommands, APauseOfWritesHoldsOnlyWhatMayWrite) {
+  using Words = std::vector<std::string>;
+  const auto calls = [&](const std::string& name, const std::string& flags) {
+    const std::string script = "#!lua flags=" + flags + "\nreturn 1";
+    const std::string sha(BulkOf(client_.Call({"script", "load", script})));
+    Load(LibraryOf(name, "return 1", flags.empty() ? "" : "'" + flags + "'"));
+    return std::vector<Words>{
+        {"eval", script, "0"}, {"evalsha", sha, "0"}, {"fcall", name, "0"}};
+  };
+  const auto readers = calls("r", "no-writes"), writers = calls("w", "");
+  const auto arrived = [&](const std::string& pause, const Words& call,
+                           bool within_multi) {
+    TestClient other(service_);
+    if (within_multi) {
+      other("multi");
+      other.Call(call);
+    }
+    client_("client pause 3600000 " + pause);
+    other.Send(within_multi ? "exec\r\n" : EncodeCommand(call));
+    const std::string bytes = other.Arrived();
+    service_.clients().Unpause();
+    return bytes;
+  };
+  for (const bool multi : {false, true}) {
+    for (const Words& call : readers) {
+      EXPECT_THAT(arrived("write", call, multi), testing::EndsWith(":1\r\n"));
+      EXPECT_EQ(arrived("all", call, multi), "");
+    }
+    for (const Words& call : writers)
+      EXPECT_EQ(arrived("write", call, multi), "");
+  }
+}
+
 TEST_F(ScriptCommands, AFunctionIsShownKilledUndoneAndCalledAgain) {
   std::promise<void> running;
   Configure([&](auto& o) {
