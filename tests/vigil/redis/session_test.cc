@@ -340,6 +340,11 @@ TEST_F(RedisSession, AnElementAboveAWaitersLimitHarmsNoOtherWaiter) {
 TEST_F(RedisSession, AStringThatWouldGrowTooLongNamesTheTrueLimit) {
   EXPECT_THAT(client_("setbit k 200000000 1"),
               HasSubstr("max-value-size is 16777216 bytes"));
+  for (const std::string name : {"max-value-size", "proto-max-bulk-len"})
+    EXPECT_EQ(client_("config get " + name), EncodeCommand({name, "16777216"}));
+  client_("config set proto-max-bulk-len 1mb");
+  EXPECT_EQ(client_("config get proto-max-bulk-len"),
+            EncodeCommand({"proto-max-bulk-len", "1048576"}));
 }
 
 TEST_F(RedisSession, ATrackingClientIsToldOnceOfEachKeyThatItHasRead) {

@@ -27,6 +27,16 @@ bool IsFixed(const Directive& directive, const ServerHost& host) {
            name.starts_with("replica-announce-")));
 }
 
+// Clients take proto-max-bulk-len for the longest string that they may store.
+std::string ShownValue(const Config& config, const Directive& directive,
+                       const Service& service) {
+  const auto stored_max =
+      static_cast<int64_t>(service.limits().value_bytes_max);
+  if (directive.name == "proto-max-bulk-len" && service.node() != nullptr)
+    return std::to_string(std::min(config.Number(directive.name), stored_max));
+  return config.Text(directive.name);
+}
+
 std::string SetError(const std::string& name, const absl::Status& why) {
   return absl::StrCat("ERR CONFIG SET failed (possibly related to argument '",
                       name, "') - ", why.message());
@@ -124,7 +134,7 @@ void ConfigGet(State& state, Call& call) {
           for (const Directive& each : AllDirectives()) {
             for (const std::string_view name : {each.name, each.Alias()}) {
               if (!name.empty() && !IsHidden(each) && glob.Matches(name))
-                found[name] = config.Text(each.name);
+                found[name] = ShownValue(config, each, service);
             }
           }
         }
