@@ -214,6 +214,17 @@ class DataThatAreThere(Test):
         old.start().ready()
         new.start().ready()
 
+    def test_another_port_starts_beside_a_folder_only_if_that_has_nothing(self):
+        old = self.server("--appendonly", "yes").start().ready()
+        old.stop(signal.SIGKILL)
+        ports = [self.deployment.free_port() for _ in range(2)]
+        second, third = (self.deployment.add(["--port", port, "--appendonly", "yes"], port,
+                                             old.folder) for port in ports)
+        second.start().ready().redis.set("key", "value")
+        second.stop(signal.SIGKILL)
+        self.assertEqual(third.start().wait(), 1)
+        self.assertIn(f"it has vigil-{second.port},", self.deployment.logs())
+
     def test_the_advice_for_another_port_works(self):
         old = self.server().start().ready()
         old.redis.set("key", "value")

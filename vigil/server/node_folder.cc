@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
@@ -13,6 +14,7 @@
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
+#include "vigil/transaction.h"
 
 namespace vigil::redis {
 namespace {
@@ -61,6 +63,16 @@ fs::path AsideOf(const fs::path& folder) {
                                             absl::Now(), absl::UTCTimeZone());
 }
 
+Options OptionsAlone(const std::string& data_dir, const Options& node) {
+  Options alone;
+  alone.data_dir = data_dir;
+  alone.databases = node.databases;
+  alone.key_bytes_max = node.key_bytes_max;
+  alone.value_bytes_max = node.value_bytes_max;
+  alone.logger = node.logger;
+  return alone;
+}
+
 NodeFolder::NodeFolder(int port)
     : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
 
@@ -75,7 +87,7 @@ absl::Status NodeFolder::Acquire(const Config& config) {
       fs::rename(Sibling(".new"), path_, error);
       status = FileStatus(path_, error);
     } else if (stores_) {
-      status = CheckOtherPorts();
+      status = CheckOtherPorts(config);
     }
   }
   if (!status.ok()) return status;
@@ -129,13 +141,40 @@ uint64_t NodeFolder::DataBytes() const {
   return bytes;
 }
 
-absl::Status NodeFolder::CheckOtherPorts() const {
+// Whether `other` is sure to have neither keys nor other servers. Only a node can tell. It opens
+// a copy, because it writes, and the folder's own server may be about to start.
+bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
+  // A new store takes far less. One that has grown beyond this has had keys.
+  constexpr uint64_t kBlankBytesMax = 1 << 20;
+  if (other.DataBytes() > kBlankBytesMax) return false;
+  const fs::path copy = Sibling(".probe");
+  RemoveFolder(copy);
+  const absl::Cleanup remove = [&] { RemoveFolder(copy); };
+  std::error_code error;
+  fs::copy(other.data_dir(), copy, fs::copy_options::recursive, error);
+  if (error) return false;
+  // It fails for a member of a larger group.
+  const auto node = Node::Open(OptionsAlone(copy, config.NodeOptions()));
+  if (!node.ok() || (*node)->status().keys != 0) return false;
+  // Functions, queues and locks.
+  size_t others = 1;
+  const auto count = [&](Transaction& data) {
+    others = data.KeyCount({kProtectedDatabase});
+    return absl::OkStatus();
+  };
+  const auto counted = (*node)->Transact(
+      {}, count, {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
+  return counted.ok() && others == 0;
+}
+
+absl::Status NodeFolder::CheckOtherPorts(const Config& config) const {
   const std::string own = path_.filename();
   for (const std::string& name : NamesIn(path_.parent_path())) {
     const std::string stem = name.substr(0, name.rfind(".new"));
     // A server locks its folder before it saves its placement.
     if (!stem.starts_with("vigil-") || !ParseInteger(stem.substr(6)) ||
-        !IsThere(fs::path(name) / "placement") || IsLocked(name))
+        !IsThere(fs::path(name) / "placement") || IsLocked(name) ||
+        IsBlank(NodeFolder(fs::path(name)), config))
       continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "the data of a server are in a folder that is named by its port. ",

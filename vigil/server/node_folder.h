@@ -27,6 +27,9 @@ namespace vigil::redis {
 // Where the data that are in `folder` now stay when they are replaced.
 std::filesystem::path AsideOf(const std::filesystem::path& folder);
 
+// For a store without a group in `data_dir`, which has the limits of `node`.
+Options OptionsAlone(const std::string& data_dir, const Options& node);
+
 class NodeFolder {
  public:
   // In the working directory.
@@ -39,7 +42,7 @@ class NodeFolder {
   // Makes the folder if there is none, and locks it. If `config` wants no disk,
   // nothing is stored, and the paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
-  // own: those in the folder of another port, or in its folder if it wants no disk.
+  // own: keys or a group in the folder of another port, or its folder if it wants no disk.
   absl::Status Acquire(const Config& config);
 
   // What the files of data_dir() take.
@@ -66,7 +69,8 @@ class NodeFolder {
 
   absl::Status AdoptOtherPort(const Config& config) const;
   absl::Status AdoptRestoredData() const;
-  absl::Status CheckOtherPorts() const;
+  absl::Status CheckOtherPorts(const Config& config) const;
+  bool IsBlank(const NodeFolder& other, const Config& config) const;
   absl::Status Create();
 
   const std::filesystem::path path_;

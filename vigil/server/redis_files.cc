@@ -167,13 +167,8 @@ void WarnOfExcess(const Node& store, size_t max_memory,
 absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir,
                                                 const Options& node,
                                                 const Process& process) {
-  Options alone;
-  alone.data_dir = data_dir;
-  alone.databases = node.databases;
-  alone.key_bytes_max = node.key_bytes_max;
-  alone.value_bytes_max = node.value_bytes_max;
-  alone.logger = node.logger;
-  return Node::Open(alone, {absl::InfiniteDuration(), process.stopping()});
+  return Node::Open(OptionsAlone(data_dir, node),
+                    {absl::InfiniteDuration(), process.stopping()});
 }
 
 // The server's folder stays, with its lock. The new one can take its place again.
