@@ -34,6 +34,12 @@ def announced_port(sentinel, name):
     return None if state["is_sdown"] else state["port"]
 
 
+def call(link, command):
+    """On a redis.Connection, which raises an error if the server has closed it."""
+    link.send_command(*command.split())
+    return link.read_response()
+
+
 def no_longer_announced(sentinels, name, server):
     for sentinel in sentinels:
         until(lambda: announced_port(sentinel, name) != server.port)
@@ -309,6 +315,23 @@ class WithoutSentinels(Test):
         one.start()
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
+
+    def test_replicaof_keeps_the_connections_that_wait_for_nothing(self):
+        master, server = (self.server(password="p").start().ready() for _ in range(2))
+        server.redis.execute_command("ACL", "SETUSER", "app", "on", ">q", "~*", "+@all", "-echo")
+        sender, other, watcher = (redis.Connection(port=server.port, password="q", username="app",
+                                                   db=3, client_name="n") for _ in range(3))
+        before = call(other, "CLIENT ID")
+        call(watcher, "WATCH key")
+        sender.send_packed_command([b"REPLICAOF 127.0.0.1 %d\r\nROLE\r\n" % master.port])
+        self.assertEqual(sender.read_response(), b"OK")
+        self.assertEqual(sender.read_response()[0], b"slave")
+        until(lambda: b"master_link_status:up" in call(sender, "INFO"))
+        self.assertRegex(call(other, "CLIENT INFO"), b"^id=%d .* name=n .* db=3 .* user=app " % before)
+        self.assertRaises(redis.exceptions.NoPermissionError, call, other, "ECHO x")
+        self.assertRaises(redis.ConnectionError, call, watcher, "PING")
+        self.assertEqual(call(sender, "REPLICAOF NO ONE"), b"OK")
+        self.assertEqual(call(sender, "SET key value"), b"OK")
 
     def test_replicas_dial_what_their_files_say_not_what_the_master_announces(self):
         first = self.server("--replica-announce-port", "1", password="secret")
@@ -1028,6 +1051,18 @@ class Tls(Test):
         master.redis.config_set("tls-cert-file", str(root / "crt"))
         self.assertRaises(redis.ResponseError, master.redis.config_set, "tls-key-file", "none")
         self.assertEqual(cipher("redis"), suite)
+
+    def test_replicaof_keeps_the_connection(self):
+        root = self.issue()
+        tls = ["--tls-replication", "yes", "--tls-auth-clients", "no", "--tls-cert-file",
+               root / "crt", "--tls-key-file", root / "key", "--tls-ca-cert-file", root / "crt"]
+        ports = [self.deployment.free_port() for _ in range(2)]
+        for port in ports:
+            self.server("--tls-port", port, *tls).start().ready()
+        link = redis.SSLConnection(port=ports[1], ssl_cert_reqs="none")
+        self.assertEqual(call(link, f"REPLICAOF 127.0.0.1 {ports[0]}"), b"OK")
+        self.assertEqual(call(link, "ROLE")[0], b"slave")
+        until(lambda: b"master_link_status:up" in call(link, "INFO"))
 
     def test_separate_certificates_for_servers_and_clients(self):
         root = self.issue("-addext", "extendedKeyUsage=clientAuth", "-subj", "/CN=client")

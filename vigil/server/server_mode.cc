@@ -1,4 +1,5 @@
 // A server: one node and its Redis port, opened again whenever it changes its group.
+#include <atomic>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
@@ -6,6 +7,7 @@
 #include <optional>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
@@ -42,6 +44,27 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
       client->Post([](Session& session) { session.EndInput(); });
   });
 }
+
+// The same holds when the node is opened again. But a client that has sent REPLICAOF knows of
+// the new role, and those of a replica lose no master. Thread-safety: OnOrder on any thread.
+class Demotion {
+ public:
+  // REPLICAOF has been accepted.
+  void OnOrder() { ++orders_; }
+  // Before each decision of `membership`.
+  void Watch(const Service& service, const Membership& membership) {
+    const int orders = orders_;  // first: the role may be older than an order
+    if (!membership.wants_reopen() && service.refusal() != Reason::kNotMaster &&
+        service.node()->role().role == NodeRole::kMaster)
+      master_after_ = orders;
+  }
+  // Whether the server has been master since the last order.
+  bool is_unannounced() const { return master_after_ == orders_; }
+
+ private:
+  std::atomic<int> orders_ = 0;
+  int master_after_ = -1;  // so many orders
+};
 
 RedisFollowerOptions FollowerOptionsOf(const Config& config,
                                        const Process& process) {
@@ -95,13 +118,16 @@ absl::Status Reconfigure(Service& service, Membership& membership,
 struct Served {
   SaveSchedule saves;
   RoleView role;  // as its clients saw it
+  bool keeps_clients;
 };
 
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
+// `clients` are those of the last port, and then those for the next.
 absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
                                  Membership& membership,
                                  std::shared_ptr<const PortSockets>& sockets,
+                                 std::vector<MovedClient>& clients,
                                  const Process& process) {
   const auto follower =
       RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
@@ -121,14 +147,17 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   }
 
   host.run_id = NewRunId();
+  Demotion demotion;
   auto owned =
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
   service.follower = follower.get();
   host.replicaof = [&](const std::optional<Endpoint>& master, bool watched) {
     const absl::Status done = membership.ReplicaOf(service, master, watched);
+    if (done.ok()) demotion.OnOrder();
     // Before the reply: each command after it is for the next node.
-    if (membership.wants_reopen()) service.Drain();
+    if (membership.wants_reopen())
+      service.Drain(Service::Connections::kHandOff);
     return done;
   };
   host.set_access = std::bind_front(Reconfigure, std::ref(service),
@@ -151,7 +180,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   const SaveSchedule saves = AddServerCommands(service.commands(), host);
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
-  const auto port = Serve(std::move(owned), sockets);
+  const auto port = Serve(std::move(owned), sockets, &clients);
   if (!port.ok()) return port.status();
   std::optional<MetricsPort> metrics;
   if (http) {
@@ -169,14 +198,17 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
     if (absl::Status s = Hooks(node).Health();
         ReasonOf(s) == Reason::kOutOfMemory)
       return s;
+    demotion.Watch(service, membership);
     membership.Tick(service);
     saves.tick(service);
   } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
-  service.Drain();
+  service.Drain(process.stopping().stop_requested()
+                    ? Service::Connections::kClose
+                    : Service::Connections::kHandOff);
   process.Sleep(kReplyTime);
   host.config = membership.access().config();
   host.config.Adopt(node.admin().GetOptions(), *service.options());
-  return Served{saves, service.ShownStatus().role};
+  return Served{saves, service.ShownStatus().role, !demotion.is_unannounced()};
 }
 
 // The node hands over while the file is written, so that the group does not wait for that.
@@ -228,13 +260,16 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
   const ServerHost at_start = host;
   Membership membership(at_start, beside, process, open);
   std::shared_ptr<const PortSockets> sockets;
+  std::vector<MovedClient> clients;
   while (!process.stopping().stop_requested()) {
     auto node = membership.Open(host.config);
     if (!node.ok()) return node.status();
-    const auto served = ServeNode(**node, host, membership, sockets, process);
+    const auto served =
+        ServeNode(**node, host, membership, sockets, clients, process);
     if (!served.ok()) return served.status();
     // The port closes for clients first, and then the node hands over.
     const bool stops = process.stopping().stop_requested();
+    if (stops || !served->keeps_clients) clients.clear();
     if (stops) {
       membership.port().RefuseClients(true);
       sockets.reset();

@@ -17,11 +17,17 @@ std::string HostOfClient(const Mailbox& mailbox) {
 
 }  // namespace
 
-std::shared_ptr<Mailbox> Clients::Add(Peer peer) {
+std::shared_ptr<Mailbox> Clients::Add(Peer peer, std::optional<uint64_t> id) {
   const MutexLock lock(mutex_);
-  auto mailbox = std::make_shared<Mailbox>(++last_id_, std::move(peer));
-  by_id_[last_id_] = mailbox;
+  auto mailbox =
+      std::make_shared<Mailbox>(id ? *id : ++last_id_, std::move(peer));
+  by_id_[mailbox->id()] = mailbox;
   return mailbox;
+}
+
+void Clients::ReserveId(uint64_t id) {
+  const MutexLock lock(mutex_);
+  last_id_ = std::max(last_id_, id);
 }
 
 void Clients::Remove(Mailbox& mailbox) {

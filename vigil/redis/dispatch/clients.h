@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,8 +29,10 @@ inline constexpr std::string_view kMaxClientsError =
 
 class Clients {
  public:
-  // With the next id.
-  std::shared_ptr<Mailbox> Add(Peer peer);
+  // With the next id, or with a reserved one.
+  std::shared_ptr<Mailbox> Add(Peer peer, std::optional<uint64_t> id = {});
+  // Keeps this id, and all lower ones, for clients that come from another service.
+  void ReserveId(uint64_t id);
   void Remove(Mailbox& mailbox);
   // Without those that were evicted.
   size_t size() const;

@@ -106,7 +106,8 @@ void Service::SetUsers(acl::UserMap users) {
   clients_.WakeAll();
 }
 
-void Service::Drain() {
+void Service::Drain(Connections connections) {
+  hands_off_ = connections == Connections::kHandOff;
   draining_ = true;
   clients_.WakeAll();
 }

@@ -88,8 +88,10 @@ class Service {
   void SetUsers(acl::UserMap users);
 
   // From now on no client is accepted and no command begins. Each connection ends
-  // when it has its replies.
-  void Drain();
+  // when it has its replies; but with kHandOff, one that can move to another service waits for that.
+  enum class Connections { kClose, kHandOff };
+  void Drain(Connections connections = Connections::kClose);
+  bool hands_off() const { return hands_off_; }
   bool draining() const { return draining_; }
 
   // What the program that owns the process knows, and the node does not.
@@ -136,6 +138,7 @@ class Service {
   std::atomic<uint64_t> options_version_ = 0;
   std::atomic<bool> wants_events_;
   std::atomic<bool> draining_ = false;
+  std::atomic<bool> hands_off_ = false;
   std::atomic<bool> linked_ = false;
   std::atomic<int64_t> linked_tick_ = 0;  // when that was asked
 

@@ -19,21 +19,50 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
       : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
 
   void Start(AcceptedSocket& accepted, asio::ssl::context* tls) {
-    socket_.assign({accepted.family, 0}, accepted.descriptor.get());
-    accepted.descriptor.Release();
-    const auto wake = [&io = loop_.io_, weak = weak_from_this()] {
-      asio::post(io, [weak] {
-        if (const auto self = weak.lock()) self->Step();
-      });
-    };
-    session_.emplace(loop_.service_, std::move(accepted.peer), wake,
-                     SteadyNow());
+    Open(accepted, nullptr);
     if (tls != nullptr) {
       tls_ = std::make_unique<asio::ssl::stream<Socket&>>(socket_, *tls);
       Handshake();
     }
     loop_.connections_.insert(shared_from_this());
     Step();
+  }
+
+  void Start(MovedClient& moved) {
+    Open(moved.socket, &moved.session);
+    if (SSL* const tls = moved.tls.get()) {
+      SSL_up_ref(tls);
+      tls_ = std::make_unique<asio::ssl::stream<Socket&>>(socket_, tls);
+    }
+    loop_.connections_.insert(shared_from_this());
+    Step();
+  }
+
+  // Takes the socket from asio, which cancels the read and the write. False: it cannot move.
+  bool Detach() {
+    // Half of a TLS record that was being written would stay in asio's buffers.
+    if (!session_->CanHandOff() || handshake_deadline_ || (tls_ && writing_))
+      return false;
+    asio::error_code error;
+    detached_ = Descriptor(socket_.release(error));
+    timer_.cancel();
+    return !error;
+  }
+
+  // REQUIRES: Detach(), and all that it has cancelled has ended.
+  std::optional<MovedClient> Move() {
+    // Only a read that still lacked bytes shows that asio's buffers have none.
+    if (!session_->CanHandOff() || (tls_ && !read_cancelled_))
+      return std::nullopt;
+    std::shared_ptr<SSL> tls;
+    if (tls_) {
+      SSL_up_ref(tls_->native_handle());
+      tls.reset(tls_->native_handle(), SSL_free);
+    }
+    return MovedClient{
+        {std::move(detached_), family_, session_->mailbox().peer()},
+        std::move(tls),
+        session_->HandOff()};
   }
 
   void Close() {
@@ -44,6 +73,19 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   }
 
  private:
+  void Open(AcceptedSocket& accepted, const Handoff* from) {
+    family_ = accepted.family;
+    socket_.assign({family_, 0}, accepted.descriptor.get());
+    accepted.descriptor.Release();
+    const auto wake = [&io = loop_.io_, weak = weak_from_this()] {
+      asio::post(io, [weak] {
+        if (const auto self = weak.lock()) self->Step();
+      });
+    };
+    session_.emplace(loop_.service_, std::move(accepted.peer), wake,
+                     SteadyNow(), from);
+  }
+
   void Handshake() {
     handshake_deadline_ = SteadyNow() + session_->options().auth_timeout;
     tls_->async_handshake(
@@ -114,7 +156,8 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
       reading_ = false;
       session_->input().Commit(size);
       loop_.service_.statistics().Add(Counter::kInputBytes, size);
-      if (error) session_->EndInput();
+      read_cancelled_ = error && !socket_.is_open();
+      if (error && !read_cancelled_) session_->EndInput();
       Step();
     };
     const std::span<char> space = session_->input().Space();
@@ -156,6 +199,8 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 
   EventLoop& loop_;
   Socket socket_;
+  int family_ = 0;
+  Descriptor detached_{-1};
   std::unique_ptr<asio::ssl::stream<Socket&>> tls_;
   std::optional<absl::Time> handshake_deadline_;
   Timer timer_;
@@ -163,6 +208,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Session> session_;
   bool reading_ = false;
   bool writing_ = false;
+  bool read_cancelled_ = false;
 };
 
 absl::Status EventLoop::Start() {
@@ -180,15 +226,28 @@ absl::Status EventLoop::Start() {
   return thread.status();
 }
 
-void EventLoop::Stop() {
-  if (!thread_) return;
-  asio::post(io_, [this] {
+std::vector<MovedClient> EventLoop::Stop() {
+  if (!thread_) return {};
+  std::vector<std::shared_ptr<Connection>> detached;
+  asio::post(io_, [this, &detached] {
     stopping_ = true;
     for (const auto& connection : std::exchange(connections_, {}))
-      connection->Close();
+      connection->Detach() ? detached.push_back(connection)
+                           : connection->Close();
     work_.reset();
   });
   thread_.reset();
+  std::vector<MovedClient> moved;
+  for (const auto& connection : detached) {
+    if (auto client = connection->Move()) moved.push_back(*std::move(client));
+  }
+  return moved;
+}
+
+void EventLoop::Adopt(MovedClient client) {
+  asio::post(io_, [this, moved = std::move(client)]() mutable {
+    if (!stopping_) std::make_shared<Connection>(*this)->Start(moved);
+  });
 }
 
 void EventLoop::Adopt(AcceptedSocket socket,

@@ -11,11 +11,13 @@
 #include <optional>
 #include <unordered_set>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/concurrency/thread.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/asio.h"
+#include "vigil/redis/net/moved_client.h"
 #include "vigil/redis/net/sockets.h"
 #include "vigil/redis/session/ack_batch.h"
 
@@ -28,12 +30,14 @@ class EventLoop {
   ~EventLoop() { Stop(); }
 
   absl::Status Start();
-  // Closes the connections, and waits until nothing else is scheduled on io().
-  void Stop();
+  // Waits until nothing else is scheduled on io(). Returns the connections whose sessions can be
+  // handed off, and closes the others.
+  std::vector<MovedClient> Stop();
 
   asio::io_context& io() { return io_; }
   // `tls` is null for a plain connection. REQUIRES: not stopped.
   void Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls);
+  void Adopt(MovedClient client);
 
  private:
   class Connection;

@@ -110,8 +110,11 @@ bool MakeRoom(Clients& clients) {
 class AsioServer {
  public:
   AsioServer(std::unique_ptr<Service> service,
-             std::shared_ptr<const PortSockets> sockets)
-      : service_(std::move(service)), sockets_(std::move(sockets)) {}
+             std::shared_ptr<const PortSockets> sockets,
+             std::vector<MovedClient>* moved = nullptr)
+      : service_(std::move(service)),
+        sockets_(std::move(sockets)),
+        moved_(moved) {}
 
   ~AsioServer() {
     if (loops_.empty()) return;
@@ -122,7 +125,11 @@ class AsioServer {
         listener.pause.cancel();
       }
     });
-    for (const auto& loop : loops_) loop->Stop();
+    for (const auto& loop : loops_) {
+      for (MovedClient& client : loop->Stop()) {
+        if (moved_ != nullptr) moved_->push_back(std::move(client));
+      }
+    }
   }
 
   // Throws if the process lacks descriptors or memory.
@@ -156,6 +163,12 @@ class AsioServer {
           if (now.port) now.port = port_;
           if (now.tls_port) now.tls_port = tls_port_;
         });
+    if (moved_ != nullptr) {
+      for (MovedClient& client : std::exchange(*moved_, {})) {
+        service_->clients().ReserveId(client.session.id);
+        NextLoop().Adopt(std::move(client));
+      }
+    }
     asio::post(io, [this] {
       for (Listener& listener : listeners_) AcceptSome(listener);
     });
@@ -245,6 +258,7 @@ class AsioServer {
   const std::unique_ptr<Service> service_;
   const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const PortSockets> sockets_;
+  std::vector<MovedClient>* const moved_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   std::atomic<size_t> accepted_ = 0;
@@ -306,14 +320,15 @@ class ForkSafeServer final : public RedisServer {
 
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
     std::unique_ptr<Service> service,
-    std::shared_ptr<const PortSockets> sockets) {
+    std::shared_ptr<const PortSockets> sockets,
+    std::vector<MovedClient>* moved) {
   const std::shared_ptr<const RedisServerOptions> options = service->options();
   absl::Status status = options->Validate();
   status.Update(service->CheckAck(options->ack));
   if (!status.ok()) return status;
   try {
-    auto server =
-        std::make_unique<AsioServer>(std::move(service), std::move(sockets));
+    auto server = std::make_unique<AsioServer>(std::move(service),
+                                               std::move(sockets), moved);
     if (status = server->Open(*options); !status.ok()) return status;
     return std::make_unique<ForkSafeServer>(std::move(server));
   } catch (const std::exception& error) {

@@ -1,5 +1,7 @@
 #include "vigil/redis/session/client_connection.h"
 
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -45,9 +47,11 @@ bool MayKeepSubscriptions(const SessionState& state) {
 }  // namespace
 
 ClientConnection::ClientConnection(Service& service, Peer peer,
-                                   std::function<void()> wake, absl::Time now)
+                                   std::function<void()> wake, absl::Time now,
+                                   const Handoff* from)
     : service_(service),
-      mailbox_(service.clients().Add(std::move(peer))),
+      mailbox_(service.clients().Add(
+          std::move(peer), from ? std::optional(from->id) : std::nullopt)),
       options_version_(service.options_version()),
       options_(service.options()),
       now_(now) {
@@ -55,7 +59,7 @@ ClientConnection::ClientConnection(Service& service, Peer peer,
   state_.login = service_.users().Anonymous();
   info_.connected_at = info_.active_at = now;
   PublishInfo();
-  Admit();
+  from ? TakeOver(*from) : Admit();
 }
 
 ClientConnection::~ClientConnection() {
@@ -74,6 +78,46 @@ void ClientConnection::Admit() {
   }
   service_.clients().AddStranger(*mailbox_);
   service_.statistics().Add(Counter::kConnections);
+}
+
+bool ClientConnection::CanHandOff() const {
+  return service_.hands_off() && is_open() && !input_ended_ &&
+         !mailbox_->interrupted() && !output_.held() && !needs_auth() &&
+         service_.users().IsCurrent(state_.login) && state_.is_portable();
+}
+
+Handoff ClientConnection::HandOff() {
+  Handoff next{.id = mailbox_->id(),
+               .connected_at = info_.connected_at,
+               .library = mailbox_->library(),
+               .user = user().name(),
+               .state = state_,
+               .input = std::string(input_.bytes()),
+               .output = std::string(output_.Sendable())};
+  next.output += output_.tail();
+  next.state.login.user = nullptr;
+  next.state.last_write = {};
+  return next;
+}
+
+void ClientConnection::TakeOver(const Handoff& from) {
+  stranger_ = false;
+  Login login = service_.users().Find(from.user);
+  login.authenticated = from.state.login.authenticated;
+  if (login.user == nullptr || login.needs_auth() ||
+      from.state.database >= service_.limits().databases)
+    return Close();
+  state_ = from.state;
+  state_.login = std::move(login);
+  info_.connected_at = from.connected_at;
+  mailbox_->SetLibrary(from.library);
+  output_.tail() = from.output;
+  for (std::string_view rest = from.input; !rest.empty();) {
+    const std::span<char> space = input_.Space();
+    const size_t size = rest.copy(space.data(), space.size());
+    input_.Commit(size);
+    rest.remove_prefix(size);
+  }
 }
 
 void ClientConnection::RenewOptions() {

@@ -20,6 +20,7 @@
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/pubsub/mailbox.h"
 #include "vigil/redis/resp/reply.h"
+#include "vigil/redis/session/handoff.h"
 #include "vigil/redis/session/input_buffer.h"
 #include "vigil/redis/session/output_buffer.h"
 #include "vigil/redis/session/session_state.h"
@@ -29,8 +30,9 @@ namespace vigil::redis {
 class ClientConnection {
  public:
   // Enters the client among those of `service`, or is closing with the reason as its output.
+  // `from`: what its session in another service has left, if it had one.
   ClientConnection(Service& service, Peer peer, std::function<void()> wake,
-                   absl::Time now);
+                   absl::Time now, const Handoff* from);
   ~ClientConnection();
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
@@ -121,11 +123,16 @@ class ClientConnection {
     return phase_ == Phase::kClosed ||
            (phase_ == Phase::kClosing && output_.size() == 0);
   }
+  // Whether the service hands its clients off, and this one would notice nothing.
+  bool CanHandOff() const;
+  // REQUIRES: CanHandOff(). Nothing but the destructor may follow.
+  Handoff HandOff();
 
  private:
   enum class Phase { kOpen, kClosing, kClosed };
 
   void Admit();
+  void TakeOver(const Handoff& from);
   void RenewOptions();
   void RenewLogin();
   void Overflowed(Counter counter, std::string_view why);

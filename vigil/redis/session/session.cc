@@ -148,7 +148,7 @@ void Session::BeginWaits() {
   suspension_.Check();
   ack_wait_.AskIfDue(now());
   // A client that has only shut its side still gets the replies that are under way.
-  if (leaves && !is_busy()) client_.CloseAfterReply();
+  if (leaves && !is_busy() && !CanHandOff()) client_.CloseAfterReply();
 }
 
 bool Session::wants_input() const {

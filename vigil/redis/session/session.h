@@ -41,9 +41,10 @@ class Session {
  public:
   // `wake` asks for a call of Run(); see Mailbox::SetWake. A client that is not
   // admitted (clients_max, protected mode) has its error in output(), and is done.
+  // `from`: what HandOff() has returned in another service.
   Session(Service& service, Peer peer, std::function<void()> wake,
-          absl::Time now)
-      : client_(service, std::move(peer), std::move(wake), now) {}
+          absl::Time now, const Handoff* from = nullptr)
+      : client_(service, std::move(peer), std::move(wake), now, from) {}
   // The end of a part may bring mail.
   ~Session() { mailbox().SetWake(nullptr); }
   Session(const Session&) = delete;
@@ -68,6 +69,12 @@ class Session {
   bool done() const { return client_.done(); }
   // When Run() is due even if nothing happens.
   absl::Time deadline() const;
+  // After Service::Drain with kHandOff: whether the client can go on in another service.
+  bool CanHandOff() const {
+    return !is_busy() && !suspension_.active() && client_.CanHandOff();
+  }
+  // REQUIRES: CanHandOff(). Nothing but the destructor may follow.
+  Handoff HandOff() { return client_.HandOff(); }
 
   // --- For commands.
 

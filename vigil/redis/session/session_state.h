@@ -42,6 +42,11 @@ struct SessionState {
     in_multi = multi_failed = false;
     queue = {};
   }
+  // Whether it means the same on another node: nothing in it waits for news of this one.
+  bool is_portable() const {
+    return !has_subscriber_limits() && !tracking && !in_multi &&
+           queue.watched().empty();
+  }
   bool has_subscriber_limits() const { return is_subscriber() || monitor; }
   bool is_subscriber() const {
     return !subscriptions[kChannel].empty() ||
