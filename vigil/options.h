@@ -191,7 +191,9 @@ struct Options {
   SentinelOptions sentinel = {};
 
   // Among nodes with equal data, a failover prefers the one with the lowest
-  // priority. 0: this member votes and holds data, but never becomes the master
+  // priority. If that one takes part but lacks the last writes, the new master hands over to it
+  // when it has caught up, within sentinel.failover_timeout. A member that returns later does not
+  // get the role back. 0: this member votes and holds data, but never becomes the master
   // that takes writes, unless it is the only member. Range: 0 to 1000.
   int priority = 100;
 

@@ -17,6 +17,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state,
       membership_(options, state, core_, links_),
       check_(options, state, core_, now),
       interim_(promotion.interim),
+      preferred_(promotion.preferred),
       witnessed_(promotion.witnessed) {
   if (options.autopilot && options.await_witness)
     core_.CountReadReplicasAsGood();
@@ -129,6 +130,8 @@ void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
       return drain_.Begin(request.successor, actions);
     case DrainRequest::Kind::kCancel:
       return drain_.Cancel(actions);
+    case DrainRequest::Kind::kStay:
+      return preferred_.clear();
     case DrainRequest::Kind::kWatched:
       return membership_.autopilot().OnWatched();
     case DrainRequest::Kind::kTakeOver:

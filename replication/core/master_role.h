@@ -67,8 +67,9 @@ class MasterRole {
   MembershipChange& membership() { return membership_; }
   Drain& drain() { return drain_; }
   ConsistencyCheck& check() { return check_; }
-  // See PromoteRequest for these two.
+  // See PromoteRequest for these three.
   bool interim() const { return interim_; }
+  const std::string& preferred() const { return preferred_; }
   bool witnessed() const { return witnessed_; }
   // The replica on each stream, member or not.
   const std::map<LinkId, Follower>& links() const { return links_; }
@@ -84,6 +85,7 @@ class MasterRole {
   Drain drain_{core_};
   ConsistencyCheck check_;
   bool interim_;
+  std::string preferred_;
   const bool witnessed_;
   bool isolated_ = false;
   int good_replicas_ = 0;

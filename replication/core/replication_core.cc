@@ -111,6 +111,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .leap = state_.history.last_leap(),
       .announced = {announced_end_.epoch,
                     announced_end_.index + replica_.is_congested()},
+      .preferred = master_ ? master_->preferred() : "",
       .witnessed = master_ && master_->witnessed(),
       .expelled = state_.expelled,
       .damaged = replica_.needs_repair(),

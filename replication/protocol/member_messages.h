@@ -65,6 +65,8 @@ struct MemberView {
   // The furthest end of the log that a master has told it of; one further if records are queued
   // on the way (QueueingDelay in core/replica_core.h).
   Position announced = {};
+  // Master: PromoteRequest::preferred, until DrainRequest::Kind::kStay.
+  std::string preferred = {};
 
   // Only its own sentinel learns these.
   bool witnessed = false;  // a master: see PromoteRequest
@@ -122,6 +124,9 @@ struct PromoteRequest {
   // The participants cannot know whether they still are the members. The real ones
   // may go on elsewhere (protocol.md, "A leap").
   bool leap = false;
+  // The name of a member with a better priority, which lost only because it lacks records. The
+  // master takes writes, and hands over when that member has caught up. Empty: none.
+  std::string preferred = {};
   // Witnesses have replaced the vote of the other member, which is down. So the master does
   // not wait for a commit before it takes writes. Never sent: its own sentinel leads.
   bool witnessed = false;
@@ -140,6 +145,7 @@ struct DrainRequest {
     kBegin,       // pause the writes, until `successor` has the whole log
     kCancel,      // take writes again
     kEndInterim,  // no successor was found: become an ordinary master
+    kStay,        // forget PromoteRequest::preferred
     kWatched,     // a witness watches the group: see Options::await_witness
     kTakeOver,    // record TakenOver(), without a quorum
   };

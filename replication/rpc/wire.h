@@ -62,14 +62,14 @@ VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord),
                       std::logical_not<bool>(), std::logical_not<bool>()),
                    F(interim), F(memory_only), F(lacks_configuration),
                    F(possible_loss, ReadSentence), F(listed), F(leap),
-                   F(announced))
+                   F(announced), F(preferred, ReadWord))
 
 VIGIL_PROTO_FIELDS(v1::FenceRequest, F(epoch), F(wiped))
 VIGIL_PROTO_FIELDS(v1::FenceReply, F(promised), F(view))
 VIGIL_PROTO_FIELDS(v1::PromoteRequest, F(epoch), F(position), F(nonce),
                    F(all_members), F(configuration), F(interim),
                    F(next_configuration), F(possible_loss, ReadSentence),
-                   F(leap))
+                   F(leap), F(preferred, ReadWord))
 VIGIL_PROTO_FIELDS(v1::PromoteReply, F(promoted), F(refusal), F(view))
 VIGIL_PROTO_FIELDS(v1::ReplicaOfRequest, F(epoch), F(master_name, ReadWord),
                    F(master_address, ReadWord), F(master_id))

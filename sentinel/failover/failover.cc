@@ -261,6 +261,9 @@ void Failover::Promote(MonoTime now) {
               unclean_ ? unclean_->Next(epoch_) : std::nullopt,
           .possible_loss = loss,
           .leap = unclean_ && unclean_->leap,
+          // The successor of a handover may be an operator's choice.
+          .preferred =
+              successor_.empty() ? PreferredTo(counted, chosen, promised) : "",
           .witnessed =
               unclean_ && (unclean_->consent == Consent::kWitnesses ||
                            unclean_->consent == Consent::kProvisional)},

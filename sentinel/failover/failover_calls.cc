@@ -74,6 +74,14 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
   const bool wanted =
       target.empty() ? master->name != *call.replaces : master->name == target;
   if (wanted && !master->view->interim && !call.asked.leaving) {
+    // The caller's choice overrules the priorities.
+    if (!target.empty() && !master->view->preferred.empty()) {
+      if (!request_.has_value()) {
+        request_ = {master->view->epoch, target};
+        handover_.Request(*request_, "", now);
+      }
+      return waits("the master is about to hand over to a preferred member");
+    }
     return TakesWrites(*master) ? Hindrance{}
                                 : waits("the new master has no quorum yet");
   }

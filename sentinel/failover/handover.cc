@@ -38,8 +38,15 @@ bool Handover::IsOwnMemberMaster() const {
 void Handover::Request(const HandoverRequest& request,
                        const std::string& reason, MonoTime now) {
   if (state_ != State::kNone || request.epoch != term_.epoch ||
-      !IsOwnMemberMaster() || own().drain != DrainState::kNone ||
-      now < term_.not_before || failover_.running() || election_.active() ||
+      !IsOwnMemberMaster()) {
+    return;
+  }
+  if (request.target == options_.name && !own().preferred.empty()) {
+    term_.yields_until = now;
+    return Tell(DrainRequest::Kind::kStay);
+  }
+  if (own().drain != DrainState::kNone || now < term_.not_before ||
+      failover_.running() || election_.active() ||
       election_.voter().retired()) {
     return;
   }
@@ -65,10 +72,25 @@ void Handover::Advance(MonoTime now) {
     term_.epoch = own().epoch;
     term_.since = term_.not_before = now;
     term_.back_off.Reset();
+    term_.yields_until = now + options_.failover_timeout;
   }
   // The attempt is over. If it sent a Fence, the member gets that first.
   if (own().drain != DrainState::kNone) Tell(DrainRequest::Kind::kCancel);
   ShedRole(now);
+  if (!own().preferred.empty()) YieldToPreferred(now);
+}
+
+// The wait is bounded: a handover long after the failover would be a surprise.
+void Handover::YieldToPreferred(MonoTime now) {
+  const Instance* const preferred = topology_.Find(own().preferred);
+  if (now >= term_.yields_until || preferred == nullptr)
+    return Tell(DrainRequest::Kind::kStay);
+  if (now < term_.since + kPauseMax) PollPeers(topology_, now);
+  // With the epoch record it has all that it lacked. Before, a drain might hold writes in vain.
+  // And an operator may have changed the priorities since.
+  if (preferred->view && preferred->view->position.epoch == term_.epoch &&
+      preferred->view->priority < own().priority)
+    Request({term_.epoch, preferred->name}, "that has a better priority", now);
 }
 
 // For a master with priority 0, or with an unhealthy application.

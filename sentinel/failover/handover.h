@@ -41,6 +41,7 @@ class Handover {
 
   // Begins to hand over, if the own member is the master that is meant, and it is
   // possible now. Otherwise the request is dropped: who wants it repeats it.
+  // If the target is the own member, that no longer waits for a preferred one.
   void Request(const HandoverRequest& request, const std::string& reason,
                MonoTime now);
 
@@ -60,6 +61,7 @@ class Handover {
   const replication::MemberView& own() const { return *topology_.own().view; }
   bool IsOwnMemberMaster() const;
   void ShedRole(MonoTime now);
+  void YieldToPreferred(MonoTime now);
   void AdvanceAttempt(MonoTime now);
   void Abort(const std::string& why, MonoTime now);
   void Tell(replication::DrainRequest::Kind kind, NodeId successor = {});
@@ -84,6 +86,7 @@ class Handover {
     MonoTime since;
     MonoTime not_before;  // of the next attempt
     BackOff back_off;
+    MonoTime yields_until = {};  // to MemberView::preferred
   } term_;
   Random random_;
 };

@@ -187,4 +187,20 @@ bool IsInterim(const Configuration& configuration, const MemberView& chosen,
          });
 }
 
+std::string PreferredTo(const Configuration& configuration,
+                        const MemberView& chosen,
+                        const std::vector<MemberView>& promised) {
+  // A reluctant master hands over to anybody.
+  if (ReluctanceOf(chosen) != Reluctance::kNone) return {};
+  const MemberView* best = nullptr;
+  for (const MemberView& other : promised) {
+    if (ReluctanceOf(other) == Reluctance::kNone && other.healthy &&
+        other.priority < chosen.priority &&
+        IsMember(configuration, other.name, other.id) &&
+        (best == nullptr || IsBetterSuccessor(other, *best)))
+      best = &other;
+  }
+  return best == nullptr ? "" : best->name;
+}
+
 }  // namespace vigil::sentinel

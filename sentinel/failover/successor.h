@@ -48,6 +48,11 @@ bool IsInterim(const replication::Configuration& configuration,
                const replication::MemberView& chosen,
                const std::vector<replication::MemberView>& promised);
 
+// For PromoteRequest::preferred.
+std::string PreferredTo(const replication::Configuration& configuration,
+                        const replication::MemberView& chosen,
+                        const std::vector<replication::MemberView>& promised);
+
 }  // namespace vigil::sentinel
 
 #endif  // VIGIL_SENTINEL_FAILOVER_SUCCESSOR_H_

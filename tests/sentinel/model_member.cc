@@ -50,6 +50,7 @@ void ModelMember::StepDown() {
   epoch_ = {};
   master_.clear();
   interim_ = false;
+  preferred_.clear();
   drain_ = DrainState::kNone;
   commit_ = 0;
 }
@@ -81,6 +82,7 @@ MemberView ModelMember::view() const {
           .interim = interim_,
           .drain = drain_,
           .possible_loss = is_master() ? possible_loss_ : "",
+          .preferred = preferred_,
           .master_address = master_address_};
 }
 
@@ -111,6 +113,7 @@ PromoteReply ModelMember::Promote(const PromoteRequest& request) {
   formed_ = true;
   role_ = Role::kMaster;
   interim_ = request.interim;
+  preferred_ = request.preferred;
   epoch_ = request.epoch;
   master_ = name_;
   history_.Append(epoch_, log_.size() + 1);
@@ -135,6 +138,7 @@ void ModelMember::Drain(const DrainRequest& request) {
     interim_ = false;
     return;
   }
+  if (request.kind == DrainRequest::Kind::kStay) return preferred_.clear();
   if (request.kind == DrainRequest::Kind::kWatched) return;
   successor_ = request.successor;
   drain_ = successor_ ? DrainState::kPaused : DrainState::kNone;

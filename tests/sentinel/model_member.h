@@ -82,6 +82,7 @@ class ModelMember {
   bool application_healthy_ = true;
   int priority_ = 100;
   bool interim_ = false;
+  std::string preferred_;
   replication::DrainState drain_ = replication::DrainState::kNone;
   NodeId successor_;
   uint64_t commit_ = 0;

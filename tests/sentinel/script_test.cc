@@ -128,6 +128,8 @@ class Script {
       return each([&](auto& n) { cluster_->CatchUp(n); });
     if (command == "priority-0")
       return each([&](auto& n) { cluster_->member(n).SetPriority(0); });
+    if (command == "prefer")
+      return each([&](auto& n) { cluster_->member(n).SetPriority(10); });
     if (command == "healthy" || command == "unhealthy") {
       return each([&](auto& n) {
         cluster_->member(n).SetApplicationHealthy(command == "healthy");

@@ -30,7 +30,7 @@ class Convergence {
     if (master == nullptr) return false;
     if (master->member().core().lacks_replicas()) return false;
     const replication::MemberView view = master->member().view();
-    if (view.priority == 0 || view.interim ||
+    if (view.priority == 0 || view.interim || !view.preferred.empty() ||
         view.drain != replication::DrainState::kNone)
       return false;
     // All members are back, and none, such as the master, is just being removed.

@@ -290,6 +290,7 @@ replication::Options Process::MemberOptions() const {
   if (reader())
     to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
+  if (profile.priority_zero && machine_ == 2) to.priority = 10;
   if (profile.takeovers() && reader()) to.priority = 0;
   to.all_synced = profile.fsync == Fsync::kAlways;
   to.memory_only = profile.memory_only;

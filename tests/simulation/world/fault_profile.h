@@ -117,7 +117,8 @@ struct FaultProfile {
   bool wrong_clocks = false;  // rates and jumps
   // Calls of Failover, applications that turn unhealthy, nodes that close.
   bool handovers = false;
-  bool priority_zero = false;  // of the second member
+  // Of the second member. The third is then preferred to the others.
+  bool priority_zero = false;
 
   // --- Disks.
   bool slow_disks = false;
