@@ -200,6 +200,21 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 
 bool Engine::evicts() const { return parts_->memory.evicts(); }
 
+void Engine::SetLimits(int databases, size_t key_bytes_max,
+                       size_t value_bytes_max) {
+  writes_.limits().Set({.key_bytes_max = key_bytes_max,
+                        .value_bytes_max = value_bytes_max,
+                        .patch_above_bytes = parts_->options.patch_above_bytes,
+                        .page_bytes_max = parts_->options.page_bytes_max,
+                        .databases = databases});
+}
+
+int Engine::DatabasesInUse() const {
+  EngineStatus all;
+  SumShards(parts_->data, kProtectedDatabase, all);
+  return all.keyspaces.empty() ? 0 : all.keyspaces.back().database + 1;
+}
+
 void Engine::StopThreads() {
   // 1. Stop whatever appends records or fills shards.
   parts_->log.CloseGate();
@@ -442,7 +457,7 @@ std::set<std::string> Engine::RecipeNames(std::string_view prefix,
 
 EngineStatus Engine::status() const {
   EngineStatus status;
-  SumShards(parts_->data, parts_->options.databases, status);
+  SumShards(parts_->data, limits().databases, status);
   // Read the lowest index first, so that they are in order although writers go
   // on.
   const StoredSnapshot snapshot =

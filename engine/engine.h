@@ -91,6 +91,19 @@ class Engine {
   void RelaxMemoryLimit(size_t max_memory, bool evicts);
   // Whether it has a memory limit, at which it would evict keys as a master.
   bool evicts() const;
+  // The limits in force; at first those of the options. The reference keeps its values.
+  const WriteLimits& limits() const { return writes_.limits().get(); }
+  // Most calls name database 0, which always exists.
+  bool HasDatabase(int64_t database) const {
+    return database == 0 || IsDatabase(database, limits().databases);
+  }
+  absl::Status CheckDatabase(int64_t database) const {
+    return engine::CheckDatabase(database, limits().databases);
+  }
+  // What is stored stays. One caller at a time.
+  void SetLimits(int databases, size_t key_bytes_max, size_t value_bytes_max);
+  // The fewest databases that have all keys, whatever the limits are.
+  int DatabasesInUse() const;
 
   // --- Reads by key (transaction/read_path.h).
   std::optional<Entry> Get(std::string_view key, int database = 0) const {

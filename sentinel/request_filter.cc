@@ -50,7 +50,9 @@ std::string RequestFilter::Objection(const Question& question) const {
   }
   const std::string difference =
       replication::Difference(options_.shared_options, question.options);
-  if (!difference.empty())
+  if (!difference.empty() &&
+      std::min(topology_.configuration().protocol, question.protocol) <
+          replication::kProtocolWithLimits)
     return absl::StrCat("has other options than this node: ", difference);
   if (question.from == options_.name ||
       (TopicOf(question.body) != Topic::kPing &&

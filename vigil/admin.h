@@ -192,7 +192,8 @@ class Admin {
       const std::string& dir, const WorkOptions& options = {}) = 0;
 
   // NodeAdmin::SetOptions and GetOptions with options as text, the way that
-  // ParseOptions takes them and FormatOptions gives them.
+  // ParseOptions takes them and FormatOptions gives them. ConfigGet has the group's
+  // databases, key_bytes_max and value_bytes_max, and GetOptions those that the node asks for.
   [[nodiscard]] virtual absl::Status ConfigSet(const OptionTexts& options) = 0;
   virtual absl::StatusOr<OptionTexts> ConfigGet() const = 0;
 

@@ -302,9 +302,11 @@ struct Options {
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
 
-  // The number of databases. It must be the same on all nodes, like the next
-  // two options: nodes that differ in one of them refuse each other. Range: 1
-  // to 126. There is one more: kProtectedDatabase.
+  // The number of databases. This option and the next two are the group's: its first master
+  // records them in the log, and every node obeys the log. A value changes when all members
+  // have been opened with the same new one (see NodeStatus::limits_warning). But `databases`
+  // falls only when a node is opened that is alone in its group, and never so far that keys
+  // would be lost. Range: 1 to 126. There is one more: kProtectedDatabase.
   int databases = 16;
 
   // The longest key, and the longest value or element accepted. One write may change 32 such

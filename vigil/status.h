@@ -508,6 +508,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // (SentinelOptions::takeover_after). The warning says that this node asks for the other one.
   std::string failover_mode = {};
   std::string failover_mode_warning = {};
+  // Says which of Options::databases, key_bytes_max and value_bytes_max the group overrules.
+  std::string limits_warning = {};
   // It has all that it has acknowledged, and its identity is not in doubt. After a power cut a
   // member counts for a failover only when this is true again.
   bool formed = false;

@@ -34,6 +34,8 @@ struct WriteLimits {
   size_t entry_bytes_max = 2 * key_bytes_max + value_bytes_max + 64;
   size_t record_bytes_max = RecordBytesMax(key_bytes_max, value_bytes_max);
 
+  friend bool operator==(const WriteLimits&, const WriteLimits&) = default;
+
   absl::Status CheckKey(std::string_view key) const {
     if (key.size() <= key_bytes_max) return absl::OkStatus();
     return TooLarge("key", key.size(), key_bytes_max, "key_bytes_max is");

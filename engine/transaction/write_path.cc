@@ -152,7 +152,7 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
   for (int retries = 0;; ++retries) {
     std::optional<Room> room;
     {
-      Transaction transaction({write.scope, limits_, stats_, clock_,
+      Transaction transaction({write.scope, limits_.get(), stats_, clock_,
                                memory_.max_memory(), log_.last_index()},
                               data_, write.keys, write.all_keys, memory_);
       const absl::Cleanup unlock = [&] { transaction.locks().Unlock(); };
@@ -323,7 +323,7 @@ struct WritePath::CommandWrite : Write {
     const TransactionScope& scope, const Deadline& deadline,
     DedupEntry* dedup) {
   RuleCall call(command);
-  if (absl::Status s = call.Decode(limits_); !s.ok()) return s;
+  if (absl::Status s = call.Decode(limits_.get()); !s.ok()) return s;
   OperationTimer timer = call.StartTimer(stats_, clock_);
   if (timer.sampled() && call.rule->has(Rule::kKeyless) && !call.keys.empty()) {
     // A random one of them: a caller may write the same keys again and again.

@@ -39,6 +39,7 @@
 #include "absl/status/statusor.h"
 #include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
+#include "engine/concurrency/published.h"
 #include "engine/draft/dedup_entry.h"
 #include "engine/draft/limits.h"
 #include "engine/draft/transaction_scope.h"
@@ -81,6 +82,9 @@ class WritePath {
                                    const Deadline& deadline = {},
                                    DedupEntry* dedup = nullptr);
 
+  // A write that has begun may end under the former ones.
+  Published<WriteLimits>& limits() { return limits_; }
+
   // As Expirer::ExpireFields.
   bool ExpireFields(const KeyName& hash);
   // Appends a record that changes nothing, and returns its index. Whoever has
@@ -117,7 +121,7 @@ class WritePath {
   std::optional<uint64_t> CommitAndContinue(Write& write,
                                             Transaction& transaction);
 
-  const WriteLimits limits_;
+  Published<WriteLimits> limits_;
   DataSet& data_;
   Log& log_;
   MemoryLimit& memory_;

@@ -25,8 +25,9 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   if (hello.id == mine.id) {
     return "a node cannot follow itself (was the data directory copied?)";
   }
+  const uint32_t in_use = mine.configurations.newest().protocol;
   if (std::string why = Difference(facts.options, hello.options);
-      !why.empty()) {
+      in_use < kProtocolWithLimits && !why.empty()) {
     return why;
   }
   const bool serves = facts.is_master || (facts.relays && hello.chained);
@@ -35,7 +36,6 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
                         hello.epoch.number,
                         hello.chained ? ", and has no stream from it" : "");
   }
-  const uint32_t in_use = mine.configurations.newest().protocol;
   if (std::string why = TooOld(hello.name, hello.protocol, in_use);
       !why.empty())
     return why;

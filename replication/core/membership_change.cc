@@ -216,12 +216,16 @@ Policy MembershipChange::DuePolicy() const {
     all_hold &=
         master_.HeldBy(voter.id) >= state_.configurations.newest_index();
   }
-  return NextPolicy(*current().policy, options_.policy, others, all_hold);
+  return NextPolicy(*current().policy, options_.PolicyIn(current().protocol),
+                    others, all_hold);
 }
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   if (pending_ || !IsStable()) return;
   if (auto next = Upgraded(current(), state_.id, options_.protocol, links_)) {
+    // In the same record: from then on nodes with other limits are admitted.
+    if (!next->policy->limits)
+      next->policy->limits = options_.PolicyIn(next->protocol).limits;
     actions.push_back(
         Report{.line = absl::StrCat(
                    "all nodes are upgraded: the group now uses protocol ",

@@ -13,10 +13,11 @@ namespace {
 
 // The configuration that a promotion appends after its epoch record, if any. A new
 // group has the protocol and the policy of its first master. Otherwise only this node knows
-// what its log has of them.
+// what its log has of them. `is_unchanged`: its data are those with which it was opened.
 std::optional<Configuration> ToRecord(NodeId id, const Options& options,
                                       const Configuration& recorded,
-                                      const PromoteRequest& request) {
+                                      const PromoteRequest& request,
+                                      bool is_unchanged) {
   const auto is_alone_in = [id](const Configuration& configuration) {
     return configuration.everybody().size() == 1 &&
            configuration.Find(id) != nullptr;
@@ -24,7 +25,7 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
   next.protocol = is_new ? options.protocol : recorded.protocol;
-  next.policy = recorded.policy.value_or(options.policy);
+  next.policy = recorded.policy.value_or(options.PolicyIn(next.protocol));
   // The only node of a group may have a new name, address, protocol or policy. No quorum
   // changes with them, so the version stays.
   if (!request.next_configuration &&
@@ -33,7 +34,10 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
     next.protocol = options.protocol;
-    next.policy = NextPolicy(*next.policy, options.policy, {}, true);
+    const Policy own = options.PolicyIn(next.protocol);
+    next.policy = NextPolicy(*next.policy, own, {}, true);
+    // A node asks for at least the databases that had keys when it was opened.
+    if (is_unchanged) next.policy->limits = own.limits;
   }
   if (next == recorded) return std::nullopt;
   return next;
@@ -52,6 +56,7 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state,
                                  uint64_t last, uint64_t nonce, uint64_t seed)
     : options_(options),
       nonce_(nonce),
+      last_at_start_(last),
       random_(seed),
       state_(std::move(state)),
       log_{.last = last, .held = last, .durable = last},
@@ -332,7 +337,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (auto members = ToRecord(state_.id, options_, configuration(), request)) {
+  if (auto members = ToRecord(state_.id, options_, configuration(), request,
+                              log_.last == last_at_start_)) {
     configuration_record = EncodeConfiguration(*members);
     state_.configurations.Append(first + 1, *std::move(members));
   }

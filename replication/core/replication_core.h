@@ -149,6 +149,7 @@ class ReplicationCore {
 
   Options options_;
   const uint64_t nonce_;
+  const uint64_t last_at_start_;
   Random random_;
   MemberState state_;
   LogProgressed log_;

@@ -75,6 +75,14 @@ std::optional<Policy> ParsePolicy(const std::vector<std::string>& words) {
   return policy;
 }
 
+std::optional<GroupLimits> ParseLimits(const std::vector<std::string>& words) {
+  const GroupLimits limits{ParseNumber(words[1]).value_or(0),
+                           ParseNumber(words[2]).value_or(0),
+                           ParseNumber(words[3]).value_or(0)};
+  if (limits != limits.Clamped()) return std::nullopt;
+  return limits;
+}
+
 }  // namespace
 
 const Member* Configuration::Find(std::string_view name) const {
@@ -167,6 +175,11 @@ std::string EncodeConfiguration(const Configuration& configuration) {
                     policy->max_memory.value, " ", policy->max_memory.opened,
                     " ", policy->spared.value, " ", policy->spared.opened, " ",
                     policy->founded_ms, "\n");
+    if (const std::optional<GroupLimits>& limits = policy->limits) {
+      absl::StrAppend(&text, "limits ", limits->databases, " ",
+                      limits->key_bytes_max, " ", limits->value_bytes_max,
+                      "\n");
+    }
   }
   if (configuration.taken_over) text += "taken_over\n";
   AppendLines("member", configuration.members, text);
@@ -196,6 +209,10 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
     } else if (words.size() == 7 && words[0] == "policy") {
       if (!(configuration.policy = ParsePolicy(words)))
         return absl::DataLossError("configuration: bad policy");
+    } else if (words.size() == 4 && words[0] == "limits") {
+      if (!configuration.policy ||
+          !(configuration.policy->limits = ParseLimits(words)))
+        return absl::DataLossError("configuration: bad limits");
     } else if (words.size() == 1 && words[0] == "taken_over") {
       configuration.taken_over = true;
     } else if (words.size() == 4 && list != nullptr) {

@@ -16,9 +16,15 @@
 
 namespace vigil::replication {
 
-// The options that must be the same on all members, by name, as
-// text. Members send them to each other, and refuse each other if they differ.
+// A node's GroupLimits by name, as text. Members send them to each other, and refuse each other if
+// they differ, until the group has kProtocolWithLimits.
 using SharedOptions = std::map<std::string, std::string>;
+
+inline SharedOptions SharedOptionsOf(const GroupLimits& limits) {
+  return {{"databases", absl::StrCat(limits.databases)},
+          {"key_bytes_max", absl::StrCat(limits.key_bytes_max)},
+          {"value_bytes_max", absl::StrCat(limits.value_bytes_max)}};
+}
 
 // Bounds for what is read from a peer. This library sends less.
 inline constexpr int kSharedOptionsMax = 32;
@@ -53,7 +59,7 @@ struct Options {
   // The address of a replica to follow instead of the master, as long as the
   // configuration names this node as a read replica. Empty: none.
   std::string replicate_from;
-  SharedOptions shared_options;  // a replica with other values is refused
+  SharedOptions shared_options;
   // Every record is synced before it counts as held or is acknowledged, so this
   // member is formed after a power loss, too.
   bool all_synced = false;
@@ -97,8 +103,14 @@ struct Options {
   size_t message_bytes = 256 << 10;
   uint32_t protocol = OwnProtocol();  // the newest that this node knows
 
+  // As much of `policy` as a group can record whose protocol is `in_use`.
+  Policy PolicyIn(uint32_t in_use) const {
+    Policy asked = policy;
+    if (in_use < kProtocolWithLimits) asked.limits.reset();
+    return asked;
+  }
   OpenedWith opened_with() const {
-    return {listed, memory_only, autopilot.has_value(), policy};
+    return {listed, memory_only, autopilot.has_value(), PolicyIn(protocol)};
   }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {

@@ -2,7 +2,34 @@
 
 #include <algorithm>
 
+#include "engine/record/databases.h"
+#include "engine/record/record.h"
+
 namespace vigil::replication {
+namespace {
+
+GroupLimits NextLimits(const GroupLimits& recorded, const GroupLimits& own,
+                       const std::vector<std::optional<Policy>>& others) {
+  GroupLimits next = recorded;
+  for (uint64_t GroupLimits::*limit :
+       {&GroupLimits::databases, &GroupLimits::key_bytes_max,
+        &GroupLimits::value_bytes_max}) {
+    const auto agrees = [&](const std::optional<Policy>& other) {
+      return other && other->limits && *other->limits.*limit == own.*limit;
+    };
+    if (std::ranges::all_of(others, agrees)) next.*limit = own.*limit;
+  }
+  next.databases = std::max(next.databases, recorded.databases);
+  return next;
+}
+
+}  // namespace
+
+GroupLimits GroupLimits::Clamped() const {
+  return {std::clamp<uint64_t>(databases, 1, kProtectedDatabase),
+          std::clamp<uint64_t>(key_bytes_max, 1, engine::kRecordBytesMax),
+          std::clamp<uint64_t>(value_bytes_max, 1, engine::kRecordBytesMax)};
+}
 
 Policy NextPolicy(Policy recorded, const Policy& own,
                   const std::vector<std::optional<Policy>>& others,
@@ -17,6 +44,10 @@ Policy NextPolicy(Policy recorded, const Policy& own,
     if (value_in(own) >= value_in(recorded) ||
         (value_in(own) != (recorded.*setting).opened && all_agree(value_in)))
       recorded.*setting = own.*setting;
+  }
+  if (own.limits) {
+    recorded.limits =
+        NextLimits(recorded.limits.value_or(*own.limits), *own.limits, others);
   }
   if (recorded.mode == own.mode ||
       !all_agree([](const Policy& of) { return of.mode; }))

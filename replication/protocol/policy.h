@@ -34,12 +34,25 @@ struct Retention {
   friend bool operator==(const Retention&, const Retention&) = default;
 };
 
+// What a write may name, and how large it may be. vigil/options.h explains them.
+struct GroupLimits {
+  uint64_t databases = 0;
+  uint64_t key_bytes_max = 0;
+  uint64_t value_bytes_max = 0;
+  friend bool operator==(const GroupLimits&, const GroupLimits&) = default;
+
+  // The nearest that an engine can obey. For what comes from a disk or a peer.
+  GroupLimits Clamped() const;
+};
+
 struct Policy {
   Mode mode = Mode::kStrict;
   Retention max_memory = {};
   Retention spared = {};  // which keys the eviction policy never takes
   // By the wall clock of the first master. It only tells which of two groups is older.
   uint64_t founded_ms = 0;
+  // nullopt: the group, or the node that asks, is older than kProtocolWithLimits.
+  std::optional<GroupLimits> limits = {};
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 
@@ -49,6 +62,9 @@ struct Policy {
 // A master records a retention that keeps more keys at once. One that keeps fewer needs all
 // voters, and must not be the very value that a change at run time has replaced: then they were
 // only restarted with their old options.
+//
+// Each limit changes when all voters ask for the same value. But `databases` never falls here:
+// writes go on, so nobody can tell that the last databases are empty.
 Policy NextPolicy(Policy recorded, const Policy& own,
                   const std::vector<std::optional<Policy>>& others,
                   bool all_hold);

@@ -9,8 +9,11 @@
 
 namespace vigil::replication {
 
-// Version 0.2 has protocol 4, and cannot work with this one. Hence the gap.
-inline constexpr uint32_t kProtocol = 6;
+inline constexpr uint32_t kProtocol = 7;
+
+// The first protocol whose configuration has the group's GroupLimits (policy.h). In a group with an
+// older one each node obeys its own options, so nodes that differ must refuse each other.
+inline constexpr uint32_t kProtocolWithLimits = 7;
 
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();

@@ -127,6 +127,12 @@ Role ReadRole(v1::Role from) {
   return from == v1::ROLE_MASTER ? Role::kMaster : Role::kReplica;
 }
 
+GroupLimits ReadLimits(const v1::Policy::Limits& from) {
+  GroupLimits limits;
+  ReadProto(from, limits);
+  return limits.Clamped();
+}
+
 // A mode of a later version promises nothing, and allows nothing.
 Mode ReadMode(uint32_t from) {
   return from > WriteMode(Mode::kAvailable) ? Mode::kChanging

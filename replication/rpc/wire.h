@@ -38,6 +38,7 @@ SharedOptions ReadSharedOptions(
 Role ReadRole(v1::Role from);
 v1::Role WriteRole(Role from);
 Mode ReadMode(uint32_t from);
+GroupLimits ReadLimits(const v1::Policy::Limits& from);
 inline uint32_t WriteMode(Mode from) { return static_cast<uint32_t>(from); }
 
 #define F VIGIL_PROTO_FIELD
@@ -48,8 +49,10 @@ VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
 VIGIL_PROTO_FIELDS(v1::SharedOption, AS(name, first), AS(value, second))
 VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
 VIGIL_PROTO_FIELDS(v1::Policy::Retention, F(value), F(opened))
+VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(key_bytes_max),
+                   F(value_bytes_max))
 VIGIL_PROTO_FIELDS(v1::Policy, F(mode, ReadMode, WriteMode), F(max_memory),
-                   F(spared), F(founded_ms))
+                   F(spared), F(founded_ms), F(limits, ReadLimits))
 VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before),
                    F(readers), F(recovery), F(protocol), F(policy),
                    F(taken_over))

@@ -78,8 +78,8 @@ struct Options {
   // The address of the member that may be a provisional master (takeover.h); empty: none.
   std::string initial_master = {};
 
-  // The options that all nodes of a group share. A question that carries
-  // different ones is refused.
+  // A question that carries different ones is refused, if the caller or the group is older than
+  // kProtocolWithLimits.
   replication::SharedOptions shared_options = {};
 
   // Seed of the core's randomness: delays and jitter only.

@@ -316,7 +316,6 @@ TEST_F(Recipe, MemoryIsFull) {
 TEST_F(Recipe, ANodeIsRefused) {
   const Options right = group_.options(kC);
   const std::pair<const char*, void (*)(Options&)> mistakes[] = {
-      {"databases", [](Options& o) { o.databases = 4; }},
       {"secret",
        [](Options& o) { o.security.secrets = {"what only c knows"}; }},
       {"group .shed.", [](Options& o) {

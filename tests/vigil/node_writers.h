@@ -41,10 +41,8 @@ class NodeWriters final : public WriteCommands {
              .async_operations_max = 1000}),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
-        transactions({*node.engine, commands, *reader, clock_,
-                      options.databases, presence}),
+        transactions({*node.engine, commands, *reader, clock_, presence}),
         loads(std::make_shared<ReadThrough>(
-            Options{},
             ReadThrough::Ports{*node.engine, commands.recent_reads(), executor_,
                                [] { return false; }, nullptr, nullptr})),
         async(commands, reader, transactions, loads) {

@@ -34,6 +34,13 @@ struct CommitResult {
   bool popped = false;
 };
 
+// The group's values of the options with these names.
+struct LimitsInForce {
+  int databases = 0;
+  size_t key_bytes_max = 0;
+  size_t value_bytes_max = 0;
+};
+
 // Every node that Node::Open returns is one.
 class HookedNode : public Node {
  public:
@@ -95,11 +102,25 @@ class HookedNode : public Node {
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;
 
+  // They may change at any time. GetOptions has those that this node asks for.
+  virtual LimitsInForce limits() const = 0;
+
  protected:
   explicit HookedNode(Ack default_ack) : Node(default_ack) {}
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+
+// `options`, but with these limits.
+inline Options WithLimits(Options options, const LimitsInForce& limits) {
+  options.databases = limits.databases;
+  options.key_bytes_max = limits.key_bytes_max;
+  options.value_bytes_max = limits.value_bytes_max;
+  return options;
+}
+inline Options OptionsInForce(Node& node) {
+  return WithLimits(node.admin().GetOptions(), Hooks(node).limits());
+}
 
 // As Async::Call, for an argument that has versions of keys. They were read at `read_at`. The
 // call is kAborted if a failover or SwapDatabases may have given them to other values.

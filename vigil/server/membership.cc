@@ -117,6 +117,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   std::string dump;
   if (move && move->snapshot.get() >= 0) {
     dump = PathOf(move->snapshot);
+    options = WithLimits(options, move->limits);
   } else if (reads_redis_files && options.data_dir.empty()) {
     if (placement_state.founds()) dump = config.Text("dbfilename");
   } else if (reads_redis_files) {
@@ -307,6 +308,7 @@ absl::Status Membership::Fork(Node& node) {
     absl::StatusOr<Descriptor> snapshot = WriteSnapshotToMemory(node);
     if (!snapshot.ok()) return snapshot.status();
     move.snapshot = *std::move(snapshot);
+    move.limits = Hooks(node).limits();
   } else if (auto s = folder_.BackUp(node, {.cancel = process_.stopping()});
              !s.ok()) {
     return s;

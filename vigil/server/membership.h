@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/concurrency/mutex.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/node.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/modes.h"
@@ -59,8 +60,9 @@ class Membership {
   struct Move {
     NodeFolder::OldData old;
     std::optional<Placement> unless_empty =
-        {};                   // it stays, with this, if it has keys
-    Descriptor snapshot{-1};  // what a server that stores nothing takes along
+        {};                     // it stays, with this, if it has keys
+    Descriptor snapshot{-1};    // what a server that stores nothing takes along
+    LimitsInForce limits = {};  // within which the snapshot lies
   };
 
   bool is_private() const { return files_.addresses().port() == 0; }

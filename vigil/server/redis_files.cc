@@ -117,7 +117,7 @@ absl::Status LoadDump(Node& store, const std::string& file,
   if (input == nullptr) return SystemError(file);
   const absl::StatusOr<ImportOptions> options = BeginLoad({file}, context);
   if (!options.ok()) return options.status();
-  rdb::LoadPlan plan{rdb::LimitsOf(store.admin().GetOptions()), *options};
+  rdb::LoadPlan plan{rdb::LimitsOf(store), *options};
   plan.options.skip_unsupported = true;  // so that the log lists them all
   rdb::Input source(input.get());
   absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);

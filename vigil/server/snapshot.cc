@@ -25,12 +25,13 @@ namespace {
 // The child's verdict is this, or the message of its error.
 constexpr char kSnapshotWritten[] = "OK";
 
-absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
+absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
   const KeyName& libraries = rdb::kLibrariesKey;
   if (const auto value = data.Find(libraries.name, {libraries.database})) {
     if (absl::Status s = add(libraries, *value); !s.ok()) return s;
   }
-  for (ScanOptions scan; scan.database < databases; ++scan.database) {
+  // A database that does not exist has no keys.
+  for (ScanOptions scan; scan.database < kProtectedDatabase; ++scan.database) {
     if (data.KeyCount({scan.database}) == 0) continue;
     do {
       const ScanPage page = data.Scan(scan);
@@ -47,8 +48,8 @@ absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
   return absl::OkStatus();
 }
 
-[[noreturn]] void RunSnapshotChild(Transaction& data, int databases,
-                                   const std::string& path, int pipe) noexcept {
+[[noreturn]] void RunSnapshotChild(Transaction& data, const std::string& path,
+                                   int pipe) noexcept {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_NAME, "vigil-bgsave");
   // The forking thread blocks all signals, including that of the watchdog.
@@ -67,8 +68,8 @@ absl::Status AddAllKeys(Transaction& data, int databases, rdb::AddKey add) {
   };
   watchdog({}).IgnoreError();
   const auto written = rdb::WriteFile(
-      data, [&](rdb::AddKey add) { return AddAllKeys(data, databases, add); },
-      path, {.on_progress = watchdog});
+      data, [&](rdb::AddKey add) { return AddAllKeys(data, add); }, path,
+      {.on_progress = watchdog});
   const std::string verdict(
       written.ok() ? kSnapshotWritten
                    : written.status().message().substr(0, PIPE_BUF));
@@ -98,7 +99,6 @@ absl::Status AwaitSnapshot(pid_t child, int pipe,
 absl::Status WriteSnapshot(Node& node, const std::string& path,
                            absl::FunctionRef<void()> on_taken,
                            absl::FunctionRef<bool()> cancelled) {
-  const int databases = node.admin().GetOptions().databases;
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("pipe");
   const Descriptor verdicts(ends[0]);
@@ -108,7 +108,7 @@ absl::Status WriteSnapshot(Node& node, const std::string& path,
     data.now();
     data.Exists("");
     child = fork();
-    if (child == 0) RunSnapshotChild(data, databases, path, ends[1]);
+    if (child == 0) RunSnapshotChild(data, path, ends[1]);
     return child < 0 ? SystemError("fork") : absl::OkStatus();
   };
   absl::Status status =
@@ -124,7 +124,6 @@ absl::Status WriteSnapshot(Node& node, const std::string& path,
 }
 
 absl::StatusOr<Descriptor> WriteSnapshotToMemory(Node& node) {
-  const int databases = node.admin().GetOptions().databases;
   Descriptor file(memfd_create("snapshot", MFD_CLOEXEC));
   if (file.get() < 0) return SystemError("memfd_create");
   const auto write_file = [&](Transaction& data) {
@@ -138,7 +137,7 @@ absl::StatusOr<Descriptor> WriteSnapshotToMemory(Node& node) {
           "locks along. Use SENTINEL FAILOVER, or stop the master first");
     }
     const auto list_keys = [&](rdb::AddKey add) {
-      return AddAllKeys(data, databases, add);
+      return AddAllKeys(data, add);
     };
     return rdb::WriteFile(data, list_keys, PathOf(file), {}).status();
   };

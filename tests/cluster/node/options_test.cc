@@ -238,6 +238,59 @@ TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
   EXPECT_TRUE(group.live(away)->Get("k")->data == large);
 }
 
+TEST(NodeLimits, ChangeWhenTheLastMemberHasRestartedWithThem) {
+  LiveGroup group(3, [](Options& o) { o.value_bytes_max = 999; });
+  const auto writes = [&](size_t i, const std::string& value, int database) {
+    return group.live(i)
+        ->Set("k", value, {.ack = Ack::Replicas(2), .database = database})
+        .ok();
+  };
+  for (size_t i = 0; i < 3; ++i) {
+    EXPECT_FALSE(writes(0, kValue, 0));
+    EXPECT_FALSE(writes(0, "v", 31));
+    group.Close(i);
+    group.options(i).databases = 32;
+    group.options(i).value_bytes_max = 1000;
+    group.Open(i);
+    ASSERT_TRUE(Eventually([&] { return writes(i, "v", 0); }));
+    if (i == 2) break;
+    EXPECT_THAT(group.live(i)->status().limits_warning,
+                HasSubstr("databases is 32 in this node's options, but 16"));
+    EXPECT_EQ(group.live(i)->admin().ConfigGet()->at("databases"), "16");
+  }
+  for (size_t i = 0; i < 3; ++i) {
+    EXPECT_TRUE(Eventually([&] { return writes(i, kValue, 31); }));
+    EXPECT_EQ(group.live(i)->status().limits_warning, "");
+  }
+
+  // A node with outdated options obeys its log.
+  group.Close(0);
+  group.options(0).databases = 16;
+  group.Open(0);
+  EXPECT_TRUE(Eventually([&] { return writes(0, "later", 31); }));
+  EXPECT_EQ(group.live(0)->Get("k", {.database = 31}).value().data, "later");
+}
+
+TEST(NodeLimits, DatabasesWithKeysDoNotGoAway) {
+  const TempDir folder;
+  const auto open = [&](int databases) {
+    Options options;
+    options.data_dir = folder.path();
+    options.databases = databases;
+    return Node::Open(options).value();
+  };
+  ASSERT_TRUE(open(16)->Set("k", "v", {.database = 9}).ok());
+  {
+    const auto node = open(4);
+    EXPECT_THAT(node->status().limits_warning, HasSubstr("but 10 in"));
+    EXPECT_EQ(node->status().keys, 1u);
+    ASSERT_TRUE(node->FlushAll().ok());
+  }
+  const auto node = open(4);
+  EXPECT_EQ(node->status().limits_warning, "");
+  EXPECT_FALSE(node->Set("k", "v", {.database = 4}).ok());
+}
+
 TEST(NodeLimits, AnOptionOutOfRangeIsNamed) {
   Options o = OptionsOf({1}, 0, "");
   o.async_operations_max = 0;

@@ -43,11 +43,6 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
       {"knows 'b' at b:1, not at b:2",
        [](Hello& h, auto&) { h.address = "b:2"; }},
       {"group 'other'", [](Hello& h, auto&) { h.group = "other"; }},
-      {"option 'databases' is 32 there and 16 here",
-       [](Hello& h, HandshakeFacts& f) {
-         h.options = {{"databases", "32"}, {"of a later version", "1"}};
-         f.options = {{"databases", "16"}, {"of an earlier one", "1"}};
-       }},
       {"cannot follow itself", [](Hello& h, auto&) { h.id = IdOf("a"); }},
       {"not master", [](auto&, HandshakeFacts& f) { f.is_master = false; }},
       {"not master of epoch 2", [](Hello& h, auto&) { h.epoch = E(2); }},
@@ -78,6 +73,21 @@ TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
   Hello hello = HelloOfB();
   hello.formed = false;
   EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(hello, facts)));
+}
+
+TEST(Handshake, OtherLimitsAreRefusedOnlyUntilTheGroupRecordsItsOwn) {
+  MemberState state = MasterState();
+  Hello hello = HelloOfB();
+  hello.options = {{"databases", "32"}, {"of a later version", "1"}};
+  HandshakeFacts facts = FactsOf(state);
+  facts.options = {{"databases", "16"}, {"of an earlier one", "1"}};
+  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(hello, facts)));
+
+  Configuration older = state.configurations.newest();
+  older.protocol = kProtocolWithLimits - 1;
+  state.configurations.Append(21, older);
+  EXPECT_EQ(std::get<Refused>(DecideHandshake(hello, facts)).why,
+            "option 'databases' is 32 there and 16 here");
 }
 
 // Such a node does not count until a configuration names it.

@@ -109,6 +109,15 @@ TEST(Configuration, SurvivesItsEncoding) {
   }
 }
 
+TEST(Configuration, TheLimitsHaveALineOfTheirOwn) {
+  Configuration group = Group(3);
+  group.policy = Policy{.limits = GroupLimits{32, 100, 1000}};
+  std::string text = EncodeConfiguration(group);
+  EXPECT_EQ(DecodeConfiguration(text).value(), group);
+  text.replace(text.find("limits 32"), 9, "limits 127");
+  EXPECT_TRUE(absl::IsDataLoss(DecodeConfiguration(text).status()));
+}
+
 TEST(Configuration, DamagedBytesAreDataLoss) {
   for (const char* bytes :
        {"", "version 1\n", "version x\nmember a a:1 1\n", "member a a:1 xyz\n",

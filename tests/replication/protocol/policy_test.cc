@@ -16,6 +16,20 @@ TEST(Policy, TheModeChangesInTwoRecordsWhenAllVotersAsk) {
   EXPECT_EQ(NextPolicy(available, strict, {}, true), strict) << "it is alone";
 }
 
+TEST(Policy, EachLimitChangesWhenAllVotersAskForTheSameValue) {
+  const auto with = [](uint64_t databases, uint64_t value_bytes_max) {
+    return Policy{.limits = GroupLimits{databases, 100, value_bytes_max}};
+  };
+  const Policy old = with(16, 1000), next = with(32, 500);
+  EXPECT_EQ(NextPolicy(old, next, {next, old}, true), old);
+  EXPECT_EQ(NextPolicy(old, next, {next, {}}, true), old);
+  EXPECT_EQ(NextPolicy(old, next, {next, with(64, 500)}, true), with(16, 500));
+  EXPECT_EQ(NextPolicy(old, next, {next, next}, true), next);
+  EXPECT_EQ(NextPolicy(old, next, {}, true), next) << "it is alone";
+  EXPECT_EQ(NextPolicy(next, old, {old, old}, true), with(32, 1000))
+      << "the last databases may have keys";
+}
+
 TEST(Policy, ALimitFallsOnlyWhenAllVotersMeanIt) {
   const auto opened_with = [](uint64_t bytes) {
     return Policy{.max_memory = {bytes, bytes}};

@@ -55,6 +55,8 @@ class Process final : public Host {
   void Wipe();
   // From its next start on, the process is of a version with this protocol.
   void Install(uint32_t protocol) { protocol_ = protocol; }
+  // From its next start on it asks for them. Only the log has them: its engine keeps its own.
+  void AskFor(const replication::GroupLimits& limits) { limits_ = limits; }
   // The group has made it a member again, under its new identity.
   void TakeBack() { wiped_ = false; }
   void Pause() { paused_ = true; }
@@ -164,6 +166,7 @@ class Process final : public Host {
   uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade
                            ? replication::kProtocol - 1
                            : replication::kProtocol;
+  replication::GroupLimits limits_ = {16, 64 << 10, 16 << 20};
   bool wiped_ = false;
   bool rejoins_ = false;  // see FaultProfile::rejoins
 

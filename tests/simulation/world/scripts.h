@@ -50,6 +50,7 @@ class Scripts {
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
   void UpgradeInTurn(Process& master);
+  bool ChangeLimitsInTurn();
   void FollowOverFailovers(Process& first);
   void FailPromotion();
   void ChangeMode(Process& master);

@@ -24,7 +24,11 @@ void Scripts::UpgradeInTurn(Process& master) {
     return std::ranges::all_of(All(), [&](Process* node) {
       const replication::MemberView view = node->member().view();
       return (view.linked || view.role == replication::Role::kMaster) &&
-             view.configuration.protocol == protocol;
+             view.configuration.policy &&
+             view.configuration.protocol == protocol &&
+             // An older node could not read them.
+             view.configuration.policy->limits.has_value() ==
+                 (protocol >= replication::kProtocolWithLimits);
     });
   };
   while (!nodes.empty()) {
@@ -41,6 +45,7 @@ void Scripts::UpgradeInTurn(Process& master) {
   if (Process* const last = AwaitWrite(All())) restart(*last, kProtocol);
   if (!Await("upgrade: it never ends", [&] { return all_use(kProtocol); }))
     return;
+  if (!ChangeLimitsInTurn()) return;
 
   Process& outdated = After(master, 1);
   outdated.Install(kPrevious);
@@ -50,6 +55,26 @@ void Scripts::UpgradeInTurn(Process& master) {
         "upgrade Vigil on that node");
   });
   restart(outdated, kProtocol);
+}
+
+// No restart waits for the one before. The read replica keeps its options.
+bool Scripts::ChangeLimitsInTurn() {
+  constexpr replication::GroupLimits kLimits{32, 1 << 10, 1 << 20};
+  const auto has_recorded = [&](Process* node) {
+    const auto policy = node->member().view().configuration.policy;
+    return policy && policy->limits == kLimits;
+  };
+  for (Process* const node : All()) {
+    if (node->reader()) continue;
+    if (std::ranges::any_of(All(), has_recorded))
+      world_.checks.Fail("limits: they change before all voters ask");
+    node->Kill("kill");
+    node->AskFor(kLimits);
+    node->Start();
+    RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
+  }
+  return Await("limits: they never change",
+               [&] { return std::ranges::all_of(All(), has_recorded); });
 }
 
 }  // namespace vigil::simulation

@@ -330,8 +330,7 @@ TEST_F(Forwarding,
 
   const SystemClock clock;
   Transactions transactions({*group_[0].engine, nodes_[0]->commands,
-                             *nodes_[0]->reader, clock, 16,
-                             nodes_[0]->presence});
+                             *nodes_[0]->reader, clock, nodes_[0]->presence});
   const uint64_t received = nodes_[master]->server().counters().received;
   auto updated = std::async(std::launch::async, [&] {
     return transactions.Update(

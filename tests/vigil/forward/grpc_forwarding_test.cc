@@ -110,8 +110,8 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
   const replication::Credentials credentials_;
   const std::unique_ptr<replication::Authenticator> authenticator_ =
       replication::MakeAuthenticator(credentials_, address_, clock_, {});
-  const std::unique_ptr<replication::GrpcService> service_ =
-      MakeForwardService(*this, *authenticator_, kCommandBytesMax);
+  const std::unique_ptr<replication::GrpcService> service_ = MakeForwardService(
+      *this, *authenticator_, [] { return kCommandBytesMax; });
   replication::GrpcLoop loop_;
   Sender sender_;
   const std::unique_ptr<ForwardTransport> transport_ =

@@ -74,7 +74,7 @@ class Calls : public ::testing::Test {
   }
   Transactions TransactionsOf(size_t i) {
     return Transactions({*group_[i].engine, nodes_[i]->commands,
-                         *nodes_[i]->reader, clock_, 16, nodes_[i]->presence});
+                         *nodes_[i]->reader, clock_, nodes_[i]->presence});
   }
 
   const SystemClock clock_;

@@ -113,7 +113,7 @@ class WaitingLine {
   const std::unique_ptr<engine::Engine> master_ = Open();
   AckWaiter unused_thread_{[] { return AckProgress{}; }, master_->durable(),
                            nullptr, clock_, 0};
-  TurnWaiter turns_{*master_, unused_thread_, clock_, /*databases=*/1};
+  TurnWaiter turns_{*master_, unused_thread_, clock_};
   std::deque<std::unique_ptr<Contender>> line_;  // the holder is first
   std::deque<Contender*> woken_;
 };

@@ -19,7 +19,7 @@ std::string LockedBy(KeySpec spec, std::string_view line) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   Plan plan;
   plan.Add({"", -1, kWrite, {}, spec}, arguments, /*database=*/0,
-           /*databases=*/4);
+           *Node::Open({.databases = 4}).value());
   if ((plan.flags & kAllKeys) != 0) return "all";
   std::string locked;
   for (const KeyName& key : plan.keys)

@@ -30,7 +30,7 @@ class NodeStream {
              [this] { stream_.Wake(); }),
         stream_(
             *node.engine, [&node] { return node.replicator->log_facts(); },
-            executor_, /*databases=*/16,
+            executor_,
             patience ? AskNow([this, patience](absl::Duration) {
               return now_.Ask(*patience);
             })

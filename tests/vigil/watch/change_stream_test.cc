@@ -57,8 +57,7 @@ class ChangeStreamTest : public engine::EngineTest {
   void Begin() {
     engine_->OpenGate({});
     stream_ = std::make_unique<ChangeStream>(
-        *engine_, [this] { return facts_.Get(); }, executor_,
-        /*databases=*/16);
+        *engine_, [this] { return facts_.Get(); }, executor_);
   }
   void TearDown() override {
     stream_.reset();

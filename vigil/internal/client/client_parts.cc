@@ -35,7 +35,7 @@ absl::Status CheckTimeout(absl::Duration timeout) {
 ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
-          .command_bytes_max = CommandBytesMax({}),
+          .command_bytes_max = [] { return CommandBytesMax({}); },
           // No answer comes with a log.
           .core = {.bytes_max = kWritesBytesMax,
                    .repeat_after = absl::InfiniteDuration()}};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/draft/limits.h"
 #include "engine/record/record.h"
@@ -26,10 +25,9 @@ replication::Configuration ToConfiguration(const Options& options) {
   return configuration;
 }
 
-replication::SharedOptions ToSharedOptions(const Options& options) {
-  return {{"databases", absl::StrCat(options.databases)},
-          {"key_bytes_max", absl::StrCat(options.key_bytes_max)},
-          {"value_bytes_max", absl::StrCat(options.value_bytes_max)}};
+replication::GroupLimits ToLimits(const Options& options) {
+  return {static_cast<uint64_t>(options.databases), options.key_bytes_max,
+          options.value_bytes_max};
 }
 
 size_t LogMemoryBytes(const Options& options) {
@@ -69,7 +67,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.address = AddressOf(options, options.node_id);
   to.priority = options.priority;
   to.replicate_from = options.replicate_from;
-  to.shared_options = ToSharedOptions(options);
+  to.shared_options = replication::SharedOptionsOf(ToLimits(options));
   // Without a data_dir there is no disk to sync to.
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
@@ -93,10 +91,8 @@ size_t MessageBytesMax(const Options& options) {
                   options.key_bytes_max + options.value_bytes_max);
 }
 
-size_t CommandBytesMax(const Options& options) {
-  return engine::RecordBytesMax(options.key_bytes_max,
-                                options.value_bytes_max) +
-         engine::SnapshotIterator::kBeyondMax;
+size_t CommandBytesMax(const engine::WriteLimits& limits) {
+  return limits.record_bytes_max + engine::SnapshotIterator::kBeyondMax;
 }
 
 size_t MastersMessageBytesMax() {
@@ -108,7 +104,7 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   const replication::MemberView own = member.view();
   sentinel::Options to;
   to.group = options.group;
-  to.shared_options = ToSharedOptions(options);
+  to.shared_options = replication::SharedOptionsOf(ToLimits(options));
   to.name = options.node_id;
   to.id = own.id;
   to.address = AddressOf(options, options.node_id);

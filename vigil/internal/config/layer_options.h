@@ -10,11 +10,13 @@
 #include <string>
 #include <string_view>
 
+#include "engine/draft/limits.h"
 #include "engine/options.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/member.h"
 #include "replication/protocol/options.h"
 #include "sentinel/protocol/options.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/options.h"
 
 namespace vigil {
@@ -41,8 +43,11 @@ inline std::string WithPort(const std::string& address, int port) {
 
 // The members that the options name; none if the node joins a group.
 replication::Configuration ToConfiguration(const Options& options);
-// The options that must be the same on all members of a group.
-replication::SharedOptions ToSharedOptions(const Options& options);
+// The limits that the options ask for.
+replication::GroupLimits ToLimits(const Options& options);
+inline LimitsInForce ToLimitsInForce(const engine::WriteLimits& limits) {
+  return {limits.databases, limits.key_bytes_max, limits.value_bytes_max};
+}
 
 // Options::log_memory_bytes, or its default.
 size_t LogMemoryBytes(const Options& options);
@@ -66,7 +71,7 @@ inline constexpr size_t kMessageOverhead = 64 << 10;
 // The largest message that a node's port takes, which strangers reach, too.
 size_t MessageBytesMax(const Options& options);
 // The largest write that can be forwarded. It is sent in parts.
-size_t CommandBytesMax(const Options& options);
+size_t CommandBytesMax(const engine::WriteLimits& limits);
 
 // The largest message of a master. It does not depend on key_bytes_max and
 // value_bytes_max, because the data may be from a time when they were higher.

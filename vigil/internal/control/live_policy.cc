@@ -9,11 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/keyspace/eviction.h"
+#include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil {
 namespace {
 
+using replication::GroupLimits;
 using replication::Mode;
 using replication::Policy;
 
@@ -47,7 +49,8 @@ Policy PolicyOf(const Options& options, const Options& opened) {
   return {.mode = options.sentinel.takeover_after ? Mode::kAvailable
                                                   : Mode::kStrict,
           .max_memory = {BytesIn(options), BytesIn(opened)},
-          .spared = {SparedIn(options), SparedIn(opened)}};
+          .spared = {SparedIn(options), SparedIn(opened)},
+          .limits = ToLimits(options)};
 }
 
 void AddLimitOfVersion02(const engine::Engine& engine, Policy& own) {
@@ -58,9 +61,14 @@ void AddLimitOfVersion02(const engine::Engine& engine, Policy& own) {
   own.spared.value = std::max(own.spared.value, spared);
 }
 
-LivePolicy::LivePolicy(const Policy& own, engine::Engine& engine,
+LivePolicy::LivePolicy(const Policy& own, const GroupLimits& configured,
+                       engine::Engine& engine,
                        const replication::MemberPort& member, Logger logger)
-    : engine_(engine), member_(member), logger_(std::move(logger)) {
+    : asked_(*own.limits),
+      configured_(configured),
+      engine_(engine),
+      member_(member),
+      logger_(std::move(logger)) {
   SetOwn(own);
   Update();
 }
@@ -73,6 +81,9 @@ void LivePolicy::Update() {
   group_ = recorded.value_or(Policy{.mode = own_.mode});
   if (const auto after = InForce(own_, group_); after != before)
     engine_.RelaxMemoryLimit(after.first, after.second);
+  const GroupLimits limits = group_.limits.value_or(asked_);
+  engine_.SetLimits(static_cast<int>(limits.databases), limits.key_bytes_max,
+                    limits.value_bytes_max);
 }
 
 void LivePolicy::SetOwn(const Policy& own) {
@@ -87,8 +98,10 @@ void LivePolicy::Tick() {
   {
     const MutexLock lock(mu_);
     warning = MemoryWarning();
-    if (const std::string mode = ModeWarning(); !mode.empty())
-      absl::StrAppend(&warning, warning.empty() ? "" : ". ", mode);
+    for (const std::string& more : {ModeWarning(), LimitsWarning()}) {
+      if (!more.empty())
+        absl::StrAppend(&warning, warning.empty() ? "" : ". ", more);
+    }
   }
   // The next master may settle it at once.
   if (warning == logged_ || member_.view().master.empty()) return;
@@ -102,6 +115,7 @@ void LivePolicy::Report(NodeStatus& status) const {
     status.memory.policy = NameOf(Eviction::kNoEviction);
   status.memory.warning = MemoryWarning();
   status.failover_mode_warning = ModeWarning();
+  status.limits_warning = LimitsWarning();
 }
 
 std::string LivePolicy::MemoryWarning() const {
@@ -134,6 +148,31 @@ std::string LivePolicy::ModeWarning() const {
       "vigil-server, else sentinel.takeover_after). Until then the group ",
       own_.mode == Mode::kStrict ? "refuses quorum writes"
                                  : "needs a majority for a failover");
+}
+
+std::string LivePolicy::LimitsWarning() const {
+  const engine::WriteLimits& in_force = engine_.limits();
+  const auto databases = static_cast<uint64_t>(in_force.databases);
+  std::vector<std::string> lines;
+  const auto compare = [&](const char* name, uint64_t own, uint64_t group) {
+    if (own == group) return;
+    lines.push_back(absl::StrCat(name, " is ", own,
+                                 " in this node's options, but ", group,
+                                 " in its group"));
+  };
+  compare("databases", configured_.databases, databases);
+  compare("key_bytes_max", configured_.key_bytes_max, in_force.key_bytes_max);
+  compare("value_bytes_max", configured_.value_bytes_max,
+          in_force.value_bytes_max);
+  if (lines.empty()) return {};
+  return absl::StrCat(
+      absl::StrJoin(lines, "; "),
+      ". The group's value stays in force until all members ask for the same "
+      "one",
+      configured_.databases < databases
+          ? ". But databases is lowered only when a node starts alone in its "
+            "group, and the databases that would go have no keys"
+          : "");
 }
 
 }  // namespace vigil

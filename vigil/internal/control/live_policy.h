@@ -1,6 +1,7 @@
 // LivePolicy: compares the options of this node with the policy in its log (replication/protocol/
 // policy.h). The engine obeys whichever keeps more keys, so a node with outdated options does not
-// evict the group's data when it becomes master. Options that are overruled are reported.
+// evict the group's data when it becomes master. It obeys the group's limits, whatever the options
+// are. Options that are overruled are reported.
 //
 // Thread-safety: thread-safe, but Tick() has one caller at a time. No method waits.
 // Lifetime: `engine` and `member` outlive it.
@@ -28,7 +29,10 @@ void AddLimitOfVersion02(const engine::Engine& engine,
 
 class LivePolicy {
  public:
-  LivePolicy(const replication::Policy& own, engine::Engine& engine,
+  // `own.limits` are in force until the group has recorded some. They differ from those of the
+  // options, `configured`, if more databases have keys.
+  LivePolicy(const replication::Policy& own,
+             const replication::GroupLimits& configured, engine::Engine& engine,
              const replication::MemberPort& member, Logger logger);
 
   // Call it whenever the member's configuration may have changed.
@@ -42,7 +46,10 @@ class LivePolicy {
  private:
   std::string MemoryWarning() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::string ModeWarning() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::string LimitsWarning() const;
 
+  const replication::GroupLimits asked_;
+  const replication::GroupLimits configured_;
   engine::Engine& engine_;
   const replication::MemberPort& member_;
   const Logger logger_;

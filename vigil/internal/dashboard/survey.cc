@@ -163,6 +163,7 @@ std::vector<std::string> Survey::Remarks() const {
     if (!status->memory.warning.empty()) remark(status->memory.warning);
     if (!status->failover_mode_warning.empty())
       remark(status->failover_mode_warning);
+    if (!status->limits_warning.empty()) remark(status->limits_warning);
     if (status->tilt) remark("its process has stood still (TILT)");
     if (master != nullptr && status->server.version != master->server.version)
       remark("version ", status->server.version, "; the master has ",

@@ -72,10 +72,10 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
   const bool pops = IsPop(command);
-  if (bytes > options_.command_bytes_max) {
-    done(engine::TooLargeError(absl::StrCat(
-        "the write has ", bytes,
-        " bytes; allowed when it is forwarded: ", options_.command_bytes_max)));
+  if (const size_t most = options_.command_bytes_max(); bytes > most) {
+    done(engine::TooLargeError(
+        absl::StrCat("the write has ", bytes,
+                     " bytes; allowed when it is forwarded: ", most)));
     return 0;
   }
   absl::StatusOr<uint64_t> number =

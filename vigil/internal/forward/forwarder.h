@@ -53,7 +53,8 @@ struct ForwarderOptions {
   bool enabled = true;
   SessionId session;
   uint64_t seed = 0;
-  size_t command_bytes_max = 32 << 20;
+  // Asked for each write, on any thread.
+  std::function<size_t()> command_bytes_max = [] { return size_t{32} << 20; };
   ForwardCoreOptions core;
   // Called once, if an allocation has failed. All writes then end as unknown. It must not throw.
   std::function<void()> on_out_of_memory = {};

@@ -257,11 +257,11 @@ class ServerStream final
  public:
   ServerStream(const GrpcService::Method& method, ForwardHandler& handler,
                replication::Authenticator& authenticator,
-               size_t command_bytes_max)
+               std::function<size_t()> command_bytes_max)
       : GrpcServerStream(method, kAnswersMax),
         handler_(handler),
         authenticator_(authenticator),
-        command_bytes_max_(command_bytes_max) {}
+        command_bytes_max_(std::move(command_bytes_max)) {}
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
@@ -283,7 +283,7 @@ class ServerStream final
           bytes != parts_.size()) {  // AddPart() has dropped them
         refusal.Update(engine::TooLargeError(absl::StrCat(
             "the write has ", bytes,
-            " bytes; allowed by the master: ", command_bytes_max_)));
+            " bytes; allowed by the master: ", command_bytes_max_())));
       }
       in.set_command(std::exchange(parts_, {}));
     }
@@ -303,7 +303,7 @@ class ServerStream final
 
   void AddPart(const std::string& part) {
     part_bytes_ += part.size();
-    if (denied_.ok() && part_bytes_ <= command_bytes_max_) {
+    if (denied_.ok() && part_bytes_ <= command_bytes_max_()) {
       parts_.append(part);
     } else {
       std::string().swap(parts_);
@@ -339,7 +339,7 @@ class ServerStream final
 
   ForwardHandler& handler_;
   replication::Authenticator& authenticator_;
-  const size_t command_bytes_max_;
+  const std::function<size_t()> command_bytes_max_;
   std::string parts_;      // of a command, so far; empty if it will be refused
   size_t part_bytes_ = 0;  // that have come
   absl::Status denied_;    // not OK: the peer is a read-only client
@@ -355,7 +355,7 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
 
 std::unique_ptr<GrpcService> MakeForwardService(
     ForwardHandler& handler, replication::Authenticator& authenticator,
-    size_t command_bytes_max) {
+    std::function<size_t()> command_bytes_max) {
   auto service = std::make_unique<GrpcService>();
   service->AddStream(kForwardPath,
                      [&, command_bytes_max](const GrpcService::Method& method) {

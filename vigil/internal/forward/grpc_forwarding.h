@@ -5,6 +5,7 @@
 #define VIGIL_INTERNAL_FORWARD_GRPC_FORWARDING_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "replication/auth/credentials.h"
@@ -26,10 +27,10 @@ std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
     size_t message_bytes_max);
 
 // The master's end. `handler` and `authenticator` must outlive it. `authenticator` decides who may use
-// it. A command of more than `command_bytes_max` is refused, and is not kept in memory.
+// it. A command of more than `command_bytes_max()` is refused, and is not kept in memory.
 std::unique_ptr<replication::GrpcService> MakeForwardService(
     ForwardHandler& handler, replication::Authenticator& authenticator,
-    size_t command_bytes_max);
+    std::function<size_t()> command_bytes_max);
 
 }  // namespace vigil
 

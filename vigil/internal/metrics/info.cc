@@ -204,6 +204,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
   lines.AddWords("failover_mode", s.failover_mode);
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
+  lines.AddWords("limits_warning", s.limits_warning);
   lines.AddWords("failover_obstacle", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
   lines.AddWords("differing_copies",

@@ -276,6 +276,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("possible_loss", s.possible_loss);
   row("failover_mode", s.failover_mode);
   row("failover_mode_warning", s.failover_mode_warning);
+  row("limits_warning", s.limits_warning);
 }
 
 void VisitFields(MaybeConst<NodeStatus> auto& s, auto&& row) {

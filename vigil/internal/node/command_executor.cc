@@ -37,8 +37,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       acks_(std::make_shared<AckWaiter>(
           [this] { return writer_.progress(); }, engine_.durable(),
           &ports.callbacks, ports.clock, options.async_operations_max)),
-      turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_,
-                                          options.writer.databases)),
+      turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
       server_(engine_, replicator_, writer_, ports.clock,
               options.forwarder.core.writes_max) {
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/validation.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/tasks/deadline_timer.h"
 #include "vigil/internal/tasks/one_shot.h"
 
@@ -190,7 +192,8 @@ absl::Status NodeAdminImpl::ConfigSet(const OptionTexts& options) {
 
 absl::StatusOr<OptionTexts> NodeAdminImpl::ConfigGet() const {
   if (guard_.forked()) return guard_.Refusal();
-  return FormatOptions(GetOptions());
+  return FormatOptions(
+      WithLimits(GetOptions(), ToLimitsInForce(parts_.engine->limits())));
 }
 
 }  // namespace vigil

@@ -117,8 +117,7 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
   NodeParts& parts = *(*held)->parts_;
   parts.callbacks.executor.Begin();
   parts.admin_server.Open(
-      **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine,
-               options.databases});
+      **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine});
   // Only now, when the node has used its libraries.
   (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); },
                               options.close_timeout);

@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 
+#include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/node/node_parts.h"
@@ -107,6 +108,9 @@ class NodeImpl final : public HookedNode {
   GroupFacts group_facts() const override;
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status Health() const override { return parts_->engine->health(); }
+  LimitsInForce limits() const override {
+    return ToLimitsInForce(parts_->engine->limits());
+  }
   bool SyncsEachWrite() const override {
     return parts_->commands->writer().sync_all();
   }
@@ -168,7 +172,7 @@ class NodeImpl final : public HookedNode {
     return OfThisProcess(*std::move(subscribed));
   }
   bool HasDatabase(const ReadOptions& options) const {
-    return engine::IsDatabase(options.database, parts_->options.databases);
+    return parts_->engine->HasDatabase(options.database);
   }
   void NoteRead(std::string_view key, const ReadOptions& options) const {
     parts_->commands->recent_reads().Note({key, options});

@@ -84,14 +84,21 @@ class GrpcNetwork final : public NodeNetwork {
                                      options_.compress_replication),
         sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
         MakeForwardService(handlers.forwarding, *authenticator_,
-                           CommandBytesMax(options_)),
+                           [&engine = handlers.engine] {
+                             return CommandBytesMax(engine.limits());
+                           }),
         admin::MakeAdminService(handlers.admin, *authenticator_)};
     std::vector<replication::GrpcService*> all = {authenticator_.get()};
     for (const auto& service : services_) all.push_back(service.get());
+    // gRPC cannot change it later. The group's next limits are those that its voters ask for.
+    const size_t message_bytes_max =
+        std::max(MessageBytesMax(options_),
+                 MessageBytesMax(WithLimits(
+                     options_, ToLimitsInForce(handlers.engine.limits()))));
     const absl::Status listens =
         server_.Listen(options_.listen.empty() ? own : options_.listen, all,
                        authenticator_->connections(), credentials_,
-                       MessageBytesMax(options_), logger_);
+                       message_bytes_max, logger_);
     if (listens.ok() && !shared_port_)
       LogEndpoints(server_.endpoints(), options_, logger_);
     return listens;

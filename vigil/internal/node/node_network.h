@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "engine/base/logger.h"
 #include "engine/concurrency/clock.h"
+#include "engine/engine.h"
 #include "replication/auth/credentials.h"
 #include "replication/protocol/transport.h"
 #include "sentinel/protocol/transport.h"
@@ -30,6 +31,7 @@ class NodeNetwork {
     sentinel::Answerer& monitor;
     ForwardHandler& forwarding;
     admin::AdminServer& admin;
+    const engine::Engine& engine;  // for its limits
   };
   virtual ~NodeNetwork() = default;
 

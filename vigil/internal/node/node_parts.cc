@@ -34,7 +34,8 @@ std::string BootIdentity() {
   return word.empty() ? absl::StrCat("unknown-", RandomFromSystem()) : word;
 }
 
-CommandExecutor::Options MakeCommandOptions(const Options& options) {
+CommandExecutor::Options MakeCommandOptions(const Options& options,
+                                            const engine::Engine& engine) {
   // Blocking calls count as forwarded writes, too, although the option is not
   // meant to limit them: so allow one for each slot.
   const size_t forwarded_max =
@@ -42,7 +43,6 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
   const bool forwards = options.forward_writes && !options.is_private();
   return {
       .writer = {.sync_all = options.fsync == Fsync::kAlways,
-                 .databases = options.databases,
                  .bounds = BoundsIn(options),
                  .forwards = forwards,
                  .refuses_when_isolated = options.refuse_writes_when_isolated,
@@ -50,7 +50,8 @@ CommandExecutor::Options MakeCommandOptions(const Options& options) {
       .forwarder = {.enabled = forwards,
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
-                    .command_bytes_max = CommandBytesMax(options),
+                    .command_bytes_max =
+                        [&engine] { return CommandBytesMax(engine.limits()); },
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
       .async_operations_max = options.async_operations_max,
@@ -162,7 +163,7 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (promotion) promotion->Advance(replicator->status().view);
   if (!options.is_private()) {
     const absl::Status listens = network->Listen(
-        {*replicator, *monitor, commands->server(), admin_server});
+        {*replicator, *monitor, commands->server(), admin_server, *engine});
     if (!listens.ok()) return listens;
   }
   replicator->Start([this] { Tick(); },
@@ -369,6 +370,7 @@ absl::Status NodeParts::OpenReplicator() {
         "join is ignored: this node has a group of its own, with no other "
         "members. To have it join another group, give it an empty data_dir");
   }
+  databases_in_use_ = engine->DatabasesInUse();
   replication::Options opened = ReplicationOptionsOf(options);
   if (!state->configurations.newest().policy)
     AddLimitOfVersion02(*engine, opened.policy);
@@ -398,7 +400,8 @@ absl::Status NodeParts::OpenReplicator() {
       [this](std::string_view attachment) {
         commands->forwarder().OnAttachment(attachment);
       });
-  policy.emplace(opened.policy, *engine, *replicator, callbacks.logger);
+  policy.emplace(opened.policy, ToLimits(options), *engine, *replicator,
+                 callbacks.logger);
   if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();
 }
@@ -412,9 +415,9 @@ void NodeParts::OpenOperations() {
   const auto ask_now = [this](absl::Duration patience) {
     return now->Ask(patience);
   };
-  changes.emplace(*engine, facts, executor, options.databases, ask_now);
+  changes.emplace(*engine, facts, executor, ask_now);
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
-  auto command_options = MakeCommandOptions(options);
+  auto command_options = MakeCommandOptions(options, *engine);
   command_options.forwarder.on_out_of_memory = [this] {
     engine->FailForLackOfMemory();
   };
@@ -424,20 +427,14 @@ void NodeParts::OpenOperations() {
           executor, clock, [this] { return NotMaster(); }, *presence},
       command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
-  transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock,
-                                           options.databases, *presence});
-  loads = std::make_shared<ReadThrough>(
-      options,
-      ReadThrough::Ports{
-          *engine, commands->recent_reads(), executor,
-          [this] {
-            return ReachesMaster(*replicator) && engine->shortage().ok();
-          },
-          [this](const Command& each) { return commands->Execute(each); },
-          std::bind_front(&CommandExecutor::Send, &*commands),
-          [this] {
-            return static_cast<bool>(replicator->write_terms().epoch);
-          }});
+  transactions.emplace(
+      Transactions::Ports{*engine, *commands, *reader, clock, *presence});
+  loads = std::make_shared<ReadThrough>(ReadThrough::Ports{
+      *engine, commands->recent_reads(), executor,
+      [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
+      [this](const Command& each) { return commands->Execute(each); },
+      std::bind_front(&CommandExecutor::Send, &*commands),
+      [this] { return static_cast<bool>(replicator->write_terms().epoch); }});
   async.emplace(*commands, reader, *transactions, loads,
                 options.is_private() ? "" : options.node_id);
 }
@@ -450,6 +447,8 @@ replication::Options NodeParts::ReplicationOptionsOf(
   to.await_witness =
       shared_port && from.sentinel.takeover_after;  // a server (hooks.h)
   to.policy = PolicyOf(from, options);
+  // Keys in a database that does not exist would be missed by flushes and exports.
+  to.policy.limits->databases = std::max(from.databases, databases_in_use_);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
   return to;
 }

@@ -192,7 +192,8 @@ class NodeParts {
   bool started_ = false;                  // and not abandoned
   std::once_flag stop_once_;              // exit() may come during Close()
   absl::Status stopped_;
-  bool restored_ = false;  // at the start: replication::AwaitsRestoredGroup
+  bool restored_ = false;     // at the start: replication::AwaitsRestoredGroup
+  int databases_in_use_ = 0;  // at the start
   bool repaired_at_start_ = false;
   absl::Duration drained_for_;
   Signal role_published_;

@@ -288,7 +288,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                status.kind != MemberKind::kNewcomer &&
                (from.settled_master ||
                 (from.view.linked && from.view.formed && !from.syncing)),
-      .command_bytes_max = CommandBytesMax(parts.options),
+      .command_bytes_max = CommandBytesMax(parts.engine->limits()),
       .leads = from.view.role == replication::Role::kMaster,
       .protocol = replication::OwnProtocol()};
   for (const PeerStatus& peer : status.peers) {

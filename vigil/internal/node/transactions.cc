@@ -25,8 +25,8 @@ struct Transactions::Call {
     options.ack = ack;
     valid = CheckTransactOptions(options);
     for (const KeyName& key : declared) {
-      if (!engine::IsDatabase(key.database, ports.databases))
-        valid = CheckDatabase(key.database, ports.databases);
+      if (!ports.engine.HasDatabase(key.database))
+        valid = ports.engine.CheckDatabase(key.database);
     }
   }
 

@@ -30,7 +30,6 @@ class Transactions {
     CommandExecutor& commands;
     FreshReader& reader;
     const Clock& clock;
-    int databases;
     const DataPresence& presence;
   };
 

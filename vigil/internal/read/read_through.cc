@@ -43,10 +43,8 @@ struct ReadThrough::Load {
   std::shared_ptr<const Result> result;
 };
 
-ReadThrough::ReadThrough(const Options& options, Ports ports)
-    : databases_(options.databases),
-      key_bytes_max_(options.key_bytes_max),
-      ports_(std::move(ports)),
+ReadThrough::ReadThrough(Ports ports)
+    : ports_(std::move(ports)),
       late_(ports_.executor, clock_, [this](MonoTime) {
         return calls_.Expire(clock_.Mono(), LoadRequest::TimedOut());
       }) {}
@@ -112,10 +110,9 @@ std::optional<ReadThrough::Result> ReadThrough::WithoutLoad(
     std::string_view key, bool has_loader, const LoadOptions& options) const {
   if (auto found = Find(key, options.database)) return found;
   // Otherwise each call would run the loader, and nobody would learn why.
-  absl::Status valid = CheckDatabase(options.database, databases_);
+  absl::Status valid = ports_.engine.CheckDatabase(options.database);
   valid.Update(engine::CheckTtl(options.ttl));
-  valid.Update(
-      engine::WriteLimits{.key_bytes_max = key_bytes_max_}.CheckKey(key));
+  valid.Update(ports_.engine.limits().CheckKey(key));
   if (!valid.ok()) return valid;
   if (!has_loader) return absl::InvalidArgumentError("the loader is empty");
   return std::nullopt;
@@ -124,7 +121,7 @@ std::optional<ReadThrough::Result> ReadThrough::WithoutLoad(
 // Nullopt: a miss. So it is on a node that does not have the data of its group yet.
 std::optional<ReadThrough::Result> ReadThrough::Find(std::string_view key,
                                                      int database) const {
-  if (!engine::IsDatabase(database, databases_) ||
+  if (!ports_.engine.HasDatabase(database) ||
       ports_.engine.external_replica_phase() ==
           engine::ExternalReplicaPhase::kLoading)
     return std::nullopt;

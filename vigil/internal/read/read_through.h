@@ -63,7 +63,7 @@ class ReadThrough final : public Cancellable,
     std::function<void(const Command&, Async::Done<Outcome>)> send;
     std::function<bool()> is_master = nullptr;
   };
-  ReadThrough(const Options& options, Ports ports);
+  explicit ReadThrough(Ports ports);
 
   Result GetOrLoad(std::string_view key, const Loader& loader,
                    const LoadOptions& options);
@@ -104,8 +104,6 @@ class ReadThrough final : public Cancellable,
   void Publish(Load& load, Result result);
   Result ResultFor(Load& own, const absl::Status& otherwise);
 
-  const int databases_;
-  const size_t key_bytes_max_;
   const Ports ports_;
   CallbackGate gate_;  // between the steps and the ports
   const SystemClock clock_;

@@ -95,8 +95,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
     } else {
       return pool
           .TryPost([this, call,
-                    calls = NodeCalls{*node, *parts_.engine, parts_.databases,
-                                      run_, timeout},
+                    calls = NodeCalls{*node, *parts_.engine, run_, timeout},
                     own = std::move(each)] { calls_.Answer(call, calls(own)); })
           .ok();
     }

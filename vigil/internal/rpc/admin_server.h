@@ -45,7 +45,6 @@ class AdminServer {
     TurnWaiter* turns = nullptr;
     ChangeStream* changes = nullptr;
     engine::Engine* engine = nullptr;
-    int databases = 0;
   };
 
   // `report` must not block.

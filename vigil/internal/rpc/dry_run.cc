@@ -57,7 +57,8 @@ absl::Status DryRunIn(engine::Transaction& transaction,
 }  // namespace
 
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
-                                   engine::Engine& engine, int databases) {
+                                   engine::Engine& engine) {
+  const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     if (absl::Status s = CheckDatabase(database, databases); !s.ok()) return s;

@@ -112,7 +112,7 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
   const uint64_t swapped_at = engine.last_swap_index();
   absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      Freshness::Local(), [&] { reply = DryRun(request, engine, databases); },
+      Freshness::Local(), [&] { reply = DryRun(request, engine); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
   // The master looks for swaps only after `point`.
@@ -173,7 +173,9 @@ NodeCalls::Result NodeCalls::operator()(const RecoverRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const GetOptionsRequest&) const {
-  return GetOptionsReply{FormatOptions(node.admin().GetOptions())};
+  absl::StatusOr<OptionTexts> texts = node.admin().ConfigGet();
+  if (!texts.ok()) return texts.status();
+  return GetOptionsReply{*std::move(texts)};
 }
 
 NodeCalls::Result NodeCalls::operator()(

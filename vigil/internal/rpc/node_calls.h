@@ -44,8 +44,7 @@ struct NodeCalls {
 
   Node& node;
   engine::Engine& engine;  // for dry runs only
-  int databases;
-  uint64_t run;  // as in PollReply
+  uint64_t run;            // as in PollReply
   absl::Duration timeout;
 };
 

@@ -57,17 +57,17 @@ struct ChangeStream::State {
 };
 
 ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
-                           Executor& executor, int databases, AskNow ask_now)
+                           Executor& executor, AskNow ask_now)
     : source_{engine, std::move(facts)},
       executor_(executor),
-      databases_(databases),
       ask_now_(std::move(ask_now)),
       state_(std::make_shared<State>(engine.appended(),
                                      [this] { return Run(); })) {}
 
 absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
                                                  Callback callback) {
-  if (absl::Status valid = ChangeReader::Check(options, databases_);
+  if (absl::Status valid =
+          ChangeReader::Check(options, source_.engine.limits().databases);
       !valid.ok())
     return valid;
   Now start;
@@ -97,7 +97,9 @@ absl::Status ChangeStream::Poll(ChangePoll::Request request) {
   constexpr size_t kPollsMax = 512;
   constexpr size_t kWatchesMax = 16'384;  // of a few kilobytes each
   constexpr size_t kLoadsMax = 4;         // of many megabytes each
-  if (absl::Status s = ChangePoll::Check(request, databases_); !s.ok())
+  if (absl::Status s =
+          ChangePoll::Check(request, source_.engine.limits().databases);
+      !s.ok())
     return s;
   const auto added = std::make_shared<ChangePoll>(source_, std::move(request));
   const ChangePoll::Request& asked = added->request();

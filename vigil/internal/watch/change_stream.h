@@ -41,10 +41,10 @@ class ChangeStream {
   using Facts = std::function<replication::LogFacts()>;
   using Callback = std::function<void(const ChangeBatch&)>;
 
-  // `facts` may be called from any thread, and never blocks. `databases` is the
-  // number of databases. Without `ask_now`, "now" is the end of this log.
+  // `facts` may be called from any thread, and never blocks. Without
+  // `ask_now`, "now" is the end of this log.
   ChangeStream(engine::Engine& engine, Facts facts, Executor& executor,
-               int databases, AskNow ask_now = nullptr);
+               AskNow ask_now = nullptr);
   ~ChangeStream() { Stop(); }
 
   // kInvalidArgument: an option is out of range.
@@ -79,7 +79,6 @@ class ChangeStream {
 
   const ChangeReader::Source source_;
   Executor& executor_;
-  const int databases_;
   const AskNow ask_now_;
   const std::shared_ptr<State> state_;
 };

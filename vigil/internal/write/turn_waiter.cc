@@ -25,7 +25,7 @@ std::string NameOfTurn(const Command& command, std::string_view arguments) {
 uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
                            Done done) {
   std::shared_ptr<const Command> copy = CopyCommand(command);
-  absl::Status begun = CheckDatabase(command.key.database, databases_);
+  absl::Status begun = engine_.CheckDatabase(command.key.database);
   if (begun.ok()) {
     const MutexLock lock(mu_);
     begun = stopped_ ? WaitCancelled() : thread_.Hold();
@@ -135,7 +135,8 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
 
 absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
   engine::RuleCall call(*wait.command);
-  if (absl::Status s = call.Decode({.databases = databases_}); !s.ok())
+  if (absl::Status s = call.Decode({.databases = engine_.limits().databases});
+      !s.ok())
     return s;
   const bool takes_turns = call.rule->has(engine::Rule::kTakesTurns);
   if (takes_turns) {

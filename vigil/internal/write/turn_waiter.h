@@ -39,12 +39,8 @@ class TurnWaiter final : public Cancellable {
   // True: try again. False: the time is up. It must not block.
   using Done = std::function<void(absl::StatusOr<bool>)>;
 
-  TurnWaiter(engine::Engine& engine, AckWaiter& thread, const Clock& clock,
-             int databases)
-      : engine_(engine),
-        thread_(thread),
-        clock_(clock),
-        databases_(databases) {}
+  TurnWaiter(engine::Engine& engine, AckWaiter& thread, const Clock& clock)
+      : engine_(engine), thread_(thread), clock_(clock) {}
 
   // Calls `done` exactly once, perhaps before it returns. Returns the number for Cancel().
   // REQUIRES: the command is a kRule; the caller bounds the number of waits.
@@ -86,7 +82,6 @@ class TurnWaiter final : public Cancellable {
   engine::Engine& engine_;
   AckWaiter& thread_;
   const Clock& clock_;
-  const int databases_;
 
   Mutex run_mu_;  // taken before the engine's locks
   Mutex mu_;      // taken after them

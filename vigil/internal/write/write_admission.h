@@ -36,7 +36,6 @@ enum class OnFull {
 
 struct WriterOptions {
   bool sync_all = false;  // every write waits for the disk, whatever its Ack
-  int databases = 16;
   WriteBounds bounds;
   // If set, writes that this node refuses because it is not the master are
   // forwarded, so they do not count as refused here. (Those with a time-out of

@@ -208,7 +208,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
 
 [[gnu::noinline]] Written Writer::Touch(const Command& command) {
   ForEachKey(command, [&](const KeyName& key) {
-    if (CheckDatabase(key.database, databases_).ok()) engine_.MarkUsed(key);
+    if (engine_.HasDatabase(key.database)) engine_.MarkUsed(key);
   });
   return Written();
 }
@@ -249,8 +249,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
                                                        const WriteMode& mode,
                                                        Outcome& outcome) {
   const KeyName& key = command.key;
-  if (absl::Status s = CheckDatabase(key.database, databases_); !s.ok())
-    return s;
+  if (absl::Status s = engine_.CheckDatabase(key.database); !s.ok()) return s;
   internal::TupleReader in(command.arguments);
   const uint64_t lease = in.Unsigned();
   const bool stores = in.Bool();
@@ -283,7 +282,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   std::vector<KeyName> keys;
   absl::Status valid;
   ForEachKey(call, [&](const KeyName& key) {
-    valid.Update(CheckDatabase(key.database, databases_));
+    valid.Update(engine_.CheckDatabase(key.database));
     keys.push_back(key);
   });
   if (!valid.ok()) return valid;

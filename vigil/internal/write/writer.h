@@ -81,7 +81,6 @@ class Writer {
         port_(port),
         clock_(clock),
         sync_all_(options.sync_all),
-        databases_(options.databases),
         admission_(engine, port, clock, options),
         leases_(options.lease_seed) {}
 
@@ -177,7 +176,6 @@ class Writer {
   ReplicationPort& port_;
   const Clock& clock_;
   std::atomic<bool> sync_all_;
-  const int databases_;
   WriteAdmission admission_;
   LoadLeases leases_;
   Procedures procedures_;

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/record/glob.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/commands/server_state.h"
 
 namespace vigil::redis::server {
@@ -126,7 +127,10 @@ void ConfigGet(State& state, Call& call) {
       call.reply,
       [&state, &service = call.service(), patterns]() -> WriteReply {
         const MutexLock lock(state.config_mutex);
-        const Config config = PresentConfig(state, service);
+        Config config = PresentConfig(state, service);
+        // Only here: a rewrite of the file must keep the limits that this server asks for.
+        if (Node* const node = service.node())
+          config.Adopt(OptionsInForce(*node), *service.options());
         std::map<std::string_view, std::string> found;
         for (const std::string& pattern : patterns) {
           constexpr size_t kNameBytesMax = 64;

@@ -123,11 +123,11 @@ RunResult RunResult::PoppedBefore(const absl::Status& status,
 }
 
 Plan OwnedRun::MakePlan() const {
-  return queue.MakePlan(context.database, context.service.limits().databases);
+  return queue.MakePlan(context.database, *context.service.node());
 }
 
 void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
-               int databases) {
+               Node& node) {
   if (!command.is_data()) return;
   flags |= command.flags;
   writes += command.has(kWrite);
@@ -140,7 +140,8 @@ void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
   const KeySpec::Found found = command.keys.Find(arguments);
   found.keys.ForEach(arguments, add);
   if (found.all_keys) flags |= kAllKeys;
-  if (found.database && *found.database >= 0 && *found.database < databases)
+  if (found.database && *found.database >= 0 &&
+      *found.database < Hooks(node).limits().databases)
     keys.push_back({keys.back().name, {static_cast<int>(*found.database)}});
 }
 
@@ -227,15 +228,15 @@ void CommandQueue::Watch(WatchedKey key) {
   watched_.push_back(std::move(key));
 }
 
-Plan CommandQueue::MakePlan(int database, int databases) const {
+Plan CommandQueue::MakePlan(int database, Node& node) const {
   Plan plan;
   for (const WatchedKey& watched : watched_) plan.keys.push_back(watched.key());
   for (const Entry& entry : entries_) {
     if (!entry.runs_within()) continue;
-    plan.Add(*entry.command, entry.arguments, database, databases);
+    plan.Add(*entry.command, entry.arguments, database, node);
     if (entry.command->name != "select") continue;
     const int64_t selected = ParseInteger(entry.arguments[1]).value_or(-1);
-    if (selected >= 0 && selected < databases)
+    if (selected >= 0 && selected < Hooks(node).limits().databases)
       database = static_cast<int>(selected);
   }
   return plan;

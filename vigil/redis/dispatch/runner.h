@@ -31,8 +31,9 @@ struct Plan {
   uint32_t flags = 0;  // of all its commands
   size_t writes = 0;   // commands that are kWrite
 
+  // Few commands need to ask `node` for its number of databases.
   void Add(const RedisCommand& command, Arguments arguments, int database,
-           int databases);
+           Node& node);
   void Clear() {
     keys.clear();
     flags = 0;
@@ -110,7 +111,7 @@ class CommandQueue {
   std::vector<Entry>& entries() { return entries_; }
   const std::vector<WatchedKey>& watched() const { return watched_; }
 
-  Plan MakePlan(int database, int databases) const;
+  Plan MakePlan(int database, Node& node) const;
   // The body of the transaction: runs the commands that can run within it, unless
   // a watched key has changed. It is undone if their replies take more than
   // `reply_bytes_max`, or more than the node's max_memory.

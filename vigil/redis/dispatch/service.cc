@@ -55,25 +55,22 @@ absl::Status RedisServerOptions::Validate() const {
 }
 
 namespace redis {
-namespace {
-
-Service::Limits LimitsOf(Node* node) {
-  if (node == nullptr) return {};
-  const Options options = node->admin().GetOptions();
-  return {options.databases, options.value_bytes_max,
-          !options.data_dir.empty()};
-}
-
-}  // namespace
 
 Service::Service(Node* node, const RedisServerOptions& options)
     : node_(node),
-      limits_(LimitsOf(node)),
+      has_disk_(node != nullptr &&
+                !node->admin().GetOptions().data_dir.empty()),
       options_(std::make_shared<RedisServerOptions>(options)),
       wants_events_(WantsEvents(options.notify_keyspace_events)),
       users_(acl::WithDefaultPassword({}, options.password)),
       channels_(node) {
   channels_.Configure(options);
+}
+
+Service::Limits Service::limits() const {
+  if (node_ == nullptr) return {};
+  const LimitsInForce now = Hooks(*node_).limits();
+  return {now.databases, now.value_bytes_max, has_disk_};
 }
 
 std::shared_ptr<const RedisServerOptions> Service::options() const {
@@ -164,7 +161,7 @@ bool Service::IsStale(absl::Time now) {
 }
 
 absl::Status Service::CheckAck(Ack ack) const {
-  if (limits_.has_disk ||
+  if (has_disk_ ||
       (ack.level() != Ack::kDisk && ack.level() != Ack::kQuorumDurable))
     return absl::OkStatus();
   return absl::InvalidArgumentError("the ack " + option_text::Format(ack) +

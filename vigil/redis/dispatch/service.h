@@ -50,7 +50,7 @@ struct ShownNode {
 
 class Service {
  public:
-  // The options of the node that never change.
+  // Of the node. The first two are its group's, and may change at any time.
   struct Limits {
     int databases = 1;
     size_t value_bytes_max = 0;
@@ -61,7 +61,7 @@ class Service {
   Service(Node* node, const RedisServerOptions& options);
 
   Node* node() const { return node_; }
-  const Limits& limits() const { return limits_; }
+  Limits limits() const;
 
   CommandTable& commands() { return commands_; }
   Statistics& statistics() { return statistics_; }
@@ -127,7 +127,7 @@ class Service {
 
  private:
   Node* const node_;
-  const Limits limits_;
+  const bool has_disk_;
 
   Mutex change_mutex_;  // one change of options at a time
   mutable Mutex options_mutex_;

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "vigil/options.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/input.h"
 #include "vigil/redis/rdb/piece.h"
@@ -17,8 +17,9 @@
 
 namespace vigil::redis::rdb {
 
-inline SizeLimits LimitsOf(const Options& options) {
-  return {options.databases, options.key_bytes_max, options.value_bytes_max};
+inline SizeLimits LimitsOf(Node& node) {
+  const LimitsInForce now = Hooks(node).limits();
+  return {now.databases, now.key_bytes_max, now.value_bytes_max};
 }
 
 struct LoadPlan {

@@ -35,7 +35,7 @@ absl::StatusOr<SourceOffset> SourceOffset::Of(Node& node) {
 }
 
 absl::Status CheckEmpty(Node& node, Transaction& data) {
-  for (int i = node.admin().GetOptions().databases; i-- > 0;) {
+  for (int i = Hooks(node).limits().databases; i-- > 0;) {
     if (data.KeyCount({i}) != 0)
       return absl::FailedPreconditionError(
           "this store has keys of its own, which a copy of Redis' data would "
@@ -94,7 +94,7 @@ absl::Status ExternalReplica::LoadRdb(std::FILE& file, ImportOptions options) {
   int64_t database = 0;
   bool from_redis_6 = false;
   options.ack = Ack::kMemory;
-  rdb::LoadPlan plan{rdb::LimitsOf(node_.admin().GetOptions()), options};
+  rdb::LoadPlan plan{rdb::LimitsOf(node_), options};
   plan.keep_expired = true;  // a later command may still prolong such a key
   plan.transact = [this](Items<KeyName>, Transaction::Body body) {
     return Write([&](Transaction& data, SourceOffset&) { return body(data); });

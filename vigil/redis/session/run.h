@@ -37,7 +37,7 @@ class CommandRun {
       length_max_ = std::min(2 * length_max_, kCommandsMax);
     }
     plan_.Clear();
-    plan_.Add(first, arguments, database, service.limits().databases);
+    plan_.Add(first, arguments, database, *service.node());
     commands_[0] = &first;
     arguments_ = arguments;
     length_ = 1;
