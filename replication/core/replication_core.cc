@@ -78,8 +78,11 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   AdvanceReads(now);
   if (master_) {
     master_->Advance(log_.last, now, actions_);
-    if (master_->membership().MasterIsRemoved())
+    if (master_->membership().MasterIsRemoved()) {
       StepDown("it is no longer a member");
+      AdvanceReads(
+          now);  // or the next master's commit would confirm what they saw
+    }
   }
   return std::move(actions_);
 }

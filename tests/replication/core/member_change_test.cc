@@ -174,6 +174,19 @@ TEST_F(Changing, AMasterThatIsRemovedStepsDownWhenThatIsCommitted) {
   EXPECT_TRUE(answers_[0].ok());
 }
 
+TEST_F(Changing, AMasterThatIsRemovedTellsItsReadsToBeginAgain) {
+  Settle();
+  Ask(Kind::kRemove, "a");
+  for (const char* name : {"b", "c"}) Holds(name, 12);
+  Append();
+  Step(CommitAsked{/*token=*/1, E(2), a.last, MonoTime::InfiniteFuture()});
+  for (const char* name : {"b", "c"}) Holds(name, 13);
+  ASSERT_FALSE(a->is_master());
+  const auto* const answer = Find<AnswerRead>(a.actions);
+  ASSERT_NE(answer, nullptr);
+  EXPECT_EQ(answer->outcome, ReadOutcome::kChanged);
+}
+
 TEST_F(Changing, TheDeadlineSaysWhetherItHasBegun) {
   Settle();
   Ask(Kind::kAddMember, "d");
