@@ -49,7 +49,8 @@ void Arbitration::Announce(const std::string& by, bool passes_on,
     return;
   claimed_at_ = now;
   last_claimer_ = by;
-  claimed_by_ = passes_on ? by : "";
+  // A replica that has strayed into this group must not take the group along.
+  claimed_by_ = passes_on && own().role == Role::kMaster ? by : "";
   outbox_.Announce(event_names::kClaimed, by);
 }
 

@@ -58,7 +58,8 @@ absl::Status Membership::Place(const Config& config) {
   placement_.emplace(placement_state,
                      files_.SettingsFor(placement_state, stores));
 
-  if (!saved.ok()) placement_->Begin(std::bind_front(&Membership::Look, this));
+  if (!saved.ok() || folder_.DataBytes() == 0)
+    placement_->Begin(std::bind_front(&Membership::Look, this));
   if (placement_->state().seed() == placement_state.address &&
       placement_->Refusal().empty())
     process_.Notice(

@@ -97,8 +97,8 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
 
 void NodeAccess::TellRival(const Endpoint& server,
                            const std::string& own_address) const {
-  auto connection = ServerConnection::Open(
-      server, GroupCredentialsOf(Completed(config()), /*as_replica=*/true));
+  auto connection =
+      ServerConnection::Open(server, LoginOf(Completed(config())));
   if (connection.ok())
     connection->Call({"REPLCONF", "RIVAL", own_address}).IgnoreError();
 }

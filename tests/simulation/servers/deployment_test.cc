@@ -151,6 +151,13 @@ TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(Deployment, SentinelsTakeBackAReplicaThatFollowsAStrangerButOnlyThat) {
+  Deploy();
+  ASSERT_TRUE(c().Order("d"));
+  Run(40);
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
 TEST_P(Deployment, SentinelsTakeBackAReplicaThatWasDetachedInTheirAbsence) {
   DetachUnderSentinels();
 }

@@ -224,6 +224,28 @@ TEST(Placement, AReplicaWithABackupFollowsOnlyAMasterThatHasKeys) {
   EXPECT_EQ(b.Decide(kEmpty, {}, Among({WithKeys(kOther)}), {}).kind, kReplace);
 }
 
+TEST(Placement, AServerThatWasRemovedIsNoRivalButOneThatATakeoverDroppedIs) {
+  for (const bool is_removed : {true, false}) {
+    Placement b({"b", "b"}, {.hints = {"b", "c"}});
+    b.Decide(Server("b", "1", "b", "ABC"), {}, Among({}), {});
+    const ServerFacts own =
+        WithKeys(Server("b", "1", "b", is_removed ? "AB" : "B"));
+    b.Decide(own, {}, Among({}), {});
+    EXPECT_EQ(b.Decide(own, Placement::Lead{"c"}, Among({kOther}), {}).kind,
+              is_removed ? kStay : kTell);
+  }
+}
+
+TEST(Placement, ItsStandingGoesWithItsData) {
+  Placement b({.name = "b",
+               .address = "b",
+               .company = PlacementState::Company::kVoted,
+               .history = History::kEstablished},
+              {.strict = true});
+  b.Begin(Among({}));
+  EXPECT_EQ(b.Describe(kAlone).standing.ToInfo(), Standing().ToInfo());
+}
+
 TEST(Placement, AnEditIsAnOrderButNotToAVoter) {
   for (const ServerFacts& own : {kReader, kVoter}) {
     Placement b({"b", "b", "a", "a"}, {.replicaof = "c"});

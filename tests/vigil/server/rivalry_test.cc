@@ -82,6 +82,16 @@ TEST(Rivalry, AServerWithoutAMasterIsFollowedOnlyIfThatGivesItOne) {
   EXPECT_EQ(Judge(Master("a", {kYoung}), last_copy, true), kFollows);
 }
 
+TEST(Rivalry, ALoneServerOfVersion03LosesAgainstItsEquals) {
+  const std::string info =
+      "node_id:b\r\nrole:master\r\ndb0:keys=1\r\n"
+      "group_member0:name=b,address=b:1,kind=member\r\n";
+  EXPECT_TRUE(Outranks(Master("a", {.history = kYoung, .founded_ms = 5}),
+                       ServerInfo(info).Facts()));
+  EXPECT_TRUE(Outranks(Master("a", {.history = kEstablished, .founded_ms = 5}),
+                       ServerInfo(info + "master_established:1").Facts()));
+}
+
 TEST(Rivalry, AServerReadsTheStandingThatAnotherShows) {
   const Standing shown{kRestored, true,       true,    true,
                        7,         {"b", "c"}, {"c:1"}, "d:1"};

@@ -80,6 +80,10 @@ void Placement::Begin(Look look) {
   const bool waits =
       state_.master.empty() || settings_.files == History::kRestored;
   state_.intent = waits ? Intent::kUndecided : Intent::kNone;
+  // Somebody may have emptied only its node's directory.
+  state_.company = Company::kAlone;
+  state_.history = History::kEmpty;
+  state_.superseded_by.clear();
   if (waits)
     FoundOrJoin(Describe({state_.name, state_.address}), look,
                 absl::ZeroDuration());
@@ -203,6 +207,16 @@ void Placement::Remember(const ServerFacts& node) {
       peers.push_back(member.name);
   }
   if (peers.size() > kPeersMax) peers.erase(peers.begin());
+}
+
+// A server that its group has removed is free to serve others. A takeover removes nobody on purpose.
+void Placement::ForgetRemoved(const std::vector<MemberStatus>& before,
+                              const ServerFacts& own) {
+  for (const MemberStatus& member : before) {
+    if (own.Lists(member.name) || !own.SharesVotes()) continue;
+    std::erase(state_.peers, member.name);
+    std::erase(settings_.hints, member.address);
+  }
 }
 
 // --- Changes of the phase
@@ -369,6 +383,7 @@ Placement::Next Placement::In(Member& phase, const Turn& turn) {
   const ServerFacts& own = turn.own;
   if (own.lineage.empty() || !own.has_master() || FollowsRedis(own))
     return Settle(turn, phase.master);
+  ForgetRemoved(std::exchange(phase.members, own.members), own);
   if (!own.has_keys) phase.keys_since = turn.now;
   if (turn.now - phase.keys_since >= kEstablishedAfter)
     state_.history = History::kEstablished;

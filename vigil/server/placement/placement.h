@@ -85,7 +85,7 @@ class Placement {
 
   // At the start of the process.
   Placement(PlacementState state, Settings settings);
-  // For a server without a directory, before its node is opened.
+  // For a server without data, before its node is opened.
   void Begin(Look look);
   void OnOpened(bool has_keys, MonoTime now);
   // For a server whose directory is damaged, and that names no master through which its node could
@@ -126,6 +126,7 @@ class Placement {
     MonoTime keys_since;
     MonoTime next_look;
     size_t looks = 0;
+    std::vector<MemberStatus> members = {};  // at the last turn
   };
   // It has data, and no master.
   struct Orphaned {
@@ -188,6 +189,8 @@ class Placement {
   Next In(FollowingRedis& phase, const Turn& turn);
 
   void Remember(const ServerFacts& node);
+  void ForgetRemoved(const std::vector<MemberStatus>& before,
+                     const ServerFacts& own);
   Next Settle(const Turn& turn, std::string master = {});
   Step Join(const std::string& master);
   Step Fork();

@@ -74,7 +74,7 @@ bool CanFollow(const ServerFacts& own, const ServerFacts& other) {
 bool WouldLoseTooMuch(const ServerFacts& own, const ServerFacts& other) {
   const History theirs = other.standing.history;
   if (own.standing.promised) return true;
-  if (own.has_keys && theirs == History::kEmpty) return true;
+  if (own.has_keys && !other.has_keys) return true;
   // A group that counts this server as its member has lived on since the backup.
   const bool has_better = other.has_keys && (theirs == History::kRestored ||
                                              Knows(other, own.name));

@@ -146,7 +146,11 @@ Standing ServerInfo::StandingOf(const ServerFacts& server) const {
   if (told == std::end(kHistories)) {  // version 0.3
     if (Number("master_established") != 0)
       standing.history = History::kEstablished;
-    standing.founded_ms = server.members.size() > 1 ? 0 : INT64_MAX;
+    standing.named = server.is_master() && Number("watched_by_sentinel") != 0;
+    // One that is alone may be a wiped member or a copy, so it loses against its equals.
+    const bool is_young = standing.history != History::kEstablished;
+    standing.founded_ms =
+        is_young && server.members.size() == 1 ? INT64_MAX : 0;
     return standing;
   }
   standing.history =
