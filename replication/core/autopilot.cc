@@ -23,7 +23,16 @@ std::vector<ConfigurationChange> Autopilot::Propose(
   std::erase_if(probations_,
                 [&](const auto& each) { return !links_.contains(each.first); });
   const bool awaits = options_.await_witness;
-  const bool gives_votes = !awaits || watched_ || members.size() > 1;
+  // A member that has only just left may be the very node that is back under a new name. With
+  // both, the quorum would grow, and the next restart would break it.
+  const bool may_be_replaced =
+      members.size() >= options_.autopilot->min_members &&
+      std::ranges::any_of(members.members, [&](const Member& member) {
+        return !IsConnected(member) &&
+               DownFor(member, now) <= options_.link_timeout;
+      });
+  const bool gives_votes =
+      (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;
     if (KeepsUp(link, now) && gives_votes)

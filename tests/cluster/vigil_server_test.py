@@ -577,6 +577,17 @@ class FilesThatDisagree(WithFiles):
 
 
 class WhoseDataWin(WithFiles):
+    def test_caches_that_return_under_new_names_keep_their_quorum(self):
+        cache = ["--write-ack", "quorum", "--save", "", "--appendonly", "no"]
+        master = self.server(*cache).start().ready()
+        replicas = [self.replica(master, *cache).start() for _ in range(2)]
+        until(lambda: all(map(votes, replicas)))
+        for old in replicas:
+            old.stop(signal.SIGTERM)
+            new = self.replica(master, *cache).start()
+            until(lambda: new.redis.info("replication")["master_link_status"] == "up")
+        self.assertTrue(master.redis.set("key", "value"))
+
     def test_a_replica_that_is_cut_off_does_not_become_master(self):
         *majority, alone = servers = self.group_of_three()
         alone.stop()

@@ -303,6 +303,14 @@ TEST_F(OnAutopilot, ANewNodeTakesThePlaceOfAMemberThatIsDown) {
   EXPECT_EQ(RunUntil(4'000, {"c", "d"}), "adc");
 }
 
+TEST_F(OnAutopilot, ANewNodeWaitsUntilAMemberThatHasJustLeftCountsAsDown) {
+  Follow("d");
+  RunUntil(900, {"b", "c", "d"});
+  Step(LinkClosed{IdOf("b").value, "reset"});
+  EXPECT_EQ(RunUntil(1'800, {"c", "d"}), "abc");
+  EXPECT_EQ(RunUntil(3'000, {"c", "d"}), "adc");
+}
+
 TEST_F(OnAutopilot, ANodeWithoutTheOptionGetsNoVote) {
   ASSERT_TRUE(IsWelcome(IdOf("d").value, HelloOf("d")));
   EXPECT_EQ(RunUntil(5'000, {"b", "c", "d"}), "abc");

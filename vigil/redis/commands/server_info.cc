@@ -193,6 +193,15 @@ void AddFollowing(const RedisFollowerStatus& following, int priority,
   fields.Add("redis_source_error", following.error.message());
 }
 
+// A newcomer that the autopilot will make one of several voters.
+bool WaitsForItsFirstVote(const NodeStatus& status) {
+  constexpr int kVotersMax = 7;
+  const auto voters =
+      std::ranges::count_if(status.members, Votes, &MemberStatus::kind);
+  return status.kind == MemberKind::kNewcomer && !status.chained &&
+         voters > 1 && voters < kVotersMax;
+}
+
 void ReplicationSection(Facts& facts, Fields& fields) {
   if (const auto following =
           facts.shown ? facts.shown->following : facts.service.Following())
@@ -208,18 +217,19 @@ void ReplicationSection(Facts& facts, Fields& fields) {
         std::ranges::find(status.peers, status.role.master, &PeerStatus::name);
     fields.Add("master_host", at.host.empty() ? "?" : at.host);
     fields.Add("master_port", at.port);
+    const Options options = facts.service.node()->admin().GetOptions();
     // In Redis the link is down until the first sync has ended. Rolling updates go on when it is
     // up, so here it must also count for a failover.
     const bool up =
         status.linked && !status.syncing && (status.formed || status.chained) &&
-        !WaitsForItsVote(status.members, status.server.node_id, status.kind);
+        !WaitsForItsVote(status.members, status.server.node_id, status.kind) &&
+        !(options.autopilot && WaitsForItsFirstVote(status));
     fields.Add("master_link_status", up ? "up" : "down");
     fields.Add("master_last_io_seconds_ago",
                status.linked && peer != status.peers.end()
                    ? absl::ToInt64Seconds(peer->last_seen)
                    : -1);
-    fields.Add("slave_priority",
-               facts.service.node()->admin().GetOptions().priority);
+    fields.Add("slave_priority", options.priority);
     fields.Add("slave_read_only", 1);
     fields.Add("replica_announced",
                facts.state.host.config.Flag("replica-announced") ? 1 : 0);
