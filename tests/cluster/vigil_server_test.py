@@ -377,19 +377,21 @@ class WithoutSentinels(Test):
         return server
 
     def backup_into(self, server):
-        source = self.server().start().ready()
-        source.redis.set("backup", "v")
-        until(source.redis.save)
-        shutil.copy(source.folder / "dump.rdb", server.folder)
+        """One of Redis, with one key."""
+        (server.folder / "dump.rdb").write_bytes(b"REDIS0009\xfe\0\0\6backup\1v\xff" + bytes(8))
         return server
 
-    @unittest.skipUnless(MAY_FORK, "SAVE forks")
     def test_an_empty_master_is_told_of_a_restored_backup_and_follows(self):
         empty = self.server().start().ready()
         self.backup_into(self.master_that_knows(empty)).start()
         until(lambda: empty.redis.get("backup"))
 
-    @unittest.skipUnless(MAY_FORK, "SAVE forks")
+    def test_a_replica_whose_dump_has_no_keys_follows_an_empty_master(self):
+        replica = self.replica(self.server().start().ready())
+        (replica.folder / "dump.rdb").write_bytes(b"REDIS0009\xff" + bytes(8))
+        replica.start()
+        until(lambda: replica.redis.info("replication")["master_link_status"] == "up")
+
     def test_a_replica_with_a_backup_does_not_follow_an_empty_master_and_says_why(self):
         empty = self.server().start().ready()
         replica = self.backup_into(self.replica(empty)).start()

@@ -16,6 +16,7 @@
 #include "vigil/redis/aof.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/loader.h"
+#include "vigil/redis/rdb/reader.h"
 #include "vigil/server/node_folder.h"
 #include "vigil/server/placement/found_files.h"
 #include "vigil/server/process/system.h"
@@ -51,6 +52,23 @@ std::string ChooseRedisFile(const Config& config) {
   }
   return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename")
                                                      : "";
+}
+
+// Reads up to the first key. Redis leaves an RDB file also if it has none.
+bool MayHaveKeys(const std::string& file) {
+  struct StopAtKey : rdb::Visitor {
+    absl::Status OnPiece(const rdb::Key&, const rdb::Piece&) override {
+      return absl::CancelledError("");
+    }
+    absl::Status OnUnsupported(const RdbUnsupported&) override {
+      return absl::CancelledError("");
+    }
+  } visitor;
+  const InputFile input = OpenInputFile(file);
+  if (input == nullptr) return false;
+  rdb::Input source(input.get());
+  return absl::IsCancelled(
+      rdb::ReadFile(source, {.value_bytes_max = 1 << 20}, visitor));
 }
 
 absl::Status ReplayRedisFile(Node& store, const std::string& file,
@@ -219,8 +237,9 @@ absl::Status MakeDataDir(const Options& node, bool replaces,
 History HistoryOfRedisFiles(const Config& config) {
   const std::string file = ChooseRedisFile(config);
   if (file.empty()) return History::kEmpty;
-  return SeenFiles(config).IsBackup(file) ? History::kRestored
-                                          : History::kLoaded;
+  if (file != config.Text("dbfilename")) return History::kLoaded;
+  if (!MayHaveKeys(file)) return History::kEmpty;
+  return SeenFiles(config).IsNew(file) ? History::kRestored : History::kLoaded;
 }
 
 absl::Status AdoptRedisFiles(const Options& node,
@@ -285,7 +304,9 @@ absl::Status AdoptRedisFiles(const Options& node,
         files[0] + " is not loaded: " +
         (found.has_data ? "the data are in " + folder +
                               ". To load the file, move that folder away"
-                        : "this server gets its data from its master"));
+         : placement_state.master.empty()
+             ? "not before this server knows that its group has no data"
+             : "this server gets its data from its master"));
   }
   // A full disk must not stop a server that has data.
   const absl::Status saved = seen.Save(files);

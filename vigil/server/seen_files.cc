@@ -87,8 +87,8 @@ bool SeenFiles::Has(const std::string& file) const {
   return AnyListHas(file);
 }
 
-bool SeenFiles::IsBackup(const std::string& file) const {
-  return exists() ? !Has(file) : IsByVigil(file) && !AnyListHas(file);
+bool SeenFiles::IsNew(const std::string& file) const {
+  return !AnyListHas(file) && !(exists() && Has(file));
 }
 
 // Servers that share `dir` overwrite each other's file.

@@ -29,8 +29,8 @@ class SeenFiles {
   // Without a list, as after a change of the port, nothing shows that a file was replaced.
   bool exists() const { return !text_.empty(); }
   bool Has(const std::string& file) const;
-  // Whether somebody has put it there. Redis' files at a first start are no backup.
-  bool IsBackup(const std::string& file) const;
+  // Whether no server in this dir has loaded or saved it: somebody has put it there.
+  bool IsNew(const std::string& file) const;
   // Makes these the list.
   absl::Status Save(const std::vector<std::string>& files);
   // Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.

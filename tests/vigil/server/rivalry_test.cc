@@ -62,7 +62,7 @@ TEST(Rivalry, WhatTheServerADoes) {
       {"a quorum's writes", {.history = kYoung, .promised = true, .founded_ms = 2}, {.history = kYoung, .promised = true, .peers = {"a"}}, true, kRefuses},
       {"a backup", {.history = kRestored, .peers = {"b"}}, {kEstablished}, false, kRefuses},
       {"its own dump", {.history = kLoaded, .peers = {"b"}}, {kEstablished}, false, kFollows},
-      {"the backup of a group that lives", {kRestored}, {.history = kEstablished, .peers = {"a"}}, true, kFollows},
+      {"a backup, and its old group", {kRestored}, {.history = kEstablished, .peers = {"a"}}, true, kRefuses},
       {"REPLICAOF NO ONE", {.history = kYoung, .detached = true}, {.history = kYoung, .peers = {"a"}}, true, kNoRivals},
       {"under sentinels", {.history = kYoung, .detached = true}, {.history = kYoung, .named = true, .peers = {"a"}}, true, kFollows}};
   for (const auto& each : cases)
@@ -76,10 +76,19 @@ TEST(Rivalry, AServerWithoutAMasterIsFollowedOnlyIfThatGivesItOne) {
   last_copy.members = {{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}};
   EXPECT_EQ(Judge(Master("a", {kYoung}), last_copy, true), kFollows);
   EXPECT_EQ(Judge(Master("a", {kEstablished}), last_copy, true), kWaits);
+  EXPECT_EQ(Judge(Master("a", {kRestored}), last_copy, true), kWaits);
   last_copy.standing.named = false;
   EXPECT_EQ(Judge(Master("a", {kYoung}), last_copy, true), kWaits);
   last_copy.members.pop_back();
   EXPECT_EQ(Judge(Master("a", {kYoung}), last_copy, true), kFollows);
+}
+
+TEST(Rivalry, ACacheThatLoadsAFileAtEachStartReturnsToItsGroup) {
+  ServerFacts cache = Master("a", {kRestored});
+  cache.stores = false;
+  EXPECT_EQ(Judge(cache, Master("b", {.history = kEstablished, .peers = {"a"}}),
+                  true),
+            kFollows);
 }
 
 TEST(Rivalry, ALoneServerOfVersion03LosesAgainstItsEquals) {

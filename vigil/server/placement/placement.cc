@@ -127,6 +127,7 @@ void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
 ServerFacts Placement::Describe(ServerFacts node) const {
   node.strict |= settings_.strict;
   node.pending = pending();
+  node.stores = settings_.stores;
   Standing& standing = node.standing;
   standing.history = state_.history;
   standing.promised =

@@ -75,9 +75,10 @@ bool WouldLoseTooMuch(const ServerFacts& own, const ServerFacts& other) {
   const History theirs = other.standing.history;
   if (own.standing.promised) return true;
   if (own.has_keys && !other.has_keys) return true;
-  // A group that counts this server as its member has lived on since the backup.
-  const bool has_better = other.has_keys && (theirs == History::kRestored ||
-                                             Knows(other, own.name));
+  // A server that stores nothing loads its file at each start, also while its group lives on.
+  const bool is_outlived =
+      !own.stores && other.is_master() && Knows(other, own.name);
+  const bool has_better = theirs == History::kRestored || is_outlived;
   return own.standing.history == History::kRestored && !has_better;
 }
 
@@ -106,7 +107,9 @@ Verdict Judge(const ServerFacts& own, const ServerFacts& other, bool claimed) {
   // As in Redis, only sentinels undo REPLICAOF NO ONE.
   if (own.standing.detached && !other.standing.named) return Verdict::kNoRivals;
   if (!CanFollow(own, other)) return Verdict::kWaits;
-  return WouldLoseTooMuch(own, other) ? Verdict::kRefuses : Verdict::kFollows;
+  if (!WouldLoseTooMuch(own, other)) return Verdict::kFollows;
+  // Beside a group without a master, a refusal would leave none.
+  return other.is_master() ? Verdict::kRefuses : Verdict::kWaits;
 }
 
 }  // namespace vigil::redis

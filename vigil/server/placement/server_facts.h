@@ -67,7 +67,8 @@ struct ServerFacts {
   // Known only of this server: the real Redis that its group follows, and more.
   std::string source = {};
   bool source_lost = false;  // its link to that Redis is down
-  bool retired = false;      // see NodeStatus
+  bool stores = true;
+  bool retired = false;  // see NodeStatus
   std::vector<std::string> replicas =
       {};  // the addresses of those that are linked
 
