@@ -124,6 +124,8 @@ absl::StatusOr<std::shared_ptr<PortSockets>> PortSockets::Open(
     sockets->all.push_back({*std::move(socket)});
     sockets->file = std::filesystem::absolute(options.unix_socket);
   }
+  for (const ListeningSocket& each : sockets->all)
+    CloseOnFork(each.descriptor.get());
   return sockets;
 }
 
@@ -144,6 +146,7 @@ absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
     return absl::ErrnoToStatus(errno, "accept");
   if (socket < 0) return std::nullopt;
   Descriptor descriptor(socket);
+  CloseOnFork(socket);
   const SocketAddress local = LocalAddress(socket);
   const bool is_unix = local.any.sa_family == AF_UNIX;
   if (!is_unix) SetOption(socket, IPPROTO_TCP, TCP_NODELAY, 1);
