@@ -1,21 +1,26 @@
 /* Vigil for C, and for every language that can call C. Link libvigil-c.
  *
  *   vigil_node* node;
- *   vigil_error error;
+ *   vigil_error* error = NULL;
  *   if (vigil_open("data_dir /var/lib/shop", &node, &error) != VIGIL_OK)
- *     fprintf(stderr, "%s\n", error.text);
+ *     fprintf(stderr, "%s\n", vigil_error_message(error));
  *
  * Get, set and delete are calls. Everything else is a Redis command, sent through the
- * socket that vigil_connect returns. docs/c-and-python.md has examples.
+ * socket that vigil_connect returns. docs/c.md has examples.
  *
- * Errors: a function returns VIGIL_OK or another code. It then fills in `error`, unless that
- * is NULL. A NULL in place of any other pointer is VIGIL_INVALID_ARGUMENT, except for a key or
- * a value of size 0. No C++ exception leaves the library.
+ * Processes: several may open the same data_dir. The first is its *owner*, and runs the node. The
+ * others *attach* to the owner through the Unix socket `redis.sock` in that directory, so each of
+ * their calls costs a round trip. When the owner ends, an attached process takes over, and calls
+ * wait for that. A forked child can use its parent's vigil_node: it attaches, but never takes
+ * over. Without a data_dir, the child's calls return VIGIL_FAILED_PRECONDITION.
+ *
+ * Errors: a function returns VIGIL_OK or another code. A NULL pointer is VIGIL_INVALID_ARGUMENT,
+ * except for `options`, `receipt`, `error`, and a key or a value of size 0. No C++ exception leaves
+ * the library.
  * Ownership: the library keeps no pointer that it is given.
  * Threads: any thread may call any function at any time, but not a signal handler.
- * fork(): a node belongs to the parent. In the child its functions return
- * VIGIL_FAILED_PRECONDITION, and vigil_close does nothing.
- * exit() closes the nodes that are still open.
+ * Exit: call vigil_close. C's exit() does so, but **a Go program never calls exit()**, and neither
+ * does _exit() or a fatal signal. Then the last writes with the Ack "memory" are lost.
  */
 #ifndef VIGIL_C_H_
 #define VIGIL_C_H_
@@ -35,76 +40,116 @@ enum {
   VIGIL_INVALID_ARGUMENT = 3,
   VIGIL_DEADLINE_EXCEEDED = 4, /* a write may or may not take effect */
   VIGIL_NOT_FOUND = 5,
+  VIGIL_PERMISSION_DENIED = 7,
   VIGIL_RESOURCE_EXHAUSTED = 8, /* memory is full, or the disk is behind */
   VIGIL_FAILED_PRECONDITION = 9,
   VIGIL_INTERNAL = 13,    /* the disk has failed */
-  VIGIL_UNAVAILABLE = 14, /* there is no master; try again */
+  VIGIL_UNAVAILABLE = 14, /* there is no master, or no owner; try again */
   VIGIL_DATA_LOSS = 15
 };
 
-/* What a write waits for, for five seconds at most. docs/guarantees.md explains each. */
-enum {
-  VIGIL_ACK_DEFAULT = 0, /* the option default_ack */
-  VIGIL_ACK_MEMORY = 1,
-  VIGIL_ACK_DISK = 2,
-  VIGIL_ACK_QUORUM = 3,
-  VIGIL_ACK_QUORUM_DURABLE = 4
-};
-
-typedef struct vigil_error {
-  int code;
-  char text[508]; /* ends with a zero */
-} vigil_error;
-
 typedef struct vigil_node vigil_node;
+typedef struct vigil_options vigil_options;
+typedef struct vigil_error vigil_error;
 
 /* Such as "0.3.0". The text is static. */
 const char* vigil_version(void);
 
-/* Loads the node's data, and joins its group. On failure `*node` is NULL.
+/* Frees a value, a receipt or a text that the library has returned. NULL is allowed. */
+void vigil_free(char* bytes);
+
+/* --- Errors. `*error` must be NULL, or an earlier error. A function that fails destroys that, and
+ * stores a new one. VIGIL_NOT_FOUND is no failure, and leaves it alone, as VIGIL_OK does. */
+
+int vigil_error_code(const vigil_error* error);
+/* Says what to do. Valid until the error is destroyed. */
+const char* vigil_error_message(const vigil_error* error);
+void vigil_error_destroy(vigil_error* error);
+
+/* --- The options of a get, set or delete; NULL stands for the defaults. Many threads may use one
+ * object, while nobody changes it. A call refuses an option that is not for it.
  *
- * `options` has a line for each option: its name, a space, and its value. Lines that begin
+ *   database   its number; 0 by default
+ *   timeout    0s to 1m; 5s by default
+ *   ack        of a write: memory, disk, quorum, quorum-durable, or a number of replicas
+ *              (docs/guarantees.md); by default the node's default_ack
+ *   ttl        of a set, such as 90s; by default the key does not expire
+ *   freshness  of a get: local (the default), linearizable, the greatest age such as 500ms, or the
+ *              receipt of a write that the get must see
+ */
+
+/* NULL: the process is out of memory. */
+vigil_options* vigil_options_create(void);
+int vigil_options_set(vigil_options* options, const char* name,
+                      const char* value, vigil_error** error);
+void vigil_options_destroy(vigil_options* options);
+
+/* --- The node. */
+
+/* Loads the node's data and joins its group, or attaches to the owner. On failure `*node` is NULL.
+ *
+ * `lines` has a line for each option: its name, a space, and its value. Lines that begin
  * with # are comments. "" is a private store in memory. The names and values are those of
  * vigil/options.h, where OptionTexts explains them. Beside those:
  *
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)
  *   tls_certificate_file, tls_key_file and tls_authority_file PATH
- *   tls_optional true|false
- */
-int vigil_open(const char* options, vigil_node** node, vigil_error* error);
+ *   tls_optional yes
+ *   log_descriptor 5    gets the node's log, in lines that begin with "debug ", "notice " or
+ *                       "warning ". Keep it open until vigil_close has returned. Without it,
+ *                       warnings go to standard error.
+ *
+ * All processes of a data_dir must give the same options, but for log_descriptor:
+ * VIGIL_FAILED_PRECONDITION names those that differ. An owner that is still loading is given five
+ * minutes to answer. */
+int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 
 /* Waits until the node has its group's data, and is the master or is linked to it. */
-int vigil_wait_until_ready(vigil_node* node, uint32_t timeout_ms,
-                           vigil_error* error);
+int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
+                     vigil_error** error);
 
-/* A master hands its role over; then the data are synced, and the node's memory is freed.
- * Calls that wait are cancelled, and connections end. `node` itself stays valid, and takes some
- * 100 bytes for ever: later calls return VIGIL_CANCELLED, and vigil_close the same as before. */
-int vigil_close(vigil_node* node, vigil_error* error);
+/* 1 if the node runs in this process, so that a get reads local memory; otherwise 0. */
+int vigil_is_owner(vigil_node* node);
 
-/* Reads a string of database 0 from this process' memory; on a replica it may be stale.
+/* From now on this process does not take the directory over. Waits for a takeover that has begun.
+ * It is for a process that will soon end, and would load the data for nothing. */
+int vigil_stop_standby(vigil_node* node, vigil_error** error);
+
+/* The owner first answers what attached processes have sent. A master hands its role over; then the
+ * data are synced, and the node's memory is freed. Calls of this process that wait are cancelled.
+ * `node` itself stays valid, and takes a few KiB for ever: later calls return VIGIL_CANCELLED, and
+ * vigil_close the same as before. */
+int vigil_close(vigil_node* node, vigil_error** error);
+
+/* Reads a string; on a replica it may be stale, unless the option `freshness` is set.
  * `*value` becomes a copy, with a zero behind its `*value_size` bytes: give it to vigil_free.
- * VIGIL_NOT_FOUND: there is no such key. After any error `*value` is NULL. */
-int vigil_get(vigil_node* node, const char* key, size_t key_size, char** value,
-              size_t* value_size, vigil_error* error);
-void vigil_free(char* value);
+ * VIGIL_NOT_FOUND: there is no such key. Unless the result is VIGIL_OK, `*value` is NULL. */
+int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
+              size_t key_size, char** value, size_t* value_size,
+              vigil_error** error);
 
-/* Writes on any node: a replica forwards to the master. `ttl_ms` 0: the key does not expire. */
-int vigil_set(vigil_node* node, const char* key, size_t key_size,
-              const char* value, size_t value_size, uint64_t ttl_ms, int ack,
-              vigil_error* error);
+/* Writes on any node: a replica forwards to the master. If the owner ends before its answer, the
+ * result is VIGIL_DEADLINE_EXCEEDED, and the write is not sent again. `*receipt` becomes a short
+ * text for the option `freshness`, on any node: give it to vigil_free. It is NULL after a failure. */
+int vigil_set(vigil_node* node, const vigil_options* options, const char* key,
+              size_t key_size, const char* value, size_t value_size,
+              char** receipt, vigil_error** error);
 
-/* VIGIL_NOT_FOUND: there was no such key. */
-int vigil_delete(vigil_node* node, const char* key, size_t key_size, int ack,
-                 vigil_error* error);
+/* As vigil_set. VIGIL_NOT_FOUND: there was no such key; there is a receipt all the same. */
+int vigil_delete(vigil_node* node, const vigil_options* options,
+                 const char* key, size_t key_size, char** receipt,
+                 vigil_error** error);
+
+/* Makes `*text` the node's metrics, in Prometheus' format: give it to vigil_free. */
+int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
 
 /* Makes `*socket` a new connection to the node that speaks Redis' protocol, for any Redis client
- * that can use a descriptor. It is one end of a socket pair, blocking and close-on-exec, and
- * has no address: no other process can connect. The caller closes it. Its writes wait for
- * default_ack, or for what CLIENT ACK says. On failure `*socket` is -1.
+ * that can use a descriptor. It is blocking and close-on-exec, and the caller closes it. It ends
+ * when the owner does. Its writes wait for default_ack, or for what CLIENT ACK says. The call waits
+ * five seconds for an owner. On failure `*socket` is -1.
  * As with any socket, a write after the connection has ended raises SIGPIPE: use MSG_NOSIGNAL. */
-int vigil_connect(vigil_node* node, int* socket, vigil_error* error);
+int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
 
 #ifdef __cplusplus
 }

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "engine/base/owner_files.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/rocksdb/files/ballast.h"
@@ -232,7 +233,9 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
     const bool was_ours =
         has(schema::kDamagedFolder) || has(schema::kDamagedFolderTmp);
     for (const std::string& name : *names) {
-      if (IsOfVolume(name)) continue;
+      if (IsOfVolume(name) || name == kOwnerLockFile ||
+          name == kOwnerSocketFile)
+        continue;
       if (!IsOurFile(name) && !was_ours)
         return Foreign(dir, "there is a file " + name);
       // These exist only after CURRENT does.

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""A get from Python: vigil/python/vigil.py against redis-py and a Redis on loopback.
+"""A get from Python: vigil/python/vigil.py against redis-py and a Redis on loopback; and that of an
+attached process against redis-py and a Redis on a Unix socket.
 
     VIGIL_LIBRARY=build/release/vigil/c/libvigil-c.so tests/benchmarks/python_get.py [REDIS_SERVER]
 """
@@ -8,6 +9,7 @@ import pathlib
 import statistics
 import subprocess
 import sys
+import tempfile
 import timeit
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -24,18 +26,24 @@ def microseconds(store, calls):
     return timeit.timeit(lambda: store.get("key"), number=calls) / calls * 1e6
 
 
+def compare(name, node, client, calls, target):
+    rounds = [(microseconds(node, calls), microseconds(client, 20_000)) for _ in range(3)]
+    ours, peer = map(statistics.median, zip(*rounds))
+    print(f"{name}: {ours:.1f} us against {peer:.1f} us: {peer / ours:.1f} times (target: {target})")
+
+
 def main(program="redis-server"):
     host, port = programs.free_addresses(1)[0].split(":")
-    with subprocess.Popen([program, "--bind", host, "--port", port, "--save", ""],
-                          stdout=subprocess.PIPE, text=True) as server, vigil.Node() as node:
+    with (tempfile.TemporaryDirectory() as folder, vigil.Node(data_dir=folder + "/data") as owner,
+          subprocess.Popen([program, "--bind", host, "--port", port, "--save", "", "--unixsocket", folder + "/redis"],
+                           stdout=subprocess.PIPE, text=True) as server):
         try:
             next(line for line in server.stdout if "Ready to accept" in line)
-            rounds = [(microseconds(node, 200_000), microseconds(redis.Redis(host, port), 20_000))
-                      for _ in range(3)]
+            compare("python_get", owner, redis.Redis(host, port), 200_000, 10)
+            with vigil.Node(data_dir=folder + "/data") as attached:
+                compare("python_get_attached", attached, redis.Redis(unix_socket_path=folder + "/redis"), 20_000, 1)
         finally:
             server.kill()
-    ours, peer = map(statistics.median, zip(*rounds))
-    print(f"python_get: {ours:.1f} us against {peer:.1f} us: {peer / ours:.1f} times (target: 10)")
 
 
 if __name__ == "__main__":

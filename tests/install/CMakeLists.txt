@@ -42,10 +42,14 @@ endif()
 if(TARGET vigil_c)
   # Debian's python3-redis is for Debian's Python.
   find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
-  add_test(NAME install.c COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B
-    ${CMAKE_CURRENT_SOURCE_DIR}/c_test.py $<TARGET_FILE:vigil_c>)
-  set_tests_properties(install.c PROPERTIES LABELS install TIMEOUT 900)
-  add_dependencies(install_tests vigil_c)
+  function(library_test name label)
+    add_test(NAME install.${name} COMMAND ${VIGIL_PYTHON_WITH_REDIS} -B
+      ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:vigil_c> ${ARGN})
+    set_tests_properties(install.${name} PROPERTIES LABELS ${label} TIMEOUT 900)
+    add_dependencies(${label}_tests vigil_c)
+  endfunction()
+  library_test(c install)
+  library_test(workers install)
 endif()
 install_test(kubernetes slow kubernetes_test.py)
 if(VIGIL_BUILD_EXAMPLES)

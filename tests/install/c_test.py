@@ -3,9 +3,12 @@
     c_test.py LIBRARY
 """
 
+import array
+import datetime
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 import unittest
@@ -74,7 +77,7 @@ class Python(programs.ProgramTest):
             client.ping()
 
     def test_the_page_runs(self):
-        [code, *_] = re.findall(r"```python\n(.*?)```", (ROOT / "docs/c-and-python.md").read_text(), re.S)
+        [code, *_] = re.findall(r"```python\n(.*?)```", (ROOT / "docs/python.md").read_text(), re.S)
         self.assertEqual(self.run_python(code), "b'hello'\n{b'tea': b'1'}\n")
 
     def test_three_processes_keep_every_quorum_write_when_the_master_is_killed(self):
@@ -101,20 +104,38 @@ class Python(programs.ProgramTest):
             self.assertEqual(ask(member, "redis.publish(sys.argv[1], 'hello')"), "1")
             for value, key in written:
                 self.assertEqual(ask(member, f"node.get('{key}')"), f"b'{value}'")
+        for value in range(20):
+            receipt = ask(one, f"node.set('login', '{value}', ack='memory')")
+            self.assertEqual(ask(two, f"node.get('login', freshness='{receipt}')"), f"b'{value}'")
 
-    def test_a_forked_child_gets_errors_and_leaves_the_node_to_its_parent(self):
-        self.assertEqual(self.run_python("""
-node = vigil.Node(data_dir="data")
-if os.fork() == 0:
-    for call in lambda: node.get("k"), lambda: node.set("k", "child"), node.connect:
-        try:
-            call()
-        except vigil.Error as error:
-            print(error.code)
-    node.close()
-    sys.exit()
-print(os.wait()[1], node.redis().set("k", "parent"), node.get("k"))
-"""), "9\n9\n9\n0 True b'parent'\n")
+    def test_arguments_are_any_buffer_and_any_time(self):
+        with vigil.Node() as node:
+            node.set(bytearray(b"key"), array.array("H", [0x6161]), ttl=datetime.timedelta(minutes=2), database=1)
+            self.assertEqual((node.get(memoryview(b"key"), database=1), node.get("key", 7)), (b"aa", 7))
+            self.assertTrue(110 < node.redis(db=1).ttl("key") <= 120)
+            self.assertRaises(TypeError, node.set, "key", 7)
+            self.assertRaisesRegex(vigil.Error, "ack is 'all'", node.set, "key", "v", ack="all")
+            self.assertIn("\nvigil_keys 1\n", node.metrics())
+        self.assertRegex(vigil.__version__, r"^\d+\.\d+\.\d+$")
+
+    def test_the_log_goes_to_logging(self):
+        with self.assertLogs("vigil", "INFO") as log:
+            vigil.Node(data_dir=self.directory / "data").close()
+        self.assertIn("data loaded", "".join(log.output))
+
+    def test_a_write_that_waits_lets_other_greenlets_run(self):
+        members = dict(zip("abc", programs.free_addresses(3)))
+        self.run_python(f"""
+import gevent.monkey; gevent.monkey.patch_all()
+node = vigil.Node(group="shop", node_id="a", members={members})
+write = gevent.spawn(node.set, "k", "v", timeout=60)
+gevent.get_hub().exception_stream = None
+gevent.sleep(0.1)
+assert not write.ready()
+node.close()
+write.join()
+assert write.exception.code == 1, write.exception
+""")
 
     def test_a_child_of_multiprocessing_closes_its_node(self):
         self.assertEqual(self.run_python("""
@@ -151,6 +172,75 @@ for call in lambda: node.get("k"), lambda: client.eval("return 1", 0), lambda: c
 node.set("k", "v")
 """)
         self.assertEqual(self.run_python("print(vigil.Node(data_dir='data').get('k'))"), "b'v'\n")
+
+
+class SeveralProcesses(programs.ProgramTest):
+    run_python = Python.run_python
+
+    def start_owner(self):
+        owner = self.start(sys.executable, "-B", "-c", """
+import os, sys, vigil
+node = vigil.Node(data_dir="data")
+node.set("k", "first", ack="disk")
+node.connect()
+if os.fork() == 0:  # it outlives the owner, and must not keep its lock or its socket
+    os._exit(len(sys.stdin.read()))
+print(flush=True)
+sys.stdin.read()
+""")
+        owner.stdout.readline()
+        return owner
+
+    def test_an_attached_process_takes_over_from_an_owner_that_is_killed(self):
+        owner = self.start_owner()
+        with vigil.Node(data_dir=self.directory / "data") as node:
+            client = node.redis()
+            self.assertEqual((node.is_owner, node.get("k"), client.get("k")), (False, b"first", b"first"))
+            owner.kill(), owner.wait()
+            self.assertEqual((node.get("k", timeout=60), node.is_owner, client.get("k")), (b"first", True, b"first"))
+
+    def test_the_socket_is_private_and_outlasts_garbage(self):
+        with vigil.Node(data_dir=self.directory / "a b") as node, socket.socket(socket.AF_UNIX) as stranger:
+            path = self.directory / "a b/redis.sock"
+            self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+            stranger.connect(str(path))
+            stranger.sendall(b"VIGIL.CALL x\r\nVIGIL.CALL set k v ttl\r\nVIGIL.ATTACH \xff\r\n*9\r\n\xff\r\n")
+            self.assertIn(b"Protocol error", stranger.makefile("rb").read())
+            self.assertEqual(redis.Redis.from_url(node.url).dbsize(), 0)
+
+    def test_a_directory_of_another_user_is_refused(self):
+        if os.getuid() != 0:
+            self.skipTest("only root can become another user")
+        self.start_owner()
+        self.directory.chmod(0o755)
+        self.assertRegex(self.run_python("""
+os.setuid(65534)
+try:
+    vigil.Node(data_dir="data")
+except vigil.Error as error:
+    print(error.code, error)
+"""), "^7 data_dir .* cannot be used: Permission denied")
+
+    def test_a_directory_of_something_else_is_left_as_it_was(self):
+        (self.directory / "notes").touch()
+        self.assertRaisesRegex(vigil.Error, "notes", vigil.Node, data_dir=self.directory)
+        self.assertEqual(os.listdir(self.directory), ["notes"])
+
+    def test_a_forked_child_attaches_if_there_is_a_directory(self):
+        self.assertEqual(self.run_python("""
+node, private = vigil.Node(data_dir="data"), vigil.Node()
+client = node.redis()
+client.set("k", "parent")
+if os.fork() == 0:
+    print(node.get("k"), client.append("k", "+child"), node.is_owner)
+    try:
+        private.get("k")
+    except vigil.Error as error:
+        print(error.code)
+    node.close(), private.close()
+    sys.exit()
+print(os.wait()[1], client.get("k"), private.get("k"))
+"""), "b'parent' 12 False\n9\n0 b'parent+child' None\n")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 # vigil::c, the shared library behind vigil/c.h. It reaches data only through the C++ API.
 
-# For its tests, too. They link the node and the Redis port after it.
+# For its tests, too. They link the node after it.
 add_library(vigil_c_parts OBJECT)
-vigil_target(vigil_c_parts SOURCES *.cc LINK absl::cleanup absl::statusor absl::strings absl::time)
+vigil_target(vigil_c_parts SOURCES *.cc LINK vigil_redis_parts absl::cleanup)
 target_compile_definitions(vigil_c_parts PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 if(VIGIL_SANITIZE)
   return()
@@ -10,7 +10,9 @@ endif()
 
 add_library(vigil_c SHARED)
 add_library(vigil::c ALIAS vigil_c)
-target_link_libraries(vigil_c PRIVATE $<BUILD_INTERFACE:vigil_c_parts> vigil_redis)
+# vigil_engine is for engine/concurrency, which a shared libvigil does not export.
+target_link_libraries(vigil_c PRIVATE
+  $<BUILD_INTERFACE:vigil_c_parts> vigil_rdb $<BUILD_INTERFACE:vigil_engine>)
 target_include_directories(vigil_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
 # nodelete: dlclose() must not take the code from under the threads of a node.

@@ -1,59 +1,69 @@
 #include "vigil/c.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <new>
+#include <string>
 #include <string_view>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
-#include "engine/concurrency/mutex.h"
 #include "vigil/c/option_lines.h"
-#include "vigil/node.h"
-#include "vigil/redis.h"
+#include "vigil/c/shared_node.h"
 
 // Never freed, so that a call after vigil_close finds out instead of crashing.
 struct vigil_node {
-  std::unique_ptr<vigil::Node> node;
-  std::unique_ptr<vigil::RedisServer> redis;
-  const pid_t process = getpid();
-  std::atomic<bool> closed = false;
-  std::atomic<int> calls = 0;  // under way
-  vigil::Mutex closing;
-  absl::Status outcome ABSL_GUARDED_BY(closing);
+  // A forked child replaces it, and leaves its parent's alone.
+  std::atomic<vigil::c::SharedNode*> shared;
   vigil_node* older = nullptr;
+};
+
+struct vigil_options : vigil::c::RequestOptions {};
+
+struct vigil_error {
+  int code;
+  const char* message;  // in the same allocation
 };
 
 namespace vigil::c {
 namespace {
 
+// Longer than loading takes for any data that fit into memory.
+constexpr absl::Duration kOpenTimeout = absl::Minutes(5);
+
 // The head of a list of all nodes.
 std::atomic<vigil_node*> newest_node = nullptr;
 
-int Report(absl::StatusCode code, std::string_view text, vigil_error* error) {
-  if (error != nullptr && code != absl::StatusCode::kOk) {
-    error->code = static_cast<int>(code);
-    error->text[text.copy(error->text, sizeof error->text - 1)] = '\0';
+// For when there is no room for another error.
+constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED,
+                                    "the process is out of memory"};
+
+int Report(int code, std::string_view text, vigil_error** error) {
+  if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND)
+    return code;
+  vigil_error_destroy(std::exchange(*error, &out_of_memory));
+  if (void* const room = std::malloc(sizeof(vigil_error) + text.size() + 1)) {
+    char* const message = static_cast<char*>(room) + sizeof(vigil_error);
+    message[text.copy(message, text.size())] = '\0';
+    *error = new (room) vigil_error{code, message};
   }
-  return static_cast<int>(code);
+  return code;
 }
 
 // The border of the library. `work` returns a status.
-int Guard(vigil_error* error, auto work) noexcept {
+int Guard(vigil_error** error, auto work) noexcept {
   try {
     const absl::Status status = work();
-    return Report(status.code(),
+    return Report(static_cast<int>(status.code()),
                   {status.message().data(), status.message().size()}, error);
   } catch (const std::bad_alloc&) {
-    return Report(absl::StatusCode::kResourceExhausted,
-                  "the process is out of memory", error);
+    return Report(out_of_memory.code, out_of_memory.message, error);
   } catch (const std::exception& thrown) {
-    return Report(absl::StatusCode::kUnknown, thrown.what(), error);
+    return Report(static_cast<int>(absl::StatusCode::kUnknown), thrown.what(),
+                  error);
   }
 }
 
@@ -65,146 +75,221 @@ bool IsValid(const char* bytes, size_t size) {
   return bytes != nullptr || size == 0;
 }
 
-// Keeps the node from being destroyed during `work`. `valid`: the other pointers are.
-int WithNode(vigil_node* node, bool valid, vigil_error* error, auto work) {
+// Calls `work` with this process' view of the node. `valid`: the other pointers are.
+int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
   return Guard(error, [&]() -> absl::Status {
     if (node == nullptr || !valid) return NullPointerError();
-    ++node->calls;
-    const absl::Cleanup end = [node] {
-      if (--node->calls == 0 && node->closed) node->calls.notify_all();
-    };
-    if (node->closed) return absl::CancelledError("the node is closed");
-    return work(*node->node);
+    if (SharedNode* parents = node->shared; parents->forked()) {
+      auto own = parents->ForChild();
+      if (!own.ok()) return own.status();
+      if (node->shared.compare_exchange_strong(parents, own->get()))
+        own->release();
+    }
+    return work(*node->shared);
   });
 }
 
-absl::StatusOr<Ack> AckOf(int number) {
-  constexpr Ack kAcks[] = {Ack::kDefault, Ack::kMemory, Ack::kDisk,
-                           Ack::kQuorum, Ack::kQuorumDurable};
-  if (number >= 0 && number < std::ssize(kAcks)) return kAcks[number];
-  return absl::InvalidArgumentError("ack is none of VIGIL_ACK_...");
+// The result goes to `*bytes`, unless that is null.
+int RunRequest(vigil_node* node, bool valid, const ApiRequest& request,
+               char** bytes, size_t* size, vigil_error** error) {
+  if (bytes != nullptr) *bytes = nullptr;
+  return WithNode(node, valid, error, [&](SharedNode& shared) {
+    return shared.Run(request, [&](std::string_view result) {
+      if (bytes == nullptr) return;
+      *bytes = static_cast<char*>(std::malloc(result.size() + 1));
+      if (*bytes == nullptr) throw std::bad_alloc();
+      (*bytes)[result.copy(*bytes, result.size())] = '\0';
+      if (size != nullptr) *size = result.size();
+    });
+  });
 }
 
-// Each caller returns only when the node has ended.
-absl::Status Close(vigil_node& node) {
-  if (node.process != getpid()) return absl::OkStatus();
-  const MutexLock lock(node.closing);
-  if (node.closed.exchange(true)) return node.outcome;
-  node.outcome = node.node->Close();  // ends the calls that wait
-  while (const int calls = node.calls) node.calls.wait(calls);
-  node.redis.reset();
-  node.node.reset();
-  return node.outcome;
+const RequestOptions& OrDefaults(const vigil_options* options) {
+  // Never destroyed: threads may call while the process exits.
+  alignas(RequestOptions) static char room[sizeof(RequestOptions)];
+  static const auto* const defaults = new (room) RequestOptions;
+  return options != nullptr ? *options : *defaults;
 }
 
 // A node's own handler would leave its connections open, and their thread running.
 void CloseAll() {
   for (vigil_node* node = newest_node; node != nullptr; node = node->older)
-    Guard(nullptr, [node] { return Close(*node); });
+    vigil_stop_standby(node, nullptr);
+  for (vigil_node* node = newest_node; node != nullptr; node = node->older)
+    vigil_close(node, nullptr);
+}
+
+// After each open: it must run before what that has registered.
+void CloseAllAtExit() { std::atexit(CloseAll); }
+
+absl::StatusOr<NodeConfig> ConfigOf(const std::string& lines) {
+  absl::StatusOr<Options> options = ParseOptionLines(lines);
+  if (!options.ok()) return options.status();
+  if (absl::Status s = options->Validate(); !s.ok()) return s;
+  if (auto& tls = options->security.tls) {
+    for (std::string* file :
+         {&tls->certificate_file, &tls->key_file, &tls->authority_file})
+      if (!file->empty()) *file = std::filesystem::absolute(*file);
+  }
+  if (!options->data_dir.empty()) {
+    const absl::StatusOr<std::string> dir = MakeDataDir(options->data_dir);
+    if (!dir.ok()) return dir.status();
+    options->data_dir = *dir;
+  }
+  return NodeConfig{lines, *options, options->data_dir};
 }
 
 absl::StatusOr<vigil_node*> Open(const char* lines) {
-  const absl::StatusOr<Options> options = ParseOptionLines(lines);
-  if (!options.ok()) return options.status();
-  auto node = Node::Open(*options);
-  if (!node.ok()) return node.status();
-  // Also without connections of its own: the master runs the commands that replicas forward.
-  auto redis =
-      RedisServer::Start(**node, {.port = std::nullopt,
-                                  .threads = 1,
-                                  .ack = options->default_ack,
-                                  .forward_writes = options->forward_writes});
-  if (!redis.ok()) return redis.status();
-  auto* const opened = new vigil_node{*std::move(node), *std::move(redis)};
-  while (!newest_node.compare_exchange_weak(opened->older, opened)) {
+  absl::StatusOr<NodeConfig> config = ConfigOf(lines);
+  if (!config.ok()) return config.status();
+  auto node = std::make_unique<vigil_node>();
+  auto shared =
+      std::make_unique<SharedNode>(*std::move(config), CloseAllAtExit);
+  if (absl::Status s = shared->Open(kOpenTimeout); !s.ok()) return s;
+  node->shared = shared.release();
+  while (!newest_node.compare_exchange_weak(node->older, node.get())) {
   }
-  std::atexit(
-      CloseAll);  // each time: it must run before what this node has registered
-  return opened;
+  CloseAllAtExit();
+  return node.release();
+}
+
+// In steps, because an owner that closes waits for the requests of attached processes.
+absl::Status WaitReady(SharedNode& shared, absl::Duration timeout) {
+  const MonoTime deadline = SystemClock().Mono() + timeout;
+  for (;;) {
+    const RequestOptions step{
+        .timeout = std::clamp(deadline - SystemClock().Mono(),
+                              absl::ZeroDuration(), absl::Milliseconds(100))};
+    const absl::Status ready = shared.Run({ApiRequest::Verb::kWaitReady, step},
+                                          [](std::string_view) {});
+    if (!absl::IsDeadlineExceeded(ready) && !absl::IsUnavailable(ready))
+      return ready;
+    if (SystemClock().Mono() >= deadline)
+      return absl::DeadlineExceededError(ready.message());
+  }
 }
 
 }  // namespace
 }  // namespace vigil::c
 
-using vigil::Node;
-using vigil::c::AckOf;
 using vigil::c::Guard;
 using vigil::c::IsValid;
 using vigil::c::NullPointerError;
+using vigil::c::OrDefaults;
+using vigil::c::RunRequest;
+using vigil::c::SharedNode;
 using vigil::c::WithNode;
+using Verb = vigil::c::ApiRequest::Verb;
 
 const char* vigil_version() { return VIGIL_VERSION; }
 
-int vigil_open(const char* options, vigil_node** node, vigil_error* error) {
+void vigil_free(char* bytes) { std::free(bytes); }
+
+int vigil_error_code(const vigil_error* error) {
+  return error == nullptr ? VIGIL_OK : error->code;
+}
+
+const char* vigil_error_message(const vigil_error* error) {
+  return error == nullptr ? "" : error->message;
+}
+
+void vigil_error_destroy(vigil_error* error) {
+  if (error != &vigil::c::out_of_memory) std::free(error);
+}
+
+vigil_options* vigil_options_create() {
+  return new (std::nothrow) vigil_options;
+}
+
+int vigil_options_set(vigil_options* options, const char* name,
+                      const char* value, vigil_error** error) {
+  return Guard(error, [&] {
+    return options && name && value ? options->Set(name, value)
+                                    : NullPointerError();
+  });
+}
+
+void vigil_options_destroy(vigil_options* options) { delete options; }
+
+int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
   if (node != nullptr) *node = nullptr;
   return Guard(error, [&] {
-    if (options == nullptr || node == nullptr) return NullPointerError();
-    const absl::StatusOr<vigil_node*> opened = vigil::c::Open(options);
+    if (lines == nullptr || node == nullptr) return NullPointerError();
+    const absl::StatusOr<vigil_node*> opened = vigil::c::Open(lines);
     *node = opened.value_or(nullptr);
-    return opened.status();
+    // That code is no failure, and has no message.
+    return absl::IsNotFound(opened.status())
+               ? absl::FailedPreconditionError(opened.status().message())
+               : opened.status();
   });
 }
 
-int vigil_wait_until_ready(vigil_node* node, uint32_t timeout_ms,
-                           vigil_error* error) {
-  return WithNode(node, true, error, [&](Node& open) {
-    return open.WaitUntilReady(absl::Milliseconds(timeout_ms));
+int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
+                     vigil_error** error) {
+  return WithNode(node, true, error, [&](SharedNode& shared) {
+    return vigil::c::WaitReady(shared, absl::Milliseconds(timeout_ms));
   });
 }
 
-int vigil_close(vigil_node* node, vigil_error* error) {
+int vigil_is_owner(vigil_node* node) {
+  if (node == nullptr) return 0;
+  const SharedNode* const shared = node->shared;
+  return !shared->forked() && shared->is_owner();
+}
+
+int vigil_stop_standby(vigil_node* node, vigil_error** error) {
   return Guard(error, [&] {
-    return node == nullptr ? NullPointerError() : vigil::c::Close(*node);
-  });
-}
-
-int vigil_get(vigil_node* node, const char* key, size_t key_size, char** value,
-              size_t* value_size, vigil_error* error) {
-  if (value != nullptr) *value = nullptr;
-  const bool valid = IsValid(key, key_size) && value && value_size;
-  return WithNode(node, valid, error, [&](Node& open) {
-    const auto found = open.GetPinned({key, key_size});
-    if (!found.ok()) return found.status();
-    const std::string_view data = found->data();
-    *value = static_cast<char*>(std::malloc(data.size() + 1));
-    if (*value == nullptr) throw std::bad_alloc();
-    (*value)[data.copy(*value, data.size())] = '\0';
-    *value_size = data.size();
+    if (node == nullptr) return NullPointerError();
+    if (SharedNode* shared = node->shared; !shared->forked())
+      shared->StopStandby();
     return absl::OkStatus();
   });
 }
 
-void vigil_free(char* value) { std::free(value); }
-
-int vigil_set(vigil_node* node, const char* key, size_t key_size,
-              const char* value, size_t value_size, uint64_t ttl_ms, int ack,
-              vigil_error* error) {
-  const bool valid = IsValid(key, key_size) && IsValid(value, value_size);
-  return WithNode(node, valid, error, [&](Node& open) {
-    const absl::StatusOr<vigil::Ack> wanted = AckOf(ack);
-    if (!wanted.ok()) return wanted.status();
-    vigil::SetOptions options{.ack = *wanted};
-    if (ttl_ms != 0)
-      options.ttl = absl::Milliseconds(std::min<uint64_t>(ttl_ms, INT64_MAX));
-    return open.Set({key, key_size}, {value, value_size}, options).status();
-  });
+int vigil_close(vigil_node* node, vigil_error** error) {
+  // A child that cannot attach has nothing to close.
+  const auto nothing = [](SharedNode&) { return absl::OkStatus(); };
+  if (node != nullptr && WithNode(node, true, nullptr, nothing) != VIGIL_OK)
+    return VIGIL_OK;
+  return WithNode(node, true, error,
+                  [](SharedNode& shared) { return shared.Close(); });
 }
 
-int vigil_delete(vigil_node* node, const char* key, size_t key_size, int ack,
-                 vigil_error* error) {
-  return WithNode(node, IsValid(key, key_size), error, [&](Node& open) {
-    const absl::StatusOr<vigil::Ack> wanted = AckOf(ack);
-    if (!wanted.ok()) return wanted.status();
-    const auto deleted = open.Delete({key, key_size}, {.ack = *wanted});
-    if (!deleted.ok() || deleted->existed) return deleted.status();
-    return absl::NotFoundError("there is no such key");
-  });
+int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
+              size_t key_size, char** value, size_t* value_size,
+              vigil_error** error) {
+  return RunRequest(node, IsValid(key, key_size) && value && value_size,
+                    {Verb::kGet, OrDefaults(options), {key, key_size}}, value,
+                    value_size, error);
 }
 
-int vigil_connect(vigil_node* node, int* socket, vigil_error* error) {
+int vigil_set(vigil_node* node, const vigil_options* options, const char* key,
+              size_t key_size, const char* value, size_t value_size,
+              char** receipt, vigil_error** error) {
+  return RunRequest(
+      node, IsValid(key, key_size) && IsValid(value, value_size),
+      {Verb::kSet, OrDefaults(options), {key, key_size}, {value, value_size}},
+      receipt, nullptr, error);
+}
+
+int vigil_delete(vigil_node* node, const vigil_options* options,
+                 const char* key, size_t key_size, char** receipt,
+                 vigil_error** error) {
+  return RunRequest(node, IsValid(key, key_size),
+                    {Verb::kDelete, OrDefaults(options), {key, key_size}},
+                    receipt, nullptr, error);
+}
+
+int vigil_metrics(vigil_node* node, char** text, vigil_error** error) {
+  return RunRequest(node, text != nullptr,
+                    {Verb::kMetrics, OrDefaults(nullptr)}, text, nullptr,
+                    error);
+}
+
+int vigil_connect(vigil_node* node, int* socket, vigil_error** error) {
   if (socket != nullptr) *socket = -1;
-  return WithNode(node, socket != nullptr, error, [&](Node&) {
-    const absl::StatusOr<int> connected = node->redis->Connect();
+  return WithNode(node, socket != nullptr, error, [&](SharedNode& shared) {
+    const auto connected = shared.Connect(OrDefaults(nullptr).timeout);
     *socket = connected.value_or(-1);
     return connected.status();
   });

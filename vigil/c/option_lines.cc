@@ -1,6 +1,11 @@
 #include "vigil/c/option_lines.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -38,6 +43,19 @@ Allowed ParseAutopilot(const std::string& text, Options& options) {
   return allowed;
 }
 
+Allowed ParseLogDescriptor(const std::string& text, Options& options) {
+  int descriptor = 0;
+  const Allowed allowed = option_text::Parse(text, descriptor);
+  options.logger = [descriptor](LogSeverity severity, std::string_view words) {
+    constexpr std::array kSeverities = {"debug ", "notice ", "warning "};
+    std::string line = kSeverities.at(static_cast<size_t>(severity));
+    std::ranges::replace(line.append(words), '\n', ' ');
+    line += '\n';
+    std::ignore = write(descriptor, line.data(), line.size());
+  };
+  return allowed;
+}
+
 // The table has no rows for the security, and only shows the lists and the autopilot.
 Allowed ParseOption(const std::string& name, const std::string& text,
                     Options& options) {
@@ -56,6 +74,7 @@ Allowed ParseOption(const std::string& name, const std::string& text,
     return option_text::Parse(text, options.security.secrets.emplace_back());
   if (name == "members") return ParseMembers(text, options);
   if (name == "autopilot") return ParseAutopilot(text, options);
+  if (name == "log_descriptor") return ParseLogDescriptor(text, options);
   if (name == "join") {
     options.join = ItemsOf(text);
     return std::nullopt;
@@ -70,6 +89,14 @@ Allowed ParseOption(const std::string& name, const std::string& text,
                   row.member = std::move(value);
                 });
   return allowed;
+}
+
+// Without what two processes may spell differently.
+OptionTexts ComparableTexts(Options options) {
+  std::ranges::sort(options.members, {}, &MemberAddress::name);
+  std::ranges::sort(options.join);
+  options.data_dir.clear();
+  return FormatOptions(options);
 }
 
 }  // namespace
@@ -93,6 +120,31 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
     }
   }
   return options;
+}
+
+absl::Status CheckSameOptions(const std::string& owners_lines,
+                              const std::string& others_lines) {
+  const absl::StatusOr<Options> owners = ParseOptionLines(owners_lines),
+                                others = ParseOptionLines(others_lines);
+  if (!owners.ok()) return owners.status();
+  if (!others.ok()) return others.status();
+  std::vector<std::string> differences;
+  const OptionTexts texts = ComparableTexts(*others);
+  for (const auto& [name, text] : ComparableTexts(*owners)) {
+    if (texts.at(name) != text)
+      differences.push_back(
+          absl::StrCat(name, " '", text, "', not '", texts.at(name), "'"));
+  }
+  if (owners->security.secrets != others->security.secrets)
+    differences.push_back("other secrets");
+  if (owners->security.tls != others->security.tls)
+    differences.push_back("other options for TLS");
+  if (differences.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("another process has this data_dir open with ",
+                   absl::StrJoin(differences, "; "),
+                   ". Give all its processes the same options; to change one, "
+                   "stop them all first"));
 }
 
 }  // namespace vigil::c

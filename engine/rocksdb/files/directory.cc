@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
+#include "engine/base/owner_files.h"
 #include "engine/base/reason.h"
 
 namespace vigil::engine {
@@ -25,15 +26,6 @@ absl::Status Denied(const std::string& dir, const std::string& what,
   return absl::PermissionDeniedError(
       absl::StrCat("data_dir '", dir, "' ", what, ": ",
                    std::generic_category().message(error)));
-}
-
-// Whether `path` still names the open file: it may have been removed or
-// renamed, and another one made.
-bool IsAt(int fd, const std::string& path) {
-  struct stat mine = {};
-  struct stat there = {};
-  return fstat(fd, &mine) == 0 && stat(path.c_str(), &there) == 0 &&
-         mine.st_dev == there.st_dev && mine.st_ino == there.st_ino;
 }
 
 // access() would only guess: read-only mounts, quotas and root differ.
@@ -105,8 +97,12 @@ DirectoryLock::~DirectoryLock() {
 }
 
 absl::Status DirectoryInUse(const std::string& dir) {
-  return absl::FailedPreconditionError(
-      absl::StrCat("data_dir '", dir, "' is in use by another node"));
+  const std::string socket = dir + "/" + kOwnerSocketFile;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "data_dir '", dir, "' is in use by another node. To reach that node, ",
+      access(socket.c_str(), F_OK) == 0
+          ? "use vigil_open of the C API, or a Redis client on " + socket
+          : "use a Client of its group, or give it a RedisServer"));
 }
 
 absl::Status DirectoryDamaged(const std::string& dir, const std::string& what) {

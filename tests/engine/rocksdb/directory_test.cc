@@ -124,6 +124,9 @@ TEST(RocksDbDirectory, InUseByAnotherProcessIsRefused) {
     const absl::Status s = Open(temp.path());
     EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition) << s;
     EXPECT_THAT(s.message(), HasSubstr("is in use by another node"));
+    EXPECT_THAT(s.message(), HasSubstr("use a Client"));
+    std::ofstream(temp.path() + "/redis.sock").close();
+    EXPECT_THAT(Open(temp.path()).message(), HasSubstr("/redis.sock"));
   }
   EXPECT_TRUE(Open(temp.path()).ok()) << "the lock dies with its owner";
 }

@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "vigil/c.h"
+#include "vigil/c/loaded_libraries.h"
 #include "vigil/c/option_lines.h"
 
 namespace vigil::c {
 namespace {
 
+using testing::AllOf;
+using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
@@ -21,57 +24,87 @@ using testing::Not;
 class CApi : public testing::Test {
  protected:
   CApi() { EXPECT_EQ(vigil_open("", &node_, &error_), VIGIL_OK); }
-  ~CApi() override { EXPECT_EQ(vigil_close(node_, nullptr), VIGIL_OK); }
+  ~CApi() override {
+    EXPECT_EQ(vigil_close(node_, nullptr), VIGIL_OK);
+    vigil_error_destroy(error_);
+    for (vigil_options* each : options_) vigil_options_destroy(each);
+  }
 
   // The value, or the code of the error.
-  std::string Get(const std::string& key) {
+  std::string Get(const std::string& key, const vigil_options* options = {}) {
     char* value = nullptr;
     size_t size = 0;
-    const int code =
-        vigil_get(node_, key.data(), key.size(), &value, &size, nullptr);
+    const int code = vigil_get(node_, options, key.data(), key.size(), &value,
+                               &size, nullptr);
     const std::string found =
         code ? std::to_string(code) : std::string(value, size + 1);
     vigil_free(value);
     return found;
   }
+  int Set(const vigil_options* options, char** receipt = nullptr) {
+    return vigil_set(node_, options, "k", 1, "v", 1, receipt, &error_);
+  }
+  vigil_options* With(const char* name, const char* value) {
+    vigil_options* const made = options_.emplace_back(vigil_options_create());
+    EXPECT_EQ(vigil_options_set(made, name, value, nullptr), VIGIL_OK);
+    return made;
+  }
 
   vigil_node* node_ = nullptr;
-  vigil_error error_{};
+  vigil_error* error_ = nullptr;
+  std::vector<vigil_options*> options_;
 };
 
 TEST_F(CApi, KeysAndValuesAreAnyBytesAndACopyEndsWithAZero) {
-  EXPECT_EQ(
-      vigil_set(node_, "k\0k", 3, "v\0v", 3, 0, VIGIL_ACK_QUORUM, nullptr),
-      VIGIL_OK);
+  EXPECT_EQ(vigil_set(node_, With("ack", "quorum"), "k\0k", 3, "v\0v", 3,
+                      nullptr, nullptr),
+            VIGIL_OK);
   EXPECT_EQ(Get({"k\0k", 3}), std::string("v\0v", 4));
-  EXPECT_EQ(vigil_set(node_, nullptr, 0, nullptr, 0, UINT64_MAX, 0, nullptr),
+  EXPECT_EQ(vigil_set(node_, nullptr, nullptr, 0, nullptr, 0, nullptr, nullptr),
             VIGIL_OK);
   EXPECT_EQ(Get(""), std::string("", 1));
-  EXPECT_EQ(vigil_delete(node_, "k\0k", 3, 0, nullptr), VIGIL_OK);
-  EXPECT_EQ(vigil_delete(node_, "k\0k", 3, 0, nullptr), VIGIL_NOT_FOUND);
+  for (const int code : {VIGIL_OK, VIGIL_NOT_FOUND})
+    EXPECT_EQ(vigil_delete(node_, nullptr, "k\0k", 3, nullptr, &error_), code);
+  EXPECT_EQ(error_, nullptr);
   EXPECT_EQ(Get({"k\0k", 3}), std::to_string(VIGIL_NOT_FOUND));
+}
+
+TEST_F(CApi, OptionsNameADatabaseAndAReceipt) {
+  char* receipt = nullptr;
+  ASSERT_EQ(Set(With("database", "3"), &receipt), VIGIL_OK);
+  vigil_options* const fresh = With("freshness", receipt);
+  vigil_free(receipt);
+  EXPECT_EQ(Get("k", fresh), std::to_string(VIGIL_NOT_FOUND));
+  vigil_options_set(fresh, "database", "3", nullptr);
+  EXPECT_EQ(Get("k", fresh), std::string("v", 2));
 }
 
 TEST_F(CApi, AMistakeIsAnErrorWithACodeAndAText) {
   char* value = nullptr;
   size_t size = 0;
   vigil_node* other = node_;
+  vigil_options* const ttl = With("ttl", "1s");
   for (const int code :
        {vigil_open(nullptr, &other, &error_), vigil_open("", nullptr, &error_),
-        vigil_close(nullptr, &error_),
-        vigil_wait_until_ready(nullptr, 0, &error_),
-        vigil_get(node_, nullptr, 1, &value, &size, &error_),
-        vigil_get(node_, "k", 1, nullptr, &size, &error_),
-        vigil_get(node_, "k", 1, &value, nullptr, &error_),
-        vigil_set(node_, "k", 1, nullptr, 1, 0, 0, &error_),
-        vigil_set(node_, "k", 1, "v", 1, 0, -1, &error_),
-        vigil_delete(node_, "k", 1, 5, &error_),
+        vigil_close(nullptr, &error_), vigil_wait_ready(nullptr, 0, &error_),
+        vigil_get(node_, nullptr, nullptr, 1, &value, &size, &error_),
+        vigil_get(node_, nullptr, "k", 1, nullptr, &size, &error_),
+        vigil_get(node_, nullptr, "k", 1, &value, nullptr, &error_),
+        vigil_set(node_, nullptr, "k", 1, nullptr, 1, nullptr, &error_),
         vigil_connect(node_, nullptr, &error_),
-        vigil_set(node_, "k", 1, "v", 1, 0, VIGIL_ACK_DISK, &error_)})
+        vigil_metrics(node_, nullptr, &error_),
+        vigil_options_set(nullptr, "ttl", "1s", &error_),
+        vigil_options_set(ttl, "tll", "1s", &error_),
+        vigil_options_set(ttl, "timeout", "2m", &error_),
+        vigil_options_set(ttl, "freshness", "fresh", &error_),
+        vigil_get(node_, ttl, "k", 1, &value, &size, &error_),
+        vigil_get(node_, With("ack", "1"), "k", 1, &value, &size, &error_),
+        vigil_delete(node_, ttl, "k", 1, nullptr, &error_),
+        Set(With("freshness", "1s")), Set(With("ack", "disk"))})
     EXPECT_EQ(code, VIGIL_INVALID_ARGUMENT);
   EXPECT_EQ(other, nullptr);
-  EXPECT_EQ(error_.code, VIGIL_INVALID_ARGUMENT);
-  EXPECT_THAT(error_.text, HasSubstr("data_dir"));
+  EXPECT_EQ(vigil_error_code(error_), VIGIL_INVALID_ARGUMENT);
+  EXPECT_THAT(vigil_error_message(error_), HasSubstr("data_dir"));
 }
 
 TEST_F(CApi, ClosingEndsTheCallsAndConnectionsOfOtherThreads) {
@@ -82,7 +115,7 @@ TEST_F(CApi, ClosingEndsTheCallsAndConnectionsOfOtherThreads) {
   const auto use = [&] {
     int socket = -1;
     for (; Get("k") != std::to_string(VIGIL_CANCELLED); ++rounds) {
-      vigil_set(node_, "k", 1, "v", 1, 0, 0, nullptr);
+      vigil_set(node_, nullptr, "k", 1, "v", 1, nullptr, nullptr);
       if (vigil_connect(node_, &socket, nullptr) == VIGIL_OK) close(socket);
     }
   };
@@ -127,6 +160,32 @@ TEST(OptionLines, AWrongLineIsNamedButNotShown) {
     EXPECT_THAT(error, HasSubstr("line 2")) << line;
     EXPECT_THAT(error, Not(HasSubstr("hush")));
   }
+}
+
+TEST(OptionLines, AreTheSameIfTheyMeanTheSame) {
+  const auto check = [](const char* other) {
+    return CheckSameOptions("members a=a:1,b=b:1\nsecret hush", other)
+        .ToString();
+  };
+  EXPECT_EQ(check("secret hush\nmembers b=b:1,a=a:1\ndatabases 16\n"
+                  "log_descriptor 2"),
+            "OK");
+  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ndatabases 2"),
+              HasSubstr("databases '16', not '2'"));
+  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"),
+              HasSubstr("TLS"));
+  EXPECT_THAT(check("members a=a:1,b=b:1"),
+              AllOf(HasSubstr("secrets"), Not(HasSubstr("hush"))));
+}
+
+TEST(LoadedLibraries, TwoCopiesOfGrpcAreRefused) {
+  std::vector<std::string> libraries = LoadedLibraries();
+  EXPECT_THAT(libraries, Contains(HasSubstr("/libc.so")));
+  libraries = {"/lib/libgrpc.so.29", "/lib/libgrpc++.so.1.51",
+               "/site/vigil/lib/libgrpc-vigil.so.29"};
+  EXPECT_TRUE(CheckOneGrpc(libraries).ok());
+  libraries.push_back("/conda/lib/libgrpc.so.55");
+  EXPECT_THAT(CheckOneGrpc(libraries).ToString(), HasSubstr("wheel"));
 }
 
 }  // namespace

@@ -1,0 +1,83 @@
+#include "vigil/c/attachment.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/concurrency/fork.h"
+#include "vigil/internal/option_text.h"
+
+namespace vigil::c {
+namespace {
+
+// The owner's own answer to a time-out says more, so it is given time to arrive.
+constexpr absl::Duration kAnswerGrace = absl::Seconds(1);
+
+std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
+  std::vector<std::string> words = {kCallCommand,
+                                    option_text::Format(request.verb)};
+  words.emplace_back(request.key);
+  words.emplace_back(request.value);
+  for (const auto& [name, text] : request.options.texts)
+    words.insert(words.end(), {name, text});
+  const absl::Duration left =
+      std::max(deadline - SystemClock().Mono(), absl::ZeroDuration());
+  words.insert(words.end(), {"timeout", absl::FormatDuration(left)});
+  return words;
+}
+
+}  // namespace
+
+Attempt Attachment::Connect(MonoTime deadline,
+                            std::optional<OwnerConnection>& connection) const {
+  absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
+  if (!opened.ok())
+    return {opened.status(), absl::IsUnavailable(opened.status())};
+  const auto answer =
+      opened->Ask({kAttachCommand, config_.lines}, WaitFor(deadline));
+  if (!answer.ok()) return {answer.status(), /*repeat=*/true};
+  if (answer->status.ok()) connection = *std::move(opened);
+  return {answer->status};
+}
+
+Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline,
+                        TakeResult take) {
+  std::optional<OwnerConnection> connection = TakeIdle();
+  if (!connection) {
+    if (Attempt made = Connect(deadline, connection); !connection) return made;
+    CloseOnFork(connection->descriptor());
+  }
+  const auto answer =
+      connection->Ask(WordsOf(request, deadline), WaitFor(deadline));
+  if (answer.ok() && !absl::IsCancelled(answer->status)) {
+    if (answer->result) take(*answer->result);
+    const MutexLock lock(mutex_);
+    idle_.push_back(*std::move(connection));
+    return {answer->status};
+  }
+  CloseIdle();  // they lead to the same owner
+  const absl::Status& why = answer.ok() ? answer->status : answer.status();
+  if (!request.writes() || absl::IsUnavailable(why))
+    return {why, /*repeat=*/true};
+  return {absl::DeadlineExceededError(
+      absl::StrCat(why.message(), "; the outcome of the write is unknown"))};
+}
+
+void Attachment::CloseIdle() {
+  const MutexLock lock(mutex_);
+  idle_.clear();
+}
+
+std::optional<OwnerConnection> Attachment::TakeIdle() {
+  const MutexLock lock(mutex_);
+  if (idle_.empty()) return std::nullopt;
+  OwnerConnection last = std::move(idle_.back());
+  idle_.pop_back();
+  return last;
+}
+
+OwnerConnection::Wait Attachment::WaitFor(MonoTime deadline) const {
+  return {deadline + kAnswerGrace, closed_};
+}
+
+}  // namespace vigil::c

@@ -1,0 +1,143 @@
+#include "vigil/c/owner.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/concurrency/clock.h"
+#include "vigil/c/loaded_libraries.h"
+#include "vigil/c/option_lines.h"
+#include "vigil/c/request.h"
+#include "vigil/internal/option_text.h"
+#include "vigil/redis/commands/groups.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/net/server.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::c {
+namespace {
+
+// For clients to read their last replies. Only one that does not read takes so long.
+constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
+
+redis::WriteReply ReplyOf(const absl::Status& status,
+                          std::optional<std::string> result = {}) {
+  return [status, bytes = std::move(result)](redis::Reply& reply) {
+    reply.Array(bytes ? 3 : 2);
+    reply.Integer(static_cast<int>(status.code()));
+    reply.Bulk(std::string(status.message()));
+    if (bytes) reply.Bulk(*bytes);
+  };
+}
+
+// A request with its own bytes.
+struct ReceivedRequest {
+  absl::Status Read(const redis::Call& call) {
+    if (option_text::Parse(std::string(call[1]), verb) || call.size() % 2 != 0)
+      return absl::UnimplementedError("the owner does not know this call");
+    key = call[2];
+    value = call[3];
+    absl::Status status;
+    for (size_t i = 4; i < call.size(); i += 2)
+      status.Update(
+          options.Set(std::string(call[i]), std::string(call[i + 1])));
+    deadline = SystemClock().Mono() + options.timeout;
+    return status.ok() ? request().Validate() : status;
+  }
+  ApiRequest request() const { return {verb, options, key, value}; }
+
+  ApiRequest::Verb verb = {};
+  RequestOptions options;
+  std::string key, value;
+  MonoTime deadline;
+};
+
+void CallCommand(redis::Call& call) {
+  const auto received = std::make_shared<ReceivedRequest>();
+  if (absl::Status s = received->Read(call); !s.ok())
+    return ReplyOf(s)(call.reply);
+  const auto run = [received, node = call.service().node()] {
+    std::optional<std::string> result;
+    const absl::Status status = Execute(
+        *node, received->request(), received->deadline - SystemClock().Mono(),
+        [&](std::string_view bytes) { result = bytes; });
+    return ReplyOf(status, std::move(result));
+  };
+  if (!received->request().may_wait()) return run()(call.reply);
+  call.session().Offload(call.reply, run);
+}
+
+// A later send of the client fails, so it knows that nothing was applied. What it has sent is
+// still read and answered, and then its session ends.
+void EndInputOf(redis::Mailbox& client) {
+  client.Post([](redis::Session& session) {
+    shutdown(session.mailbox().peer().descriptor, SHUT_RD);
+  });
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Owner>> Owner::TryOpen(
+    const NodeConfig& config) {
+  std::unique_ptr<Owner> owner(new Owner);
+  if (!config.dir.empty()) {
+    auto lock = OwnerLock::TryAcquire(config.dir);
+    if (!lock.ok()) return lock.status();
+    if (*lock == nullptr) return nullptr;
+    owner->lock_ = *std::move(lock);
+    owner->socket_ = SocketPath::In(config.dir);
+    unlink(owner->socket_.text.c_str());  // of an owner that was killed
+  }
+  if (!config.options.is_private()) {
+    if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
+  }
+  auto node = Node::Open(config.options);
+  if (!node.ok()) return node.status();
+  owner->node_ = *std::move(node);
+  if (absl::Status s = owner->OpenPort(config); !s.ok()) return s;
+  return owner;
+}
+
+// Also without a socket: the master runs the commands that replicas forward.
+absl::Status Owner::OpenPort(const NodeConfig& config) {
+  auto service = std::make_unique<redis::Service>(
+      node_.get(),
+      RedisServerOptions{.port = std::nullopt,
+                         .unix_socket = socket_.text,
+                         .unix_socket_permissions = 0600,
+                         .threads = 1,
+                         .ack = config.options.default_ack,
+                         .forward_writes = config.options.forward_writes});
+  redis::AddAllCommands(service->commands());
+  const auto attach = [this, lines = config.lines](redis::Call& call) {
+    // So each connection that may send a request is one that Close finds.
+    if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
+    ReplyOf(CheckSameOptions(lines, std::string(call[1])))(call.reply);
+  };
+  constexpr uint32_t kFlags =
+      redis::kAdmin | redis::kSensitive | redis::kNoScript | redis::kNoMulti;
+  service->commands().Add("", {{kAttachCommand, 2, kFlags, attach},
+                               {kCallCommand, -4, kFlags, CallCommand}});
+  service_ = service.get();
+  auto port = redis::Serve(std::move(service));
+  if (port.ok()) port_ = *std::move(port);
+  return port.status();
+}
+
+absl::Status Owner::Close() {
+  closing_ = true;
+  if (lock_ != nullptr) unlink(socket_.text.c_str());
+  const MonoTime end = SystemClock().Mono() + kLastRepliesTime;
+  while (service_->clients().size() > 0 && SystemClock().Mono() < end) {
+    for (const auto& client : service_->clients().List()) EndInputOf(*client);
+    absl::SleepFor(absl::Milliseconds(1));
+  }
+  return node_->Close();
+}
+
+}  // namespace vigil::c
