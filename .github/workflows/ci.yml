@@ -4,6 +4,7 @@ name: CI
 on:
   push:
     branches: [main]
+    tags: ["v*"]
   pull_request:
   schedule:
     - cron: "17 2 * * *"
@@ -68,3 +69,21 @@ jobs:
           path: |
             build/*/Testing/Temporary/LastTest.log
             build/fuzz/found
+
+  wheel:
+    if: github.ref_type == 'tag'
+    strategy:
+      matrix:
+        machine: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.machine }}
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git python3
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: vigil/python/build-wheel
+      - uses: actions/upload-artifact@v4
+        with:
+          name: wheel-${{ matrix.machine }}
+          path: build/dist
