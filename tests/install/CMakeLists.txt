@@ -50,6 +50,7 @@ if(TARGET vigil_c)
   endfunction()
   library_test(c install)
   library_test(workers install)
+  library_test(go slow)
   # It takes the licences of the libraries from Debian's packages.
   if(RocksDB_DIR MATCHES "^/usr/lib/" AND NOT BUILD_SHARED_LIBS)
     library_test(wheel install)
