@@ -21,6 +21,7 @@
  * Threads: any thread may call any function at any time, but not a signal handler.
  * Exit: call vigil_close. C's exit() does so, but **a Go program never calls exit()**, and neither
  * does _exit() or a fatal signal. Then the last writes with the Ack "memory" are lost.
+ * Before exit() on a thread other than the main one, call vigil_close or vigil_stop_standby.
  */
 #ifndef VIGIL_C_H_
 #define VIGIL_C_H_

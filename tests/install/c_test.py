@@ -46,6 +46,29 @@ class C(programs.ProgramTest):
                         "-o", hello], check=True)
         self.assertEqual(self.finish(self.start(hello)), "hello, world\n")
 
+    def test_a_process_may_exit_while_it_takes_over(self):
+        (self.directory / "leave.c").write_text(f"""
+            #include <stdio.h>
+            #include <unistd.h>
+            #include <vigil/c.h>
+            int main(void) {{
+              vigil_node* node;
+              if (vigil_open("data_dir d\\ngroup g\\nnode_id a\\nmembers a={programs.free_addresses(1)[0]}", &node, NULL))
+                return 1;
+              puts("open"), fflush(stdout);
+              int microseconds = 0;
+              if (scanf("%d", &microseconds) != 1) return 0;
+              while (access("d/OWNER", F_OK) != 0) usleep(100);
+              return usleep(microseconds);
+            }}""")
+        subprocess.run(["cc", "-I", ROOT, "leave.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}"], cwd=self.directory, check=True)
+        for microseconds in range(0, 30_000, 2_000):  # into the takeover
+            (owner := self.start("./a.out")).stdout.readline()
+            (attached := self.start("./a.out")).stdout.readline()
+            self.finish(owner)
+            print(microseconds, file=attached.stdin)
+            self.finish(attached)
+
     def test_the_library_exports_the_header_and_nothing_else(self):
         declared = re.findall(r"^\S.* (vigil_\w+)\(", (ROOT / "vigil/c.h").read_text(), re.M)
         symbols = subprocess.check_output(

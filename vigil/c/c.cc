@@ -1,5 +1,7 @@
 #include "vigil/c.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
@@ -10,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/c/shared_node.h"
@@ -111,10 +114,21 @@ const RequestOptions& OrDefaults(const vigil_options* options) {
   return options != nullptr ? *options : *defaults;
 }
 
-// A node's own handler would leave its connections open, and their thread running.
-void CloseAll() {
+void StopStandbys() {
   for (vigil_node* node = newest_node; node != nullptr; node = node->older)
     vigil_stop_standby(node, nullptr);
+}
+
+// A takeover constructs static objects of RocksDB, gRPC and OpenSSL, and exit() would destroy those
+// under it before any handler of ours. Only the exiting thread's own objects go earlier still.
+[[gnu::constructor]] void StopStandbysWhenMainExits() {
+  if (gettid() != getpid()) return;
+  thread_local const absl::Cleanup at_exit = &StopStandbys;
+}
+
+// A node's own handler would leave its connections open, and their thread running.
+void CloseAll() {
+  StopStandbys();
   for (vigil_node* node = newest_node; node != nullptr; node = node->older)
     vigil_close(node, nullptr);
 }
