@@ -55,8 +55,10 @@ struct QueueOptions {
 };
 
 struct PushOptions {
-  // While the queue has a job with this id, a push adds no other, unless that one is a dead
-  // letter. Empty: a random id. Range: up to 256 bytes.
+  // While a job with this id is ready or delayed, a push adds no other. A dead letter is replaced.
+  // A running job is replaced when its attempt ends, in whatever way, so it runs once more: with
+  // the data and options of the last such push, and with all its attempts. `delay` counts from
+  // that end. Empty: a random id. Range: up to 256 bytes.
   Owned<std::string> id = {};
   // No worker gets the job before this has passed. Range: finite.
   Duration delay = {};
@@ -93,11 +95,11 @@ class Queue {
   // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or GiveBack on
   // In(transaction). They take effect with its other writes, or not at all, and never make it run
   // again, however busy the queue is. If one of them fails on the master, so does the whole
-  // transaction: with kNotFound, if the attempt is over. A Push whose id is taken is no failure there.
+  // transaction: with kNotFound, if the attempt is over. A Push whose id waits already is no failure there.
   Queue In(Transaction& transaction) const;
   KeyName key() const;  // Lifetime: this queue's
 
-  // kAlreadyExists: the id is taken. kInvalidArgument: `data` has more than kJobBytesMax bytes.
+  // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kJobBytesMax.
   absl::Status Push(std::string_view data,
                     const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a
@@ -133,7 +135,7 @@ class Queue {
   // These four are kNotFound, and change nothing, if the attempt is over: it was ended, or its
   // lease ran out.
 
-  // Removes the job.
+  // Removes the job, unless its id was pushed again during the attempt.
   absl::Status Done(const Job& job) const;
   // The attempt has failed: Retry(job, {.delay = 30s}), or for short Retry(job, 30s).
   absl::Status Retry(const Job& job, const RetryOptions& options = {}) const {

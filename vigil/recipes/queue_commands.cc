@@ -57,7 +57,7 @@ OneCall<Receipt> QueueCommands::Push(std::string_view data,
   return {Make({.rule = "queue.push", .value = data}, push.id, push.priority,
                push.delay),
           OrElse(absl::StatusCode::kAlreadyExists,
-                 "the queue has a job with this id; nothing was applied")};
+                 "a job with this id waits already; nothing was applied")};
 }
 
 OneCall<Receipt> QueueCommands::Retry(const Job& job, absl::Duration delay,

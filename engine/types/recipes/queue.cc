@@ -5,6 +5,9 @@
 //              └───────────────────┴─│───────────────┤
 //                                    └─ redrive ── dead ◀─ after the last attempt
 //
+// A push whose id is running replaces the data, of which the worker has a copy. However that
+// attempt ends, the job then starts over, as if it were pushed at that moment.
+//
 // A queue is a hash from the id of a job to its data. Its metadata, the last sequence
 // number, tell it from other hashes. Tree 1 has
 //
@@ -49,11 +52,21 @@ struct JobPlace {
   uint64_t minor = 0;
 };
 
+// The options of a push, until the job starts over with them.
+struct Rerun {
+  static auto Members(auto& self) {
+    return std::tie(self.priority, self.delay_ms);
+  }
+
+  int8_t priority = 0;
+  int64_t delay_ms = 0;
+};
+
 struct JobState {
   static auto Members(auto& self) {
     return std::tie(self.place.stage, self.place.major, self.place.minor,
-                    self.priority, self.attempts, self.attempts_max,
-                    self.error);
+                    self.priority, self.attempts, self.attempts_max, self.error,
+                    self.rerun);
   }
 
   std::string id;
@@ -62,6 +75,8 @@ struct JobState {
   uint32_t attempts = 0;      // that have begun
   uint32_t attempts_max = 0;  // of the worker that began the last one
   std::string error = {};     // why the last one failed
+  // Last, because version 0.3 neither reads nor writes it.
+  std::optional<Rerun> rerun = {};
 };
 
 class Jobs {
@@ -127,10 +142,17 @@ class Jobs {
                 job.error);
   }
 
-  void Add(JobState& job, std::string_view data, int64_t delay_ms) {
+  void Add(JobState& job, std::string_view data, const Rerun& push) {
     data_.Put(job.id, data);
     hash_.Report({.name = job.id, .value = data});
-    Enqueue(job, delay_ms);
+    job.rerun = push;
+    job.place.stage == kRunning ? Move(job, job.place) : StartOver(job);
+  }
+  // REQUIRES: it has a rerun.
+  void StartOver(JobState& job) {
+    const Rerun push = *job.rerun;
+    job = {job.id, job.place, push.priority};
+    Enqueue(job, push.delay_ms);
   }
   void Enqueue(JobState& job, int64_t delay_ms) {
     if (delay_ms > 0)
@@ -140,6 +162,7 @@ class Jobs {
   }
   void Fail(JobState& job, std::string_view error, int64_t delay_ms) {
     constexpr size_t kErrorBytesMax = 1024;
+    if (job.rerun) return StartOver(job);
     job.error = error.substr(0, kErrorBytesMax);
     if (job.attempts < job.attempts_max) return Enqueue(job, delay_ms);
     Move(job, {kDead, 0, NextSequence()});
@@ -213,16 +236,17 @@ std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
   return job;
 }
 
-// The value is the data. id, priority, delay ─▶ whether it was added. It replaces a dead letter.
+// The value is the data. id, priority, delay ─▶ whether it was added: not if such a job waits
 void QueuePush(Invocation& op, Jobs& jobs) {
   const std::string_view id = op.in.String();
   op.Fail(op.limits().CheckKey(id));
-  const std::optional<JobState> old = jobs.Find(id);
-  if (old && old->place.stage != kDead) return op.out.Add(false);
-  JobState job{std::string(id), old ? old->place : JobPlace{},
-               op.in.Read<int8_t>()};
-  jobs.Add(job, op.value(), op.in.Integer());
-  op.out.Add(true);
+  std::optional<JobState> job = jobs.Find(id);
+  const bool waits =
+      job && (job->place.stage == kReady || job->place.stage == kDelayed);
+  op.out.Add(!waits);
+  if (waits) return;
+  if (!job) job = JobState{std::string(id)};
+  jobs.Add(*job, op.value(), op.in.Read<Rerun>());
 }
 
 // token, lease, attempts_max ─▶ the job
@@ -239,7 +263,8 @@ void QueuePop(Invocation& op, Jobs& jobs) {
 
 // attempt ─▶
 void QueueDone(Invocation& op, Jobs& jobs) {
-  if (const auto job = ReadAttempt(op, jobs)) jobs.Remove(*job);
+  std::optional<JobState> job = ReadAttempt(op, jobs);
+  if (job) job->rerun ? jobs.StartOver(*job) : jobs.Remove(*job);
 }
 
 // attempt, error, delay ─▶
@@ -253,6 +278,7 @@ void QueueRetry(Invocation& op, Jobs& jobs) {
 void QueueGiveBack(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = ReadAttempt(op, jobs);
   if (!job) return;
+  if (job->rerun) return jobs.StartOver(*job);
   --job->attempts;
   jobs.Enqueue(*job, 0);
 }

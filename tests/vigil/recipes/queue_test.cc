@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <functional>
 #include <future>
 #include <latch>
 #include <set>
@@ -139,6 +140,49 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
             Reason::kWrongType);
 }
 
+TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
+  const Queue last_try(*node_, "q",
+                       {.lease = kPatient.lease, .attempts_max = 1});
+  const std::function<absl::Status(const Job&)> ends[] = {
+      [&](const Job& job) { return queue_.Done(job); },
+      [&](const Job& job) { return queue_.Retry(job, absl::Hours(1), "no"); },
+      [&](const Job& job) { return queue_.GiveBack(job); },
+      [&](const Job& job) {
+        return Queue(*node_, "q", {.lease = kSoon}).Extend(job);
+      }};
+  for (const Queue& worker : {queue_, last_try}) {
+    for (const auto& end : ends) {
+      ASSERT_TRUE(queue_.Push("old", {.id = "7"}).ok());
+      const Job running = worker.Pop().value();
+      for (const char* data : {"new", "newest"})
+        EXPECT_EQ(queue_.Push(data, {.id = "7"}), absl::OkStatus());
+      EXPECT_EQ(CountsOf(queue_), (Counts{0, 1, 0, 0}));
+      ASSERT_EQ(end(running), absl::OkStatus());
+
+      const Job again = queue_.Pop(absl::Minutes(1)).value();
+      EXPECT_EQ(again.data, "newest");
+      EXPECT_EQ(again.attempt, 1);
+      EXPECT_EQ(again.error, "");
+      EXPECT_TRUE(absl::IsNotFound(queue_.Done(running)));
+      EXPECT_EQ(queue_.Done(again), absl::OkStatus());
+      EXPECT_EQ(CountsOf(queue_), Counts{});
+    }
+  }
+}
+
+TEST_F(Queues, APushOfARunningIdKeepsItsPriorityAndDelay) {
+  ASSERT_TRUE(queue_.Push("old", {.id = "7"}).ok());
+  Job job = queue_.Pop().value();
+  ASSERT_TRUE(queue_.Push("other").ok());
+  ASSERT_TRUE(queue_.Push("urgent", {.id = "7", .priority = 1}).ok());
+  ASSERT_TRUE(queue_.Done(job).ok());
+  job = queue_.Pop().value();
+  EXPECT_EQ(job.data, "urgent");
+  ASSERT_TRUE(queue_.Push("later", {.id = "7", .delay = absl::Hours(1)}).ok());
+  ASSERT_TRUE(queue_.Done(job).ok());
+  EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 1, 0}));
+}
+
 TEST_F(Queues, AHandlerMayOutlastTheStore) {
   ASSERT_TRUE(queue_.Push("a").ok());
   const auto handler = [&](const Job&) {
@@ -253,6 +297,23 @@ TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
     EXPECT_TRUE(absl::IsNotFound(
         store->Update({"order", queue.key()}, finish).status()));
     EXPECT_EQ(store->Get("order").value().data, "open, done");
+    ASSERT_TRUE(queue.Clear().ok());
+  }
+}
+
+TEST(QueuesInAGroup, ATransactionThatPushesARunningIdIsFollowedByAJob) {
+  testing::Group group(3, {.configure = NoFailover});
+  for (Store* const store : EachWay(group)) {
+    const Queue queue(*store, "q", kPatient);
+    ASSERT_TRUE(queue.Push("old", {.id = "doc"}).ok());
+    const Job running = queue.Pop().value();
+    const auto change = [&](Transaction& t) {
+      const absl::Status pushed = queue.In(t).Push("new", {.id = "doc"});
+      return pushed.ok() ? t.Set("doc", "new").status() : pushed;
+    };
+    ASSERT_TRUE(store->Update({"doc", queue.key()}, change).ok());
+    ASSERT_TRUE(queue.Done(running).ok());
+    EXPECT_EQ(queue.Pop().value().data, "new");
     ASSERT_TRUE(queue.Clear().ok());
   }
 }
