@@ -31,7 +31,8 @@ absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
   // The timer runs within Worker::kLinger anyway, and most leases have ended by then.
-  if (entry.lease.renew_at() < std::min(timer_at_, Now() + Worker::kLinger))
+  if (std::min(entry.lease.renew_at(), entry.limit) <
+      std::min(timer_at_, Now() + Worker::kLinger))
     timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
   return last_id_;
@@ -77,14 +78,15 @@ MonoTime LeaseKeeper::OnTimer() {
   {
     MutexLock lock(mu_);
     const MonoTime now = Now();
-    for (const auto& [id, entry] : entries_) {
+    for (auto& [id, entry] : entries_) {
+      if (now >= entry.limit) entry.lease.End();
       if (!entry.lease.ValidAt(now)) {
         if (!entry.lost.stop_requested()) lost.push_back(entry.lost);
         continue;
       }
       const bool waits = !entry.under_way && entry.lease.renew_at() > now;
-      next = std::min(
-          {next, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
+      next = std::min({next, entry.limit, entry.lease.ends_at(),
+                       waits ? entry.lease.renew_at() : next});
       if (waits || entry.under_way || sending_.contains(entry.store)) continue;
       // Otherwise the timer tries again within Worker::kLinger.
       if (senders_

@@ -32,6 +32,8 @@ class LeaseKeeper {
     HookedAsync* store;
     SharedCommand renewal;  // its result is whether the lease still holds
     std::stop_source lost;
+    MonoTime limit =
+        MonoTime::InfiniteFuture();  // it ends then, however renewed
     bool under_way = false;
   };
   using Id = uint64_t;

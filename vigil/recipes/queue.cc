@@ -121,8 +121,9 @@ absl::Status WorkOn(const recipes::Popper& popper,
   const Job& job = *popper.result;
   const MonoTime sent = keeper.Now() + (popper.sent - SystemClock().Mono());
   std::stop_source stop;
+  const MonoTime limit = keeper.Now() + queue.options.time_limit;
   const auto id = keeper.Add({recipes::Lease(queue.options.lease, sent), &hooks,
-                              *queue.Extend(job).command, stop});
+                              *queue.Extend(job).command, stop, limit});
   if (!id.ok()) return id.status();
   // The handler may outlast the store. That cannot end while `using_store` is held.
   Mutex using_store;
@@ -136,12 +137,14 @@ absl::Status WorkOn(const recipes::Popper& popper,
   const absl::Status result = ending.stop_requested()
                                   ? absl::CancelledError("")
                                   : RunHandler(handler, job, stop.get_token());
+  const std::string late =
+      keeper.Now() < limit ? "" : "the time limit has passed: ";
   const SharedCommand end =
       *(result.ok() ? queue.Done(job)
         : ending.stop_requested()
             ? queue.GiveBack(job)
             : queue.Retry(job, BackoffAfter(job.attempt, queue.options),
-                          result.ToString()))
+                          late + result.ToString()))
            .command;
   // If all this fails, the job comes back when its lease ends.
   const MutexLock lock(using_store);
@@ -244,7 +247,7 @@ absl::Status Queue::Cancel(std::string_view id) const {
       Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id));
   if (!removed.ok() || *removed) return removed.status();
   return absl::FailedPreconditionError(
-      "the job is running; nothing was applied");
+      "a master of version 0.3 cancels no running job; nothing was applied");
 }
 absl::Status Queue::Clear() const {
   return Query<Receipt>(target_, commands_->Make({.rule = "key.delete"}))

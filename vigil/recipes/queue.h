@@ -52,6 +52,10 @@ struct QueueOptions {
   // With a weaker Ack, a failover can lose jobs.
   Ack ack = Ack::kQuorum;
   Duration timeout = absl::Seconds(5);  // of each write
+  // When a handler of Work() has run for so long, its stop token is requested, and its lease is
+  // no longer extended. So even if it never returns, the attempt fails within one more `lease`.
+  // Range: positive.
+  Duration time_limit = absl::InfiniteDuration();
 };
 
 struct PushOptions {
@@ -111,9 +115,10 @@ class Queue {
   // workers, call it on more threads. If the handler returns OK, the job is done. If it returns an
   // error or throws, the job is retried after a back-off. It may end the attempt itself.
   //
-  // `stop` is requested when the lease may be lost, at `cancel`, and when the store closes, which
-  // waits for the handler for up to five seconds. An error after one of the last two gives the job
-  // back. Returns kCancelled then; or an error of Pop that waiting does not cure.
+  // `stop` is requested when the lease may be lost, after Cancel, at the `time_limit`, at `cancel`,
+  // and when the store closes, which waits for the handler for up to five seconds. An error after
+  // one of the last two gives the job back. Returns kCancelled then; or an error of Pop that
+  // waiting does not cure.
   absl::Status Work(const Handler& handler,
                     const std::stop_token& cancel = {}) const;
   // For a handler that is never stopped.
@@ -132,8 +137,8 @@ class Queue {
   absl::StatusOr<Job> Pop(Duration wait = {},
                           const std::stop_token& cancel = {}) const;
 
-  // These four are kNotFound, and change nothing, if the attempt is over: it was ended, or its
-  // lease ran out.
+  // These four are kNotFound, and change nothing, if the attempt is over: it was ended or
+  // cancelled, or its lease ran out.
 
   // Removes the job, unless its id was pushed again during the attempt.
   absl::Status Done(const Job& job) const;
@@ -148,8 +153,9 @@ class Queue {
   // Begins the lease anew, for a job that takes long.
   absl::Status Extend(const Job& job) const;
 
-  // Removes a job that waits, or a dead letter. kNotFound: there is none with this id.
-  // kFailedPrecondition: it is running.
+  // Removes a job, in whatever state. It does not wait for a handler that is running: Work learns
+  // of it at its next renewal, within a fifth of the lease. kNotFound: there is none with this id.
+  // kFailedPrecondition: it is running, and the master has version 0.3.
   absl::Status Cancel(std::string_view id) const;
   // Removes all jobs, also the running ones and the dead letters.
   absl::Status Clear() const;

@@ -22,6 +22,9 @@ absl::Status Validate(const QueueOptions& options) {
   if (options.timeout <= absl::ZeroDuration())
     return InvalidOption("timeout", absl::FormatDuration(options.timeout),
                          "more than 0");
+  if (options.time_limit <= absl::ZeroDuration())
+    return InvalidOption("time_limit", absl::FormatDuration(options.time_limit),
+                         "more than 0");
   return CheckFinite("backoff or backoff_max",
                      std::max(options.backoff, options.backoff_max));
 }

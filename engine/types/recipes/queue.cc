@@ -292,12 +292,12 @@ void QueueExtend(Invocation& op, Jobs& jobs) {
   op.out.Add(job.has_value());
 }
 
-// id ─▶ whether it was removed: not if it is running
+// id ─▶ true. Version 0.3 answers false, and keeps the job, if that is running
 void QueueCancel(Invocation& op, Jobs& jobs) {
   const std::optional<JobState> job = jobs.Find(op.in.String());
   if (!job) return op.Fail(absl::NotFoundError("the queue has no such job"));
-  if (job->place.stage != kRunning) jobs.Remove(*job);
-  op.out.Add(job->place.stage != kRunning);
+  jobs.Remove(*job);
+  op.out.Add(true);
 }
 
 // Some dead letters are queued again, or removed. remove, at most how many, optional id

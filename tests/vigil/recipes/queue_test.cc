@@ -94,6 +94,7 @@ TEST_F(Queues, RefuseWhatIsOutOfRange) {
         queue_.Push(std::string(Queue::kJobBytesMax + 1, 'x')),
         queue_.Retry({}, kForever),
         Queue(*node_, "q", {.attempts_max = 0}).Pop().status(),
+        Queue(*node_, "q", {.time_limit = {}}).Pop().status(),
         Queue(*node_, "q", {.lease = {}})
             .async()
             .Push("")
@@ -131,7 +132,6 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
   EXPECT_TRUE(absl::IsNotFound(queue_.Cancel("7")));
   ASSERT_TRUE(queue_.Push("c", {.id = "7"}).ok());
   const Job job = Queue(*node_, "q", {.attempts_max = 1}).Pop().value();
-  EXPECT_TRUE(absl::IsFailedPrecondition(queue_.Cancel("7")));
   ASSERT_TRUE(queue_.Retry(job).ok());
   EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}),
             absl::OkStatus());
@@ -231,6 +231,53 @@ TEST_F(Queues, WorkExtendsTheLeaseAndReportsItsLoss) {
   Queue(*node_, "q", {.lease = absl::Milliseconds(500)})
       .Work(handler, cancel.get_token())
       .IgnoreError();
+}
+
+TEST_F(Queues, AHandlerThatHangsIsStoppedAtTheTimeLimit) {
+  ASSERT_TRUE(queue_.Push("a").ok());
+  std::stop_source cancel;
+  const auto handler = [&](const Job& job, const std::stop_token& stop) {
+    if (job.attempt == 2) {
+      EXPECT_THAT(job.error, HasSubstr("time limit"));
+      cancel.request_stop();
+    }
+    AwaitStop(stop);
+    return absl::CancelledError("");
+  };
+  const Queue queue(
+      *node_, "q",
+      {.lease = kPatient.lease, .backoff = {}, .time_limit = kSoon});
+  EXPECT_TRUE(absl::IsCancelled(queue.Work(handler, cancel.get_token())));
+}
+
+TEST_F(Queues, AHandlerThatHangsAndIgnoresItsTokenLosesItsJob) {
+  ASSERT_TRUE(queue_.Push("a").ok());
+  std::stop_source cancel;
+  const auto handler = [&](const Job&) {
+    EXPECT_EQ(queue_.Pop(absl::Minutes(1)).value().attempt, 2);
+    cancel.request_stop();
+    return absl::OkStatus();
+  };
+  Queue(*node_, "q", {.lease = absl::Milliseconds(200), .time_limit = kSoon})
+      .Work(handler, cancel.get_token())
+      .IgnoreError();
+  EXPECT_EQ(CountsOf(queue_), (Counts{0, 1, 0, 0}));
+}
+
+TEST_F(Queues, CancelStopsARunningJobAndDropsItsNextRun) {
+  ASSERT_TRUE(queue_.Push("a", {.id = "7"}).ok());
+  std::stop_source cancel;
+  const auto handler = [&](const Job& job, const std::stop_token& stop) {
+    queue_.Push("b", {.id = job.id}).IgnoreError();
+    EXPECT_EQ(queue_.Cancel(job.id), absl::OkStatus());
+    AwaitStop(stop);
+    cancel.request_stop();
+    return absl::CancelledError("");
+  };
+  Queue(*node_, "q", {.lease = absl::Milliseconds(500)})
+      .Work(handler, cancel.get_token())
+      .IgnoreError();
+  EXPECT_EQ(CountsOf(queue_), Counts{});
 }
 
 TEST_F(Queues, WorkAndWaitsEndWithTheNode) {
