@@ -97,15 +97,22 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
-  Housekeeper housekeeper{data,
-                          log,
-                          *pool,
-                          *reclaimer,
-                          *tasks,
-                          clock,
-                          options.housekeeping_period,
-                          std::bind_front(&MemoryLimit::EvictSurplus, &memory),
-                          std::bind_front(&WritePath::ExpireFields, &writes)};
+  Housekeeper housekeeper{
+      data,
+      log,
+      *pool,
+      *reclaimer,
+      *tasks,
+      clock,
+      options.housekeeping_period,
+      std::bind_front(&MemoryLimit::EvictSurplus, &memory),
+      std::bind_front(&WritePath::ExpireFields, &writes),
+      [this](const internal::Command& command, uint64_t gate) {
+        internal::Outcome outcome;
+        if (!writes.Execute(command, outcome, {.gate = gate}).ok())
+          outcome.tuple.clear();
+        return outcome;
+      }};
   Applier applier{data, log, persistence, *reclaimer, housekeeper.digester(),
                   clock};
   Resyncer resyncer{options, data,      log,    persistence,

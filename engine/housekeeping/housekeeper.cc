@@ -111,6 +111,7 @@ bool Housekeeper::Round(MonoTime deadline) {
 
 bool Housekeeper::RunJob(Job job, MonoTime deadline) {
   if (job == kSweep) return sweeper_.RunUntil(deadline);
+  if (job == kReap) return reaper_.RunUntil(deadline);
   // A replica does not expire or evict keys by itself, but deletions that it
   // applies leave unused memory, too.
   if (job == kEvict) {

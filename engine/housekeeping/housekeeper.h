@@ -1,6 +1,6 @@
 // Housekeeper: the thread for work that no caller waits for. In rounds, it
-// deletes expired keys, evicts what was above max_memory when this node became
-// the master, and gives back the memory of flushed keys and sparse pages.
+// deletes expired keys and the locks of dead holders, evicts what was above max_memory when
+// this node became the master, and gives back the memory of flushed keys and sparse pages.
 // Besides, it frees large values, prepares memory for new keys, takes digests, and sets the
 // clock of the eviction policy.
 //
@@ -29,6 +29,7 @@
 #include "engine/housekeeping/digester.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_task.h"
+#include "engine/housekeeping/lock_reaper.h"
 #include "engine/housekeeping/log_shrinker.h"
 #include "engine/housekeeping/sweeper.h"
 #include "engine/keyspace/data_set.h"
@@ -47,7 +48,8 @@ class Housekeeper {
   // `clock`: keys expire by it. `period`: the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
               TaskRegistry& tasks, const Clock& clock, absl::Duration period,
-              Evict evict, Expirer::ExpireFields expire_fields)
+              Evict evict, Expirer::ExpireFields expire_fields,
+              LockReaper::Execute execute)
       : data_(data),
         log_(log),
         pool_(pool),
@@ -55,6 +57,7 @@ class Housekeeper {
         period_(period),
         evict_(std::move(evict)),
         expirer_(data, log, clock, std::move(expire_fields)),
+        reaper_(data, log, clock, std::move(execute)),
         sweeper_(data),
         big_key_scanner_(data),
         flush_task_(data, tasks),
@@ -86,7 +89,7 @@ class Housekeeper {
   // Returns whether everything is done.
   bool Round(MonoTime deadline);
   // The jobs of a round take turns, so that a long one does not starve the others.
-  enum Job { kExpire, kEvict, kSweep, kJobs };
+  enum Job { kExpire, kReap, kEvict, kSweep, kJobs };
   // Returns whether it is done.
   bool RunJob(Job job, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -103,6 +106,7 @@ class Housekeeper {
 
   Mutex mu_;  // held during a round, so each of these has one caller
   Expirer expirer_;
+  LockReaper reaper_ ABSL_GUARDED_BY(mu_);
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
   LogShrinker log_shrinker_ ABSL_GUARDED_BY(mu_);
   std::bitset<kJobs> done_ ABSL_GUARDED_BY(mu_);  // in this round and tick

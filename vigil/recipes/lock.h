@@ -35,8 +35,9 @@ class Holder;
 namespace vigil {
 
 struct LockOptions {
-  // If the holder dies, a waiter gets the lock after 1 to 1.2 times this. A holder keeps the
-  // lock through an outage of half of it, so make it several times as long as a failover.
+  // If the holder dies, a waiter gets the lock after 1 to 1.2 times this; without a waiter, the
+  // master frees it within about twice this. A holder keeps the lock through an outage of half of
+  // it, so make it several times as long as a failover.
   // Range: 100 ms to 24 hours.
   Duration ttl = absl::Seconds(10);
   // The name that others see while this caller holds the lock. Empty: the node_id; for a client

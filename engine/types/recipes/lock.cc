@@ -170,6 +170,18 @@ void LockRelease(Invocation& op) {
   lock.Save();
 }
 
+// For the LockReaper. a heartbeat that has stood for its ttl ─▶ the holder's heartbeat, its ttl
+void LockReap(Invocation& op) {
+  op.draft().SetSavepoint();
+  OpenLock lock(op);
+  if (lock.held() && op.in.Unsigned() == lock.state.beat) {
+    lock.Free();
+    lock.DropSilentWaiters(0);
+    lock.Save();
+  }
+  op.out.Add(lock.state.beat, Bounded(lock.state.holder.ttl_ms));
+}
+
 // A node with waiters asks this at each change, so it reads only the first of the line.
 // caller, or nothing for any ─▶ the caller; nothing unless it may take the lock
 void LockTurn(Invocation& op) {
@@ -194,6 +206,7 @@ constexpr Rule kLockRules[] = {
     {"lock.acquire", Rule::kWrites, LockAcquire},
     {"lock.renew", Rule::kWrites | Rule::kDrains, LockRenew},
     {"lock.release", Rule::kWrites | Rule::kDrains, LockRelease},
+    {"lock.reap", Rule::kWrites | Rule::kDrains, LockReap},
     {"lock.turn", Rule::kTakesTurns, LockTurn, OperationKind::kGet, "lock"},
     {"lock.status", Rule::kReads, LockDescribe},
 };

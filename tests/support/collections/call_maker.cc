@@ -120,6 +120,7 @@ constexpr CallForm kCallForms[] = {
     {"lock.acquire", "LO", "ctbbbv"},
     {"lock.renew", "LO", "b"},
     {"lock.release", "LO", "cb"},
+    {"lock.reap", "LO", "b"},
     {"lock.status", "LO", ""},
     {"rate.take", "R", "ect"},
 };

@@ -1,0 +1,83 @@
+// The master frees the lock of a dead holder: the real rules and housekeeper, in virtual time.
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "engine/engine.h"
+#include "vigil/recipes/contender.h"
+
+namespace vigil::recipes {
+namespace {
+
+class LockReaping : public ::testing::Test, private Clock {
+ protected:
+  LockReaping() { master_->OpenGate({}); }
+
+  // The grant is 7.
+  void Acquire(const std::string& name) {
+    const LockCommands lock{name, {}};
+    ASSERT_TRUE(
+        Run(*lock.Make({.rule = "lock.acquire"}, 1, lock.options.ttl, 7)));
+  }
+  bool Renew(const std::string& name) {
+    return Run(*LockCommands{name, {}}.Renew(7));
+  }
+  // The housekeeper runs every second. Returns how many keys are left: two for each lock.
+  uint64_t Pass(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      mono_ = mono_ + absl::Seconds(1);
+      master_->DeleteExpired();
+    }
+    return master_->status().keys;
+  }
+
+  MonoTime mono_;
+  WallTime wall_{1'700'000'000'000};
+  const std::unique_ptr<engine::Engine> master_ =
+      engine::Engine::Open({.background = false}, nullptr, *this, nullptr)
+          .value();
+
+ private:
+  MonoTime Mono() const override { return mono_; }
+  WallTime Wall() const override { return wall_; }
+  bool Run(const Command& command) {
+    Outcome outcome;
+    return master_->Execute(command, outcome).ok() && outcome.As<bool>();
+  }
+};
+
+TEST_F(LockReaping, TheLocksOfDeadHoldersGoAfterTheirTtlAndOthersStay) {
+  for (int i = 0; i < 500; ++i) Acquire(std::to_string(i));
+  EXPECT_EQ(Pass(10), 1000u);
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_TRUE(Renew("250"));
+    EXPECT_EQ(Pass(9), 2u);
+  }
+  EXPECT_EQ(Pass(12), 0u);
+  EXPECT_FALSE(Renew("250"));
+}
+
+TEST_F(LockReaping, TheWallClockDoesNotCount) {
+  Acquire("x");
+  Pass(1);
+  wall_.ms += 86'400'000;
+  EXPECT_EQ(Pass(9), 2u);
+  EXPECT_EQ(Pass(1), 0u);
+}
+
+TEST_F(LockReaping, OnlyAMasterDoesItAndCountsAnewAfterAFailover) {
+  Acquire("x");
+  Pass(9);
+  master_->CloseGate();
+  master_->OpenGate({});
+  EXPECT_EQ(Pass(10), 2u);
+  master_->CloseGate();
+  EXPECT_EQ(Pass(60), 2u);
+  master_->OpenGate({});
+  EXPECT_EQ(Pass(10), 2u);
+  EXPECT_EQ(Pass(1), 0u);
+}
+
+}  // namespace
+}  // namespace vigil::recipes
