@@ -158,8 +158,8 @@ struct Options {
   std::optional<AutopilotOptions> autopilot = {};
 
   // What this node publishes about itself, such as its zone or its other
-  // addresses. Every node sees them in NodeStatus::members; Vigil gives them no
-  // meaning. Up to 16. A name is like that of a group; a value is up to 255
+  // addresses. Every node sees them in NodeStatus::members; only `zone` has a
+  // meaning: the autopilot spreads the votes over zones. Up to 16. A name is like that of a group; a value is up to 255
   // printable ASCII characters, without a comma.
   Labels labels = {};
 

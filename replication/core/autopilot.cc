@@ -1,9 +1,35 @@
 #include "replication/core/autopilot.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 namespace vigil::replication {
+namespace {
+
+// Where a node runs. All nodes without a zone are in the same one.
+struct Site {
+  Site(NodeId node, std::string_view address, std::string_view in_zone)
+      : id(node), zone(in_zone), host(address.substr(0, address.rfind(':'))) {}
+
+  NodeId id;
+  std::string_view zone;
+  std::string_view host;
+};
+
+// How many of `voters` besides `except` are in the zone of `site`, and how many on its host.
+std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters,
+                            NodeId except) {
+  std::pair<int, int> crowd;
+  for (const Site& voter : voters) {
+    if (voter.id == except) continue;
+    crowd.first += voter.zone == site.zone;
+    crowd.second += voter.host == site.host;
+  }
+  return crowd;
+}
+
+}  // namespace
 
 std::vector<ConfigurationChange> Autopilot::Propose(
     const Configuration& members, MonoTime now) {
@@ -95,7 +121,34 @@ ChangeRequest Autopilot::Promotion(const Configuration& members,
     replaced = &*std::ranges::max_element(members.members, {}, down_for);
   if (down_for(*replaced) > options_.link_timeout)
     return {ChangeRequest::Kind::kReplace, replaced->name, node.name};
+  if (const Member* crowded = Crowded(members, node))
+    return {ChangeRequest::Kind::kReplace, crowded->name, node.name};
   return {.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+}
+
+// The member whose vote is better placed with `spare`; nullptr: none, or a vote is still free.
+// The master keeps its vote, and so does a member that would never ask for one again.
+const Member* Autopilot::Crowded(const Configuration& members,
+                                 const Follower& spare) const {
+  std::vector<Site> voters = {{self_, options_.address, options_.zone}},
+                    movable;
+  for (const auto& [link, node] : links_) {
+    if (members.Find(node.id) == nullptr) continue;
+    voters.emplace_back(node.id, node.address, node.opened.zone);
+    if (node.opened.autopilot) movable.push_back(voters.back());
+  }
+  if (std::ssize(voters) < kMembersMax) return nullptr;
+  const Site offered(spare.id, spare.address, spare.opened.zone);
+  const Member* crowded = nullptr;
+  std::pair<int, int> worst;
+  for (const Site& voter : movable) {
+    const auto crowd = CrowdAt(voter, voters, voter.id);
+    if (crowd > std::max(worst, CrowdAt(offered, voters, voter.id))) {
+      crowded = members.Find(voter.id);
+      worst = crowd;
+    }
+  }
+  return crowded;
 }
 
 const Member* Autopilot::DeadReader(const Configuration& members,

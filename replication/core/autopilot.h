@@ -6,6 +6,8 @@
 //   a member follows from another address            the address is recorded
 //   a node that has that option, too, keeps up       it gets a vote, in place of a member
 //                                                    that is down if there is one
+//   and all seven votes are given                    it takes that of a member in a more
+//                                                    crowded zone, or else on such a host
 //   a member stays down                              it is removed, down to min_members
 //   and, with await_witness:
 //   a node that gets no vote follows                 it is a read replica, while it is up
@@ -13,6 +15,9 @@
 // It only proposes. MembershipChange decides whether a change is safe now, as for an
 // operator's. Without the floor a group would shrink while its members are away for a
 // while, and those would not count when they return.
+//
+// Votes settle: each move lowers the number of pairs of voters that share a zone, or keeps
+// that and lowers the number of those that share a host.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_AUTOPILOT_H_
@@ -57,6 +62,8 @@ class Autopilot {
                                              const Follower& node) const;
   ChangeRequest Promotion(const Configuration& members, const Follower& node,
                           MonoTime now) const;
+  const Member* Crowded(const Configuration& members,
+                        const Follower& spare) const;
   const Member* DeadReader(const Configuration& members, MonoTime now);
   bool KeepsUp(LinkId link, MonoTime now);
   bool IsConnected(const Member& member) const;

@@ -51,6 +51,7 @@ struct OpenedWith {
   bool memory_only = false;
   bool autopilot = false;  // it wants a vote, and may have moved
   Policy policy = {};      // that it asks for
+  std::string zone = {};
 };
 
 struct Options {
@@ -68,6 +69,7 @@ struct Options {
   // was opened with `join`.
   std::vector<Member> listed;
   std::optional<AutopilotOptions> autopilot = {};
+  std::string zone = {};  // nodes in one zone may fail together
   // With the autopilot: nodes that join a single member are read replicas until a witness
   // watches the group, as Redis does not fail over without sentinels. Then read replicas count
   // for min_replicas_to_write, and are removed after remove_after, too.
@@ -110,7 +112,8 @@ struct Options {
     return asked;
   }
   OpenedWith opened_with() const {
-    return {listed, memory_only, autopilot.has_value(), PolicyIn(protocol)};
+    return {listed, memory_only, autopilot.has_value(), PolicyIn(protocol),
+            zone};
   }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {

@@ -142,6 +142,12 @@ TEST(Simulation, TheAutopilotFindsRemovesAndRestoresMembers) {
   EXPECT_GT(removals, 0u);
 }
 
+// Healing ends only when no zone has a majority.
+TEST(Simulation, TheAutopilotSpreadsVotesOverZones) {
+  RunSeeds(kSlow ? 2 : 6, {"zones", "kills", "partitions"},
+           [](const Outcome&) {});
+}
+
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
   RunSeeds(kSlow ? 20 : 100, {"memory_only"},

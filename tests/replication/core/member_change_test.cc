@@ -1,4 +1,7 @@
 // Tests of how a master changes the members, with real cores, one at a time.
+#include <algorithm>
+#include <functional>
+
 #include "gtest/gtest.h"
 #include "tests/replication/core/test_member.h"
 
@@ -36,6 +39,7 @@ class Changing : public testing::Test {
     hello.id = id;
     hello.opened.autopilot = a->options().autopilot.has_value();
     hello.opened.policy = a->options().policy;
+    place_(hello);
     Step(MessageReceived{id.value, hello, /*log_holds_from=*/1});
   }
   void Holds(const std::string& name, uint64_t index) {
@@ -62,6 +66,7 @@ class Changing : public testing::Test {
   TestMember a{"a"};
   std::vector<absl::Status> answers_;
   std::vector<Configuration> appended_;
+  std::function<void(Hello&)> place_ = [](Hello&) {};
 };
 
 TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
@@ -280,6 +285,23 @@ class OnAutopilot : public Changing {
       names += member.name;
     return names;
   }
+  // Nodes "b" to "l" join one after the other. Returns the members, sorted, once they have settled.
+  std::string JoinTwelve() {
+    std::vector<std::string> up = {"b", "c"};
+    for (const std::string& name : up) Step(LinkClosed{IdOf(name).value, ""});
+    Settle();  // again, from their places
+    for (char name = 'd'; name <= 'l'; ++name) {
+      Follow(up.emplace_back(1, name));
+      RunUntil(ms_ + 1'500, up);
+    }
+    const size_t changes = appended_.size();
+    std::string names = RunUntil(ms_ + 20'000, up);
+    EXPECT_EQ(appended_.size(), changes) << "votes go on moving";
+    std::ranges::sort(names);
+    return names;
+  }
+  // "a" to "d" are at the first site, "e" to "h" at the second, "i" to "l" at the third.
+  static int SiteOf(const Hello& hello) { return (hello.name[0] - 'a') / 4; }
   bool IsWelcome(LinkId link, const Hello& hello) {
     return std::holds_alternative<Welcome>(
         Find<Feed>(a.Receive(link, hello))->answer);
@@ -309,6 +331,33 @@ TEST_F(OnAutopilot, ANewNodeWaitsUntilAMemberThatHasJustLeftCountsAsDown) {
   Step(LinkClosed{IdOf("b").value, "reset"});
   EXPECT_EQ(RunUntil(1'800, {"c", "d"}), "abc");
   EXPECT_EQ(RunUntil(3'000, {"c", "d"}), "adc");
+}
+
+TEST_F(OnAutopilot, VotesSpreadOverZones) {
+  place_ = [](Hello& hello) {
+    hello.opened.zone = std::string(SiteOf(hello), 'z');
+  };
+  EXPECT_EQ(JoinTwelve(), "adefgij");
+}
+
+TEST_F(OnAutopilot, VotesSpreadOverHostsWithoutZones) {
+  place_ = [](Hello& hello) {
+    hello.address =
+        absl::StrCat(std::string(1, "axy"[SiteOf(hello)]), ":", hello.id.value);
+  };
+  EXPECT_EQ(JoinTwelve(), "adefgij");
+}
+
+TEST_F(OnAutopilot, VotesStayIfNoSpareIsBetterPlaced) {
+  EXPECT_EQ(JoinTwelve(), "abcdefg");
+}
+
+TEST_F(OnAutopilot, AMemberWithoutTheOptionKeepsItsVote) {
+  place_ = [](Hello& hello) {
+    hello.opened.zone = std::string(SiteOf(hello), 'z');
+    hello.opened.autopilot = hello.name > "c";
+  };
+  EXPECT_EQ(JoinTwelve(), "abcfgij");
 }
 
 TEST_F(OnAutopilot, ANodeWithoutTheOptionGetsNoVote) {

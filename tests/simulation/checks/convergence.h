@@ -4,7 +4,9 @@
 #define VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "tests/simulation/node/process.h"
@@ -13,7 +15,7 @@ namespace vigil::simulation {
 
 class Convergence {
  public:
-  // The first `members` processes are members, the others read replicas.
+  // The first `members` processes are members or spares, the others read replicas.
   Convergence(const std::vector<std::unique_ptr<Process>>& processes,
               int members)
       : processes_(processes), members_(members) {}
@@ -36,7 +38,11 @@ class Convergence {
     // All members are back, and none, such as the master, is just being removed.
     const replication::Configuration& members =
         master->member().core().configuration();
-    if (members.joint() || members.size() != members_) return false;
+    if (members.joint() ||
+        members.size() != std::min(members_, replication::kMembersMax))
+      return false;
+    int spares = members_ - members.size();
+    std::map<std::string, int> votes;  // by zone
     const Branch want = master->member().branch();
     for (const auto& process : processes_) {
       if (!process->IsRecordedBy(*master)) return false;
@@ -44,7 +50,13 @@ class Convergence {
       const auto& core = process->member().core();
       const replication::Member as_it_is{
           process->name(), core.options().address, core.state().id};
-      if (std::ranges::count(members.everybody(), as_it_is) == 0) return false;
+      if (std::ranges::count(members.everybody(), as_it_is) == 0 &&
+          --spares < 0)
+        return false;
+      const std::string& zone = core.options().zone;
+      if (!zone.empty() && members.Find(as_it_is.id) != nullptr &&
+          ++votes[zone] >= members.fence_quorum())
+        return false;
       if (have.last != want.last || !(have.history == want.history) ||
           !core.state().formed ||
           (process.get() != master && !core.replica().linked())) {

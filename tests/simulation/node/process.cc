@@ -299,6 +299,7 @@ replication::Options Process::MemberOptions() const {
                     /*min_members=*/3};
     to.await_witness = profile.takeovers();
   }
+  if (profile.zones) to.zone = std::string(1, "xxxxyyyzz"[number()]);
   if (placed) {
     to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
     to.await_witness = profile.unclean_elections;

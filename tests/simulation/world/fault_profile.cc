@@ -233,6 +233,12 @@ bool FaultProfile::Force(std::string_view kind) {
     autopilot = true;
     members = std::max(members, 4);
     Force("changes");
+  } else if (kind == "zones") {
+    Force("autopilot");
+    zones = true;
+    members = replication::kMembersMax + 2;
+    joiners = 2;
+    readers = 0;
   } else if (kind == "moves") {
     moves = true;
     Force("kills");

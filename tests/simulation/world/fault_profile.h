@@ -72,6 +72,8 @@ struct FaultProfile {
   bool unclean_elections = false;
   int witnesses = 0;
   bool autopilot = false;
+  // Nine nodes for seven votes, in zones of four, three and two. The last two join.
+  bool zones = false;
   // The third member asks for the available mode once the group has begun in the strict one.
   bool mixed_modes = false;
   bool initial_master = false;  // see World::initial_master

@@ -42,6 +42,14 @@ TEST(MakeReplicationOptions, TheHeartbeatFollowsTheShortestTimeOutUpToASecond) {
   EXPECT_EQ(heartbeat_ms(30'000, 1'000), 200);
 }
 
+TEST(MakeReplicationOptions, TheZoneIsTheLabelOfThatName) {
+  Options options;
+  options.labels = {{"rack", "7"}};
+  EXPECT_EQ(MakeReplicationOptions(options).opened_with().zone, "");
+  options.labels["zone"] = "west";
+  EXPECT_EQ(MakeReplicationOptions(options).opened_with().zone, "west");
+}
+
 TEST(LogMemoryBytes, FollowsMaxMemoryUnlessItIsSet) {
   constexpr size_t kMiB = 1 << 20;
   Options options;

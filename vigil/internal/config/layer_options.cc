@@ -73,6 +73,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.memory_only = options.data_dir.empty();
   to.listed = ToConfiguration(options).members;
   to.autopilot = options.autopilot;
+  if (options.labels.contains("zone")) to.zone = options.labels.at("zone");
   to.check_period = options.check_period;
   to.auto_repair = options.auto_repair;
   to.min_replicas_to_write = options.min_replicas_to_write;
