@@ -13,7 +13,8 @@ std::string Absentees(const Topology& topology) {
   for (const Instance& member : topology.instances()) {
     if (!topology.IsNamed(member)) continue;
     if (member.sdown) {
-      absl::StrAppend(&text, "; ", member.name, " is down (",
+      absl::StrAppend(&text, "; ", member.name,
+                      member.refusal.empty() ? " is down (" : " is refused (",
                       member.down_reason, ")");
     } else if (!member.view.has_value()) {
       absl::StrAppend(&text, "; ", member.name, " has not answered yet");

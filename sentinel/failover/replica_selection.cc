@@ -104,6 +104,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
   const Instance* const master = topology.StandingMaster();
   const auto ineligible_reason = [&](const Instance& node) -> std::string {
     if (&node == master) return "is the master";
+    if (!node.refusal.empty())
+      return absl::StrCat("is refused (", node.refusal, ")");
     if (node.sdown) return absl::StrCat("is down (", node.down_reason, ")");
     if (!node.view.has_value()) return "has not answered yet";
     if (topology.configuration().IsReader(node.view->id))

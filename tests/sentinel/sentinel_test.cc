@@ -367,6 +367,9 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
   const PeerReport b = sentinel_.status(At(252)).peers[0];
   EXPECT_EQ(b.refusal, "b:1 refused this node: no");
   EXPECT_FALSE(b.sdown) << "it is there";
+  EXPECT_THAT(sentinel_.status(At(252)).candidates,
+              testing::Contains(testing::Field(&Candidate::ineligible_reason,
+                                               StartsWith("is refused (b:1"))));
   Pass(375);
   ReceivePong(Formed("b", {kOne, 5}), 376);
   EXPECT_EQ(sentinel_.status(At(377)).peers[0].refusal, "");

@@ -227,7 +227,7 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
   std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
-  return survey.unavailable_reason().empty() &&
+  return survey.unavailable_reason().empty() && survey.Rivals().empty() &&
          DifferingCopies(survey.LastCheck()).empty();
 }
 

@@ -27,6 +27,8 @@ Survey::Survey(const Client& client) {
   std::erase_if(nodes, [&](const auto& each) {
     return topology.Find(each.first) == nullptr;
   });
+  // It may have handed over since it was asked.
+  for (const std::string& name : Rivals()) nodes.at(name) = client.status(name);
 }
 
 Survey::Survey(const NodeStatus& own)
@@ -68,6 +70,34 @@ bool Survey::conclusive() const {
           std::ranges::any_of(nodes, answered));
 }
 
+std::vector<std::string> Survey::Rivals() const {
+  const auto is_master = [](const NodeStatus* node) {
+    return node != nullptr && node->role.role == NodeRole::kMaster;
+  };
+  std::vector<std::string> rivals;
+  if (!is_master(Find(topology.master))) return rivals;
+  for (const auto& [name, status] : nodes) {
+    if (name != topology.master && is_master(Find(name)) &&
+        status->takes_writes)
+      rivals.push_back(name);
+  }
+  return rivals;
+}
+
+// Each of two nodes that refuse each other reports the other, so the master's word counts.
+std::string Survey::RefusalOf(const std::string& name) const {
+  // One that follows the master was let in, even if it has lost its vote.
+  if (Find(name) != nullptr && Find(name)->linked) return {};
+  for (const auto& [judge, status] : nodes) {
+    if (!status.ok() || (judge != topology.master && Find(name) != nullptr))
+      continue;
+    for (const PeerStatus& peer : status->peers) {
+      if (peer.name == name && !peer.refusal.empty()) return peer.refusal;
+    }
+  }
+  return {};
+}
+
 std::string Survey::Advice() const {
   const std::string why = unavailable_reason();
   if (why.empty()) return {};
@@ -77,6 +107,8 @@ std::string Survey::Advice() const {
   for (const TopologyNode& node : topology.nodes) {
     if (!IsVoter(node)) continue;
     ++voters;
+    if (const std::string refusal = RefusalOf(node.name); !refusal.empty())
+      return absl::StrCat(node.name, " runs, but is refused: ", refusal, ".");
     if (const NodeStatus* status = Find(node.name)) {
       begun |= status->members_version > 0;
     } else if (node.sdown_count > 0) {
@@ -113,6 +145,8 @@ CheckReport Survey::LastCheck() const {
 
 std::string Survey::StateOf(const TopologyNode& node) const {
   const NodeStatus* const status = Find(node.name);
+  if (std::ranges::count(Rivals(), node.name) > 0) return "second master";
+  if (!RefusalOf(node.name).empty()) return "refused";
   if (status == nullptr) return node.sdown_count > 0 ? "down" : "unreachable";
   if (!status->health.ok()) return "unhealthy";
   if (status->syncing) return "syncing";
@@ -137,6 +171,10 @@ std::vector<std::string> Survey::Remarks() const {
   check.keys.clear();  // the status page shows none
   if (!DifferingCopies(check).empty())
     lines.push_back(ToString(check) + "; see `vigil-cli check`");
+  for (const std::string& name : Rivals())
+    lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ",
+                                 topology.master,
+                                 ", and those of one of them will be lost"));
   for (const auto& [name, status] : nodes) {
     const auto remark = [&, &node = name](const auto&... words) {
       lines.push_back(absl::StrCat(node, ": ", words...));

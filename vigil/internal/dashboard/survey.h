@@ -32,6 +32,10 @@ struct Survey {
   bool conclusive() const;
   // The newest that any node knows of.
   CheckReport LastCheck() const;
+  // The nodes that take writes as masters, beside the group's.
+  std::vector<std::string> Rivals() const;
+  // Why the group and a node that runs refuse each other; empty: they do not.
+  std::string RefusalOf(const std::string& name) const;
   // "ok", "down", "syncing", ...
   std::string StateOf(const TopologyNode& node) const;
   // What needs attention, a line each.

@@ -1,0 +1,51 @@
+// What vigil-cli and the status page make of the answers of a group's nodes.
+#include "vigil/internal/dashboard/survey.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace vigil::dashboard {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+NodeStatus MasterNamed(const std::string& name, const std::string& peer) {
+  NodeStatus status;
+  status.server.node_id = status.role.master = name;
+  status.role.role = NodeRole::kMaster;
+  status.formed = status.takes_writes = true;
+  status.peers.emplace_back().name = peer;
+  return status;
+}
+
+TEST(Survey, ASecondMasterIsNotOkWhileItTakesWrites) {
+  Survey survey(MasterNamed("a", "b"));
+  NodeStatus& b = *(survey.nodes["b"] = MasterNamed("b", "a"));
+  EXPECT_THAT(survey.Rivals(), ElementsAre("b"));
+  EXPECT_EQ(survey.StateOf(*survey.topology.Find("a")), "ok");
+  EXPECT_EQ(survey.StateOf(*survey.topology.Find("b")), "second master");
+  EXPECT_THAT(survey.Remarks(), Contains(HasSubstr("TWO MASTERS")));
+  b.takes_writes = false;
+  EXPECT_THAT(survey.Rivals(), IsEmpty());
+}
+
+TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
+  NodeStatus a = MasterNamed("a", "b");
+  a.unavailable_reason = "no quorum";
+  a.peers[0].refusal = "it has another secret";
+  Survey survey(a);
+  survey.topology.nodes[1].sdown_count = 1;
+  EXPECT_EQ(survey.StateOf(survey.topology.nodes[1]), "refused");
+  EXPECT_EQ(survey.Advice(), "b runs, but is refused: it has another secret.");
+  (survey.nodes["b"] = NodeStatus{})->linked = true;
+  EXPECT_EQ(survey.RefusalOf("b"), "");
+  survey.nodes.erase("b");
+  survey.nodes.at("a")->peers[0].refusal.clear();
+  EXPECT_THAT(survey.Advice(), HasSubstr("b is down. Start it"));
+}
+
+}  // namespace
+}  // namespace vigil::dashboard
