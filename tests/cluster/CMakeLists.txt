@@ -78,6 +78,7 @@ if(VIGIL_BUILD_REDIS)
   server_test(real_clients_test "server;smoke" real_clients_test.py DebianClients)
   if(NOT VIGIL_SANITIZE)
     server_test(monitoring_test integration monitoring_test.py Names)
+    server_test(alerts_test integration alerts_test.py)
     server_test(monitoring_test.slow slow monitoring_test.py InPrometheus)
     # The allocators of the sanitizers are not safe across a fork.
     server_test(rdb_files_test integration rdb_files_test.py)

@@ -27,17 +27,21 @@ def get(port, path):
 
 
 class Monitored(Test):
-    """Three members after a failover and a write, which some metrics wait for."""
+    """Three members after a handover and a write, with a job and a lock, which some metrics wait for."""
 
     def setUp(self):
         super().setUp()
         self.ports = [self.deployment.free_port() for _ in range(3)]
-        options = [("--maxmemory", "100mb", "--metrics-port", port) for port in self.ports]
+        options = [("--maxmemory", "100mb", "--write-ack", "quorum", "--metrics-port", port)
+                   for port in self.ports]
         first = self.server(*options[0]).start().ready()
         self.servers = [first, *(self.replica(first, *more).start().ready() for more in options[1:])]
         self.sentinel(first, "sentinel down-after-milliseconds m 5000").start().ready()
         until(lambda: all(map(votes, self.servers)) and cli(first, "failover").returncode == 0)
         until(lambda: cli(first, "set", "k", "v").returncode == 0)
+        master = until(lambda: next((each for each in self.servers if each.redis.role()[0] == "master"), None))
+        master.redis.execute_command("QUEUE.PUSH", "mail", "job")
+        master.redis.execute_command("LOCK.ACQUIRE", "report", "TTL", 3_600_000)
 
 
 class Names(Monitored):
@@ -48,6 +52,7 @@ class Names(Monitored):
             named = set(re.findall(r"vigil_\w+", file.read_text()))
             self.assertTrue(named)
             self.assertEqual(named - reported, set(), file.name)
+        self.assertEqual(set(re.findall(r"^vigil_unplanned_failover_epoch\S* (\d+)", pages, re.M)), {"0"})
 
 
 class InPrometheus(Monitored):

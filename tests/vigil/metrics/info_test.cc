@@ -390,6 +390,26 @@ TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {
   }
 }
 
+TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {
+  NodeStatus s = Master();
+  const auto has = [&](const std::string& name, const std::string& value) {
+    return Metrics(s).find("\nvigil_" + name + R"({group="orders",node="a"} )" +
+                           value + "\n") != std::string::npos;
+  };
+  EXPECT_TRUE(has("copies", "2")) << "c is not linked";
+  s.last_failover = {.epoch = 3,
+                     .old_master = "b",
+                     .new_master = "a",
+                     .cause = "master b down (timeout)"};
+  EXPECT_TRUE(has("unplanned_failover_epoch", "3"));
+  s.last_failover->cause = "master b hands over (shutdown)";
+  EXPECT_TRUE(has("unplanned_failover_epoch", "0"));
+  s.memory.policy = "volatile-lru";
+  EXPECT_TRUE(has("memory_evicts", "0"));
+  s.memory.policy = "s3-fifo";
+  EXPECT_TRUE(has("memory_evicts", "1"));
+}
+
 TEST(Metrics, OfAPrivateStoreHaveNoGroupAndEscapeTheirLabels) {
   NodeStatus s;
   s.server.version = "a\"\\\n";

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "engine/base/sprintf.h"
+#include "sentinel/protocol/event_names.h"
 #include "vigil/internal/metrics/status_table.h"
 #include "vigil/metrics.h"
 
@@ -85,6 +86,10 @@ void ExposeNode(const NodeStatus& s, Exposition& out) {
           s.unavailable_reason.empty());
   out.Add(Gauge("storage_healthy", "Whether the disk works and has room."),
           s.health.ok());
+  const std::string& policy = s.memory.policy;
+  out.Add(
+      Gauge("memory_evicts", "Whether any key may be evicted to make room."),
+      policy != "noeviction" && !policy.starts_with("volatile-"));
 }
 
 void ExposeData(const NodeStatus& s, Exposition& out) {
@@ -170,6 +175,13 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
       Gauge("possible_loss",
             "Whether the master was promoted without all that a quorum held."),
       !s.possible_loss.empty());
+  if (s.role.role == NodeRole::kMaster) {
+    out.Add(
+        Gauge("copies", "The master, and the replicas that follow it."),
+        1 + std::ranges::count_if(s.replicas, [](const ReplicaStatus& each) {
+          return each.linked && !each.syncing;
+        }));
+  }
   out.Add(Gauge("differing_copies", "Copies that differed in the last check."),
           DifferingCopies(s.last_check).size());
   for (const PeerStatus& peer : s.peers) {
@@ -184,6 +196,13 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
     out.Add(Gauge("last_failover_timestamp_seconds",
                   "When the last failover or attempt ended."),
             absl::ToUnixSeconds(s.last_failover->ended));
+    const FailoverReport& last = *s.last_failover;
+    const bool unplanned =
+        !last.old_master.empty() && !last.new_master.empty() &&
+        last.cause.find(sentinel::event_names::kHandsOver) == std::string::npos;
+    out.Add(Gauge("unplanned_failover_epoch",
+                  "The epoch of the last failover; 0 if that was a handover."),
+            unplanned ? last.epoch : 0);
   }
 }
 

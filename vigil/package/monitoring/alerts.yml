@@ -8,6 +8,14 @@ groups:
         expr: max by (job, namespace, group) (vigil_master) == 0
         for: 30s
         annotations: {summary: "{{ $labels.group }} has no master: see vigil-cli status"}
+      - alert: VigilTwoMasters
+        expr: sum by (job, namespace, group) (vigil_master) > 1
+        for: 1m  # longer than a scrape interval, within which a handover shows two
+        annotations: {summary: "{{ $labels.group }} has two masters: see vigil-cli status"}
+      - alert: VigilOnlyOneCopy  # remove it if a group of one is what you want
+        expr: max by (job, namespace, group) (vigil_copies) == 1
+        for: 5m
+        annotations: {summary: "{{ $labels.group }} has only one copy of its data"}
       - alert: VigilNotWritable
         expr: vigil_writable == 0
         for: 1m
@@ -36,14 +44,15 @@ groups:
         expr: rate(vigil_refused_writes_total{reason!="not_master"}[5m]) > 0
         for: 10m
         annotations: {summary: "{{ $labels.node }} refuses writes: {{ $labels.reason }}"}
-      - alert: VigilLostWrites
+      - alert: VigilLostWrites  # increase() misses a pod that returns with a new address
         expr: >-
           increase(vigil_dropped_writes_total[15m]) > 0
+          or (vigil_dropped_writes_total > 0 unless vigil_dropped_writes_total offset 15m)
           or (vigil_missing_records + vigil_possible_loss > 0
           and time() - vigil_last_failover_timestamp_seconds < 900)
         annotations: {summary: "A failover of {{ $labels.group }} has lost writes"}
-      - alert: VigilFrequentFailovers
-        expr: max by (job, namespace, group) (changes(vigil_epoch[1h])) > 3
+      - alert: VigilFrequentFailovers  # resets() of the negative counts the rises
+        expr: resets((-max by (job, namespace, group) (vigil_unplanned_failover_epoch > 0))[1h:1m]) >= 3
         annotations: {summary: "{{ $labels.group }} keeps failing over: see vigil-cli explain"}
       - alert: VigilCopiesDiffer
         expr: max by (job, namespace, group) (vigil_differing_copies) > 0
@@ -51,3 +60,10 @@ groups:
       - alert: VigilRepaired
         expr: vigil_repairs_total > 0 unless vigil_repairs_total == vigil_repairs_total offset 1h
         annotations: {summary: "{{ $labels.node }} had damaged data: check its memory and disk"}
+      - alert: VigilMemoryNearlyFull
+        expr: vigil_memory_used_bytes / (vigil_memory_limit_bytes > 0) > 0.9 and vigil_memory_evicts == 0
+        for: 5m
+        annotations: {summary: "{{ $labels.node }} will soon refuse writes: raise max_memory"}
+      - alert: VigilDeadLetters
+        expr: max by (job, namespace, group, queue) (vigil_queue_jobs{state="dead"}) > 0
+        annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
