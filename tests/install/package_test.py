@@ -181,6 +181,7 @@ class Debian(DebianTest):
             self.assertEqual([name for name in depends if name.endswith("-dev")], [])
             self.assertEqual([*usr.rglob("*.h"), *usr.rglob("lib?*.*")], [])
         self.expect_the_man_page_has_all_of_the_help(usr, "vigil-cli")
+        self.assertTrue((usr / "share/doc/vigil/docs/operations.md").exists())
         self.assertCountEqual(os.listdir(usr / "share/vigil/monitoring"),
                               ["alerts.yml", "grafana.json"])
         if CACHE["VIGIL_BUILD_REDIS"] == "ON":
