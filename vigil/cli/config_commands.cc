@@ -115,9 +115,13 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
     // After the first node, the exit status must not say that nothing was changed.
     if (!set.ok() && &node == &nodes->in_reach.front()) return set;
     std::cout << node.server.node_id << ": "
-              << (set.ok() ? "OK, until it restarts" : set.message()) << "\n";
+              << (set.ok() ? "OK" : set.message()) << "\n";
     complete &= set.ok();
   }
+  std::cerr << "A node that restarts uses its program's options again"
+            << (changes->max_memory || changes->eviction
+                    ? ", but the group remembers max_memory and eviction.\n"
+                    : ".\n");
   return complete;
 }
 
