@@ -8,7 +8,8 @@ if(NOT VIGIL_VALGRIND_INCLUDE OR NOT CMAKE_BUILD_TYPE MATCHES "^(Dev|Release)$" 
   return()
 endif()
 
-vigil_program(counted_operations SOURCES operations.cc LINK vigil_redis_parts vigil_node vigil_process)
+vigil_program(counted_operations SOURCES operations.cc
+  LINK vigil_redis_parts vigil_recipes vigil_node vigil_process)
 target_link_options(counted_operations PRIVATE LINKER:--wrap=_ZN5vigil16RandomFromSystemEv)
 if(VIGIL_BUILD_TESTS)
   add_dependencies(counts_tests counted_operations)

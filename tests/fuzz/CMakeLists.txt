@@ -2,7 +2,7 @@
 # libFuzzer. A new decoder gets a NAME_fuzz.cc beside the others, and a corpus.
 add_library(vigil_fuzz_targets OBJECT)
 vigil_target(vigil_fuzz_targets SOURCES *_fuzz.cc PCH vigil_test_pch
-  LINK vigil_server_parts vigil_node vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb
+  LINK vigil_server_parts vigil_recipes vigil_node vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb
     vigil_collection_checks ${VIGIL_ROCKSDB} GTest::gmock)
 target_include_directories(vigil_fuzz_targets PRIVATE ${VIGIL_XXHASH_INCLUDE})
 

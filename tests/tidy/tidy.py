@@ -55,8 +55,8 @@ FOLDERS = {
               "internal/rpc", "internal/client", "internal/node", "recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
-              "redis/types/stream", "redis/commands", "redis/net", "redis/client", "redis/replica", "c",
-              "internal/dashboard",
+              "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
+              "redis/replica", "c", "internal/dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }

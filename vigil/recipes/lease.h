@@ -25,6 +25,8 @@ class Lease {
   // The write that began it was sent at `sent`.
   Lease(absl::Duration ttl, MonoTime sent) : ttl_(ttl) { CountFrom(sent); }
 
+  // From the sending of a heartbeat.
+  absl::Duration length() const { return ttl_ - Period(ttl_); }
   bool ValidAt(MonoTime now) const { return now < ends_at_; }
   MonoTime ends_at() const { return ends_at_; }
   MonoTime renew_at() const { return renew_at_; }
@@ -42,7 +44,7 @@ class Lease {
  private:
   void CountFrom(MonoTime sent) {
     renew_at_ = sent + Period(ttl_);
-    ends_at_ = sent + (ttl_ - Period(ttl_));
+    ends_at_ = sent + length();
   }
 
   absl::Duration ttl_;

@@ -7,6 +7,7 @@
 #include "engine/base/random.h"
 #include "vigil/recipes/contender.h"
 #include "vigil/recipes/lease_keeper.h"
+#include "vigil/recipes/remote_lock.h"
 
 namespace vigil {
 namespace recipes {
@@ -161,6 +162,37 @@ Deferred<Receipt> AsyncLock::Release(LockGuard guard) {
   return [holder = std::move(guard.holder_)](Async::Done<Receipt> done) {
     return holder->End().Defer(&holder->store_).Then(std::move(done));
   };
+}
+
+Deferred<RemoteLock::Grant> RemoteLock::Acquire(Duration wait) const {
+  return [lock = *this, wait](Async::Done<Grant> done) {
+    const auto made =
+        recipes::NewContender(*lock.store_, {lock.name_, lock.options_}, wait);
+    if (!made.ok()) return OperationOf(made.status());
+    return recipes::HooksOf(*lock.store_)
+        .Start(*made, [contender = *made, done = std::move(done)]() mutable {
+          const absl::StatusOr<recipes::LockGrant>& got = contender->result;
+          if (!done) return;
+          if (!got.ok()) return done(got.status());
+          done(Grant{
+              {got->caller, got->grant}, got->token, got->lease.length()});
+        });
+  };
+}
+
+Deferred<bool> RemoteLock::Renew(const Ticket& ticket) const {
+  const recipes::LockCommands commands{name_, options_};
+  return recipes::OneCall<bool>{commands.Renew(ticket.grant),
+                                &internal::Outcome::As<bool>}
+      .Defer(store_);
+}
+
+Deferred<bool> RemoteLock::Release(const Ticket& ticket) const {
+  const recipes::LockCommands commands{name_, options_};
+  return recipes::OneCall<bool>{
+      commands.Release(ticket.caller, ticket.grant, options_.timeout),
+      &internal::Outcome::As<bool>}
+      .Defer(store_);
 }
 
 bool LockGuard::held() const { return holder_->keeper_.IsValid(holder_->id_); }

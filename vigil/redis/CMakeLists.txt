@@ -14,9 +14,10 @@ vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
   LINK vigil_resp vigil_base OpenSSL::Crypto)
 
-# With its inner headers, for tests and programs. They link the node after it.
+# With its inner headers, for tests and programs. They link the recipes and the node after it.
 vigil_library(vigil_redis_parts
-  SOURCES pubsub/*.cc dispatch/*.cc session/*.cc types/*.cc types/*/*.cc commands/*.cc net/*.cc
+  SOURCES pubsub/*.cc dispatch/*.cc session/*.cc types/*.cc types/*/*.cc recipes/*.cc commands/*.cc
+    net/*.cc
   LINK vigil_redis_config vigil_rdb_parts vigil_base OpenSSL::SSL)
 target_include_directories(vigil_redis_parts SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
 

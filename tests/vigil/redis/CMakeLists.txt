@@ -2,26 +2,26 @@ set(with_sockets "/(differential|forwarding|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
 vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/(threads|c_api|shared_node)_test.cc$"
-  LINK vigil_redis_parts vigil_rdb_files vigil_test_group)
+  LINK vigil_redis_parts vigil_recipes vigil_rdb_files vigil_test_group)
 
 # Many clients on many threads, over a Unix socket; and the C API. Also for ThreadSanitizer.
 vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc c_api_test.cc shared_node_test.cc
-  LINK vigil_c_parts vigil_redis_parts vigil_node vigil_process vigil_fakes)
+  LINK vigil_c_parts vigil_redis_parts vigil_recipes vigil_node vigil_process vigil_fakes)
 
 # Append-only files, and a group that follows a scripted Redis.
 vigil_test(redis_replica_test unit PRIVATE_STORE SOURCES replica/*.cc
-  LINK vigil_redis_replica vigil_test_group)
+  LINK vigil_redis_replica vigil_recipes vigil_test_group)
 
 # Real sockets, a real group, and the real Redis.
 if(VIGIL_BUILD_EXAMPLES AND VIGIL_BUILD_TOOLS)
   vigil_test(redis_port_test "integration;smoke" SOURCES forwarding_test.cc port_test.cc
-    LINK vigil_redis_parts vigil_live vigil_test_group vigil_fakes
+    LINK vigil_redis_parts vigil_recipes vigil_live vigil_test_group vigil_fakes
     SLOW RedisPort.TenThousand*)
   if(VIGIL_SANITIZE)
     set(slow_again SLOW *.ThroughAReplica*)  # redis_port_test shows it the forwarding
   endif()
   vigil_test(differential_test "integration;smoke" SOURCES differential_test.cc differential/*.cc
-    LINK vigil_redis_parts vigil_live vigil_test_group ${slow_again})
+    LINK vigil_redis_parts vigil_recipes vigil_live vigil_test_group ${slow_again})
 endif()
 
 if(VIGIL_BUILD_LUA)

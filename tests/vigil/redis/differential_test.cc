@@ -355,8 +355,10 @@ TEST_F(NewDifferential, EveryDataCommandHasAForm) {
   for (const std::string& name : CommandsOf(client)) {
     const std::string categories =
         ElementsOf(ElementsOf(client("command info " + name)).at(0)).at(6);
-    // lua/scripts.txt has those of FUNCTION.
-    if (covered.contains(name) || name.starts_with("function|")) continue;
+    // lua/scripts.txt has those of FUNCTION. Redis has no recipes, such as QUEUE.PUSH.
+    if (covered.contains(name) || name.starts_with("function|") ||
+        name.find('.') != name.npos)
+      continue;
     EXPECT_THAT(categories,
                 testing::Not(testing::ContainsRegex("@read|@write")))
         << name << " has no form";

@@ -18,7 +18,7 @@ std::string LockedBy(KeySpec spec, std::string_view line) {
   const std::vector<std::string> words = SplitWords(line).value();
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   Plan plan;
-  plan.Add({"", -1, kWrite, {}, spec}, arguments, /*database=*/0,
+  plan.Add({"", -1, kWrite | kIsData, {}, spec}, arguments, /*database=*/0,
            *Node::Open({.databases = 4}).value());
   if ((plan.flags & kAllKeys) != 0) return "all";
   std::string locked;

@@ -19,7 +19,7 @@ constexpr std::pair<KeyAccess, std::string_view> kLesserAccess[] = {
      "append del expire expireat geoadd hdel hexpire hexpireat hmset hpersist "
      "hpexpire hpexpireat hset hsetnx linsert lpush lpushx lrem lset ltrim "
      "mset msetnx persist pexpire pexpireat pfadd psetex restore rpush rpushx "
-     "hsetex msetex sadd "
+     "hsetex msetex queue.push sadd "
      "setex setnx setrange srem unlink xack xadd xautoclaim xclaim xdel "
      "xgroup|create xgroup|createconsumer xgroup|delconsumer xgroup|destroy "
      "xgroup|setid xsetid xtrim zadd zrem zremrangebylex zremrangebyrank "

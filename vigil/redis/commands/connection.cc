@@ -348,6 +348,33 @@ void ClientAck(Call& call) {
   call.reply.Ok();
 }
 
+// Not in Redis: CLIENT FRESHNESS local|linearizable|<age>|<receipt>
+void ClientFreshness(Call& call) {
+  std::optional<Freshness>& freshness = call.session().state().freshness;
+  if (Is(call[2], "local")) {
+    freshness.reset();
+  } else if (Is(call[2], "linearizable")) {
+    freshness = Freshness::Linearizable();
+  } else if (const auto receipt = LogPosition::Parse(call[2])) {
+    freshness = Freshness::AtLeast(*receipt);
+  } else if (absl::Duration age;
+             absl::ParseDuration(std::string(call[2]), &age) &&
+             age >= absl::ZeroDuration()) {
+    freshness = Freshness::MaxStaleness(age);
+  } else {
+    return call.reply.Error(
+        "ERR CLIENT FRESHNESS takes LOCAL, LINEARIZABLE, an age such as 500ms, "
+        "or a receipt");
+  }
+  call.reply.Ok();
+}
+
+// Not in Redis.
+void ClientReceipt(Call& call) {
+  const Receipt& last = call.session().state().last_write;
+  last.index == 0 ? call.reply.Null() : call.reply.Bulk(last.ToString());
+}
+
 }  // namespace
 
 void AddConnectionCommands(CommandTable& table) {
@@ -368,6 +395,7 @@ void AddConnectionCommands(CommandTable& table) {
       {
           // EXEC would apply it only after the writes that it is meant for.
           {"client|ack", -2, kOwn | kNoMulti, ClientAck},
+          {"client|freshness", 3, kOwn | kNoMulti, ClientFreshness},
           {"client|getname", 2, kOwn, ClientGetName},
           {"client|id", 2, kOwn, ClientId},
           {"client|info", 2, kOwn, ClientInfoCommand},
@@ -377,6 +405,7 @@ void AddConnectionCommands(CommandTable& table) {
            ClientSwitch<&SessionState::no_evict>},
           {"client|no-touch", 3, kOwn, ClientSwitch<&SessionState::no_touch>},
           {"client|pause", -3, kOwn | kAdmin, ClientPause},
+          {"client|receipt", 2, kOwn, ClientReceipt},
           {"client|reply", 3, kOwn, ClientReply},
           {"client|setinfo", 4, kOwn, ClientSetInfo},
           {"client|setname", 3, kOwn, ClientSetName},

@@ -2,6 +2,7 @@
 
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/lua/commands.h"
+#include "vigil/redis/recipes/groups.h"
 #include "vigil/redis/types/groups.h"
 
 namespace vigil::redis {
@@ -26,6 +27,9 @@ void AddAllCommands(CommandTable& table) {
   AddKeyCommands(table);
   AddObjectCommands(table);
   AddSortCommands(table);
+  AddQueueCommands(table);
+  AddLockCommands(table);
+  AddRateCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);
   AddTransactionCommands(table);

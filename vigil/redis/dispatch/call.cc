@@ -43,6 +43,10 @@ std::string ErrorOf(const absl::Status& status) {
   return "ERR " + message;
 }
 
+std::string StaleError(const absl::Status& status) {
+  return "STALE " + std::string(status.message());
+}
+
 std::string WrongArityError(std::string_view command) {
   return Concat({"ERR wrong number of arguments for '", command, "' command"});
 }
@@ -64,7 +68,7 @@ void Call::Run() {
 void Call::RunAdmitted() {
   if (context_.no_touch && command.is_data())
     SetReadsTouch(data(), command.name == "touch");
-  if (command.has(kWrite) && Wants(EventClass::kNew)) {
+  if (command.has(kWrite) && Wants(EventClass::kNew) && command.is_data()) {
     absent_.clear();
     command.ForEachKey(arguments, [&](std::string_view key) {
       if (!data().Exists(key, {database()})) absent_.insert(key);

@@ -62,6 +62,8 @@ inline constexpr std::string_view kNodeNotShownError =
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
+// For a read that was not as fresh as CLIENT FRESHNESS asks for.
+std::string StaleError(const absl::Status& status);
 std::string WrongArityError(std::string_view command);
 std::string SubcommandError(std::string_view command,
                             std::string_view subcommand);
@@ -130,9 +132,10 @@ class Call {
   std::string_view operator[](size_t i) const { return arguments[i]; }
 
   Service& service() const { return context_.service; }
-  // REQUIRES: neither a data command nor kPure.
+  // REQUIRES: neither in_transaction() nor kPure.
   Session& session() const { return *context_.session; }
 
+  bool in_transaction() const { return context_.data != nullptr; }
   // Never within a transaction.
   bool from_subscriber() const;
   // For a command that is kShowsNode: null, unless a script has called it.

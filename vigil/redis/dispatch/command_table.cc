@@ -78,6 +78,8 @@ void CommandTable::Add(std::string_view category,
 
 RedisCommand& CommandTable::Put(std::string_view category,
                                 RedisCommand command) {
+  if (command.has(kWrite | kReadOnly | kMayWrite) && !command.has(kRecipe))
+    command.flags |= kIsData;
   command.category = category;
   command.categories = CategoriesOfRow(command);
   RedisCommand* entry = nullptr;

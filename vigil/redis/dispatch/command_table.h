@@ -32,8 +32,8 @@ namespace vigil::redis {
 class Call;
 
 enum CommandFlag : uint32_t {
-  // A command with one of these three is a *data command*: it runs in a
-  // transaction (call.h).
+  // A command with one of these three is a *data command*, unless it is kRecipe: it runs
+  // in a transaction (call.h).
   kWrite = 1 << 0,
   kReadOnly = 1 << 1,
   // Where writes are refused it runs all the same, read-only: EVAL, PUBLISH.
@@ -45,6 +45,10 @@ enum CommandFlag : uint32_t {
   kPure = 1 << 4,
   // Neither, but a script may call it: it then knows the node by Call::shown.
   kShowsNode = 1 << 30,
+  // It calls a recipe on the node (recipes/recipe_call.h). Unless it is kNoMulti, its first
+  // argument names a queue, and in EXEC it runs within the transaction.
+  kRecipe = 1 << 29,
+  kIsData = 1 << 28,  // set by the table
 
   kNoAuth = 1 << 5,      // allowed before AUTH
   kNoScript = 1 << 6,    // refused in scripts
@@ -89,7 +93,7 @@ struct RedisCommand {
   std::vector<const RedisCommand*> subcommands = {};
 
   bool has(uint32_t any) const { return (flags & any) != 0; }
-  bool is_data() const { return has(kWrite | kReadOnly | kMayWrite); }
+  bool is_data() const { return has(kIsData); }
   bool is_subcommand() const { return name.find('|') != std::string::npos; }
   // Those that `keys` names.
   template <typename Visit>

@@ -6,6 +6,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
@@ -207,6 +208,19 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
   return {{}, {.receipt = *receipt, .changed = true}};
 }
 
+RunResult RunFresh(Context& context, const Plan& plan,
+                   const Freshness& freshness, absl::Duration timeout,
+                   absl::FunctionRef<void()> body) {
+  RunResult result;
+  const auto read = [&, database = context.database] {
+    context.database = database;
+    context.effects = {};
+    result = RunNow(context, plan, {}, body).value();  // only a write may wait
+  };
+  const auto point = context.service.node()->Read(freshness, read, timeout);
+  return point.ok() ? result : RunResult{StaleError(point.status())};
+}
+
 void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
   Entry entry{&command};
   size_t size = 0;
@@ -218,7 +232,10 @@ void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
     entry.arguments.emplace_back(next, word.size());
     next = std::copy(word.begin(), word.end(), next);
   }
-  memory_bytes_ += sizeof entry + size + arguments.size_bytes();
+  if (command.has(kRecipe))
+    entry.queue_key = Concat({internal::kQueuePrefix, arguments[1]});
+  memory_bytes_ +=
+      sizeof entry + size + arguments.size_bytes() + entry.queue_key.size();
   flags_ |= command.flags;
   entries_.push_back(std::move(entry));
 }
@@ -234,6 +251,11 @@ Plan CommandQueue::MakePlan(int database, Node& node) const {
   for (const Entry& entry : entries_) {
     if (!entry.runs_within()) continue;
     plan.Add(*entry.command, entry.arguments, database, node);
+    if (entry.command->has(kRecipe)) {
+      plan.keys.push_back({entry.queue_key, {kProtectedDatabase}});
+      plan.flags |= entry.command->flags;
+      ++plan.writes;
+    }
     if (entry.command->name != "select") continue;
     const int64_t selected = ParseInteger(entry.arguments[1]).value_or(-1);
     if (selected >= 0 && selected < Hooks(node).limits().databases)

@@ -56,7 +56,8 @@ struct RunResult {
 
 // Whether it runs within the transaction of an EXEC, and not after it.
 inline bool RunsWithin(const RedisCommand& command) {
-  return command.is_data() || command.has(kPure);
+  return command.has(kIsData | kPure) ||
+         (command.has(kRecipe) && !command.has(kNoMulti));
 }
 TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
@@ -73,6 +74,10 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
                                 absl::FunctionRef<void()> body);
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
                      absl::Duration timeout, absl::FunctionRef<void()> body);
+// For commands that write nothing. It waits until this node's data are so fresh.
+RunResult RunFresh(Context& context, const Plan& plan,
+                   const Freshness& freshness, absl::Duration timeout,
+                   absl::FunctionRef<void()> body);
 
 // Commands that outlast the input: those between MULTI and EXEC, or one that waits.
 // Thread-safety: thread-compatible.
@@ -82,7 +87,8 @@ class CommandQueue {
     const RedisCommand* command;
     std::string_view bytes = {};                   // in the queue's arena
     std::vector<std::string_view> arguments = {};  // in `bytes`
-    std::string refusal = {};  // not empty: its reply, and it does not run
+    std::string refusal = {};    // not empty: its reply, and it does not run
+    std::string queue_key = {};  // of a kRecipe, in the protected database
 
     bool runs_within() const { return refusal.empty() && RunsWithin(*command); }
   };

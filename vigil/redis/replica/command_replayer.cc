@@ -78,7 +78,7 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
       service_.commands().Resolve(arguments, ignored);
   const bool is_message =
       command != nullptr && command->has(kPubSub) && command->is_data();
-  if (command == nullptr ||
+  if (command == nullptr || command->has(kRecipe) ||
       !(command->has(kWrite) || is_message || command->name == "select"))
     return CannotReplay(words, "Vigil has no such write command");
   const auto read = [&](const CommandWords& each) {

@@ -155,11 +155,16 @@ Context ClientConnection::NewContext() const {
           state_.no_touch};
 }
 
-RunMode ClientConnection::run_mode() const {
-  return {
-      .ack = ack(),
-      .forward = options_->forward_writes,
-      .manual_flush = options_->append_only && OnlyPersists(service_, ack())};
+Ack ClientConnection::AckFor(uint32_t flags) const {
+  if ((flags & kRecipe) == 0 || state_.ack) return ack();
+  if (options_->ack == Ack::kMemory) return Ack::kQuorum;
+  return options_->ack == Ack::kDisk ? Ack(Ack::kQuorumDurable) : options_->ack;
+}
+
+RunMode ClientConnection::run_mode(Ack ack) const {
+  return {.ack = ack,
+          .forward = options_->forward_writes,
+          .manual_flush = options_->append_only && OnlyPersists(service_, ack)};
 }
 
 OwnedRun ClientConnection::NewJob(CommandQueue queue, bool is_exec) const {

@@ -54,6 +54,8 @@ class ClientConnection {
   bool needs_auth() const { return state_.login.needs_auth(); }
   const acl::User& user() const { return *state_.login.user; }
   Ack ack() const { return state_.ack.value_or(options_->ack); }
+  // Of commands with these flags. A recipe gets a quorum, unless somebody has chosen otherwise.
+  Ack AckFor(uint32_t flags) const;
   // Takes the present options and, if `of_users`, the present rights. A client that has lost
   // its user, or a channel that it is subscribed to, must go.
   void TakeChanges(bool of_users) {
@@ -75,7 +77,8 @@ class ClientConnection {
     return Reply(output_.tail(), state_.protocol, output_bytes_max());
   }
   Context NewContext() const;
-  RunMode run_mode() const;
+  RunMode run_mode() const { return run_mode(ack()); }
+  RunMode run_mode(Ack ack) const;
   // One transaction of these commands, which can outlast the input.
   OwnedRun NewJob(CommandQueue queue = {}, bool is_exec = false) const;
 

@@ -7,13 +7,14 @@
 
 namespace vigil::redis {
 
-void Completion::Commit(const Context& context, const RunResult& result) {
+void Completion::Commit(const Context& context, const RunResult& result,
+                        const RunMode& mode) {
   const CommitResult& applied = result.applied;
   if (applied.changed || applied.pending)
-    NoteWrite(applied, result.one_write, client_.run_mode());
+    NoteWrite(applied, result.one_write, mode);
   const Context::Effects& effects = context.effects;
   block_ = effects.block;
-  LogScriptDenials(client_, effects);
+  if (!effects.denials.empty()) LogScriptDenials(client_, effects);
   Channels& channels = client_.service().channels();
   if (effects.published) channels.Published(applied.receipt);
   for (const auto& [channel, message] : effects.local_messages)

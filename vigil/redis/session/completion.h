@@ -29,7 +29,8 @@ class Completion {
   size_t begin() const { return begin_; }
 
   // The command's transaction has counted.
-  void Commit(const Context& context, const RunResult& result);
+  void Commit(const Context& context, const RunResult& result,
+              const RunMode& mode);
   // The part of Commit for a command that has no effect but its write.
   void NoteWrite(const CommitResult& applied, bool one_write,
                  const RunMode& mode);

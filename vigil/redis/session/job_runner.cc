@@ -8,6 +8,13 @@
 #include "vigil/redis/session/admission.h"
 
 namespace vigil::redis {
+namespace {
+
+bool RunsScript(const Plan& plan) {
+  return (plan.flags & kMayWrite) != 0 && (plan.flags & kAllKeys) != 0;
+}
+
+}  // namespace
 
 std::string ExecAbortError(std::string_view cause) {
   if (cause.starts_with("ERR ")) cause.remove_prefix(4);
@@ -26,8 +33,11 @@ void JobRunner::Exec(Reply& reply) {
         return entry.command->name == "client|caching";
       }))
     job->context.tracker = client_.mailbox().id();
+  const Plan plan = job->MakePlan();
+  if (state.freshness && (plan.flags & kReadOnly || RunsScript(plan)))
+    return ReadOnWorker(job, reply);
   const std::optional<RunResult> result =
-      RunNow(job->context, job->MakePlan(), client_.run_mode(),
+      RunNow(job->context, plan, ModeOf(*job),
              [&] { job->Run(CommandQueue::Values::kBorrowed); });
   result ? Finish(*job, *result, reply) : RunElsewhere(job, reply);
 }
@@ -43,18 +53,43 @@ void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
       result ? Finish(*job, *result, later) : RunOnWorker(job, later);
     });
   };
-  forwarded_ = Forward(*job, client_.ack(), client_.options().write_timeout,
+  forwarded_ = Forward(*job, ModeOf(*job).ack, client_.options().write_timeout,
                        std::move(answered));
   if (!forwarded_) RunOnWorker(job, reply);
 }
 
 void JobRunner::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
   // `this` is used only by what is returned, which runs only if the session is there.
-  suspension_.Offload(reply, [this, job, ack = client_.ack(),
+  suspension_.Offload(reply, [this, job, ack = ModeOf(*job).ack,
                               timeout = client_.options().write_timeout] {
     const RunResult result =
         RunWaiting(job->context, job->MakePlan(), ack, timeout,
                    [&] { job->Run(CommandQueue::Values::kBorrowed); });
+    return [this, job, result](Reply& later) { Finish(*job, result, later); };
+  });
+}
+
+void JobRunner::ReadFresh(const RedisCommand& command, Arguments arguments) {
+  const auto job = std::make_shared<OwnedRun>(client_.NewJob());
+  job->queue.Add(command, arguments);
+  Reply reply = client_.NewReply();
+  ReadOnWorker(job, reply);
+}
+
+void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
+  // A fresh read may run twice, and may fail when it has run.
+  if ((job->MakePlan().flags & (kWrite | kMayWrite)) != 0)
+    return Finish(*job,
+                  {"ERR with CLIENT FRESHNESS, a script or transaction that "
+                   "reads must be read-only, as EVAL_RO is"},
+                  reply);
+  suspension_.Offload(reply, [this, job, freshness = *client_.state().freshness,
+                              timeout = client_.options().write_timeout] {
+    RunResult result =
+        RunFresh(job->context, job->MakePlan(), freshness, timeout,
+                 [&] { job->Run(CommandQueue::Values::kBorrowed); });
+    if (result.error.empty() && job->context.effects.block && !job->is_exec)
+      result = {"ERR with CLIENT FRESHNESS, a read cannot block"};
     return [this, job, result](Reply& later) { Finish(*job, result, later); };
   });
 }
@@ -66,7 +101,7 @@ void JobRunner::Finish(OwnedRun& job, const RunResult& result, Reply& reply) {
                            ? ExecAbortError(result.error)
                            : result.error);
   }
-  completion_.Commit(job.context, result);
+  completion_.Commit(job.context, result, ModeOf(job));
   if (job.queue.watched_key_changed()) return reply.NullArray();
   if (job.is_exec) reply.Array(job.queue.size());
   SessionState& state = client_.state();

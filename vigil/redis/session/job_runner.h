@@ -5,7 +5,8 @@
 //              │ it must wait                          │
 //   RunElsewhere ─┬─▶ the master, if this is a replica ┤
 //                 │      │ it cannot                   │
-//                 └──────┴─▶ a worker ─────────────────┘
+//                 └──────┴─▶ a worker ─────────────────┤
+//   a read with CLIENT FRESHNESS ─▶ a worker ──────────┘
 //
 // Thread-safety: on the thread of its session.
 #ifndef VIGIL_REDIS_SESSION_JOB_RUNNER_H_
@@ -41,9 +42,11 @@ class JobRunner {
   JobRunner(const JobRunner&) = delete;
   JobRunner& operator=(const JobRunner&) = delete;
 
-  // These two write the reply, or suspend the client until it is known.
+  // These three write the reply, or suspend the client until it is known.
   void Exec(Reply& reply);
   void RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply);
+  // REQUIRES: the client has a freshness.
+  void ReadFresh(const RedisCommand& command, Arguments arguments);
 
   // After the job's transaction: runs its other commands, and writes the replies of all.
   void Finish(OwnedRun& job, const RunResult& result, Reply& reply);
@@ -52,6 +55,10 @@ class JobRunner {
 
  private:
   void RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
+  void ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
+  RunMode ModeOf(const OwnedRun& job) const {
+    return client_.run_mode(client_.AckFor(job.queue.flags()));
+  }
 
   Session& session_;
   ClientConnection& client_;

@@ -21,6 +21,9 @@ Pipeline::Result Pipeline::Parse() {
 void Pipeline::Execute(const RedisCommand& command, Arguments arguments) {
   int& database = client_.state().database;
   if (command.is_data()) {
+    if (client_.state().freshness && !command.has(kWrite | kPubSub))
+        [[unlikely]]
+      return jobs_.ReadFresh(command, arguments);
     run_.Begin(command, arguments, database, client_.service());
     if (MayShareLocks())
       run_.Extend(parser_, database, client_.service(), client_.user());
@@ -80,7 +83,7 @@ void Pipeline::ExecuteRun() {
   if (failed) reply.Error(result->error);
   completion_.Record(command, arguments, database, stopwatch_.Lap(),
                      reply.Since(completion_.begin()));
-  completion_.Commit(context, *result);
+  completion_.Commit(context, *result, mode);
 }
 
 // Ends the present command of the run within its locks, if it can.

@@ -59,7 +59,9 @@ bool Session::RunNextCommand() {
   const size_t output_bytes_max = client_.output_bytes_max();
   client_.CheckOutput(output_bytes_max);
   if (!client_.is_open() || ack_wait_.active() || suspension_.active() ||
-      !output().CanHold(client_.ack()) || service().draining())
+      (output().held() &&
+       !output().CanHold(client_.AckFor(state().queue.flags()))) ||
+      service().draining())
     return false;
   switch (pipeline_.Next()) {
     case Pipeline::Result::kIncomplete:

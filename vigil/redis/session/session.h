@@ -95,6 +95,8 @@ class Session {
                            WriteReply on_timeout = {}) {
     return suspension_.Defer(deadline, std::move(on_timeout));
   }
+  // As Defer(), for what ends within a bounded time. Even a client that has shut its side gets that reply.
+  Suspension::Answer Delegate() { return suspension_.Delegate(); }
   // After Defer(), until the reply: each Run() calls `check`, which returns when a Run() is
   // due at the latest.
   void CheckWhileDeferred(std::function<absl::Time()> check) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "vigil/freshness.h"
 #include "vigil/operation.h"
 #include "vigil/redis/dispatch/runner.h"
 #include "vigil/redis/dispatch/users.h"
@@ -24,7 +25,8 @@ struct SessionState {
   int protocol = 2;
   Login login;
   std::optional<Ack> ack;  // else that of the options
-  Receipt last_write;      // for WAIT; index 0: none
+  Receipt last_write;      // for WAIT and CLIENT RECEIPT; index 0: none
+  std::optional<Freshness> freshness;  // of its reads; never kLocal
   Replies replies = Replies::kOn;
   bool monitor = false;
   bool no_evict = false;

@@ -1,0 +1,309 @@
+// The commands of the recipes, and a connection's freshness and receipts.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/support/group.h"
+#include "tests/vigil/redis/test_client.h"
+#include "vigil/recipes/lock.h"
+#include "vigil/recipes/queue.h"
+#include "vigil/recipes/rate_limiter.h"
+#include "vigil/redis/dispatch/forwarding.h"
+
+namespace vigil::redis::recipes_test {
+namespace {
+
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
+
+constexpr char kDone[] = "+OK\r\n", kNothing[] = "*-1\r\n", kNil[] = "$-1\r\n",
+               kYes[] = ":1\r\n", kNo[] = ":0\r\n";
+
+// Of a map in RESP2. Numbers become text.
+std::map<std::string, std::string> FieldsOf(const std::string& reply) {
+  std::map<std::string, std::string> fields;
+  EXPECT_THAT(reply, StartsWith("*"));
+  const std::vector<std::string> parts = ElementsOf(reply);
+  for (size_t i = 0; i + 1 < parts.size(); i += 2) {
+    const std::string& value = parts[i + 1];
+    fields[BulkOf(parts[i])] =
+        value[0] == ':' ? value.substr(1, value.size() - 3) : BulkOf(value);
+  }
+  return fields;
+}
+
+// "id token" of the job in the reply to a pop.
+std::string AttemptOf(const std::string& reply) {
+  auto job = FieldsOf(reply);
+  return job["id"] + " " + job["token"];
+}
+
+std::string Exec(TestClient& client, const std::vector<std::string>& commands) {
+  client("multi");
+  for (const std::string& command : commands) client(command);
+  return client("exec");
+}
+
+using RedisQueue = RedisTest;
+
+TEST_F(RedisQueue, SharesItsJobsWithTheApplication) {
+  const Queue queue(*node_, "q");
+  ASSERT_TRUE(queue.Push("theirs", {.id = "a"}).ok());
+  EXPECT_EQ(client_("queue.push q ours id b priority 1"), "$1\r\nb\r\n");
+  EXPECT_EQ(client_("queue.push q again id b"), kNil);
+  EXPECT_EQ(queue.Pop()->data, "ours");
+  const std::string popped = client_("queue.pop q");
+  EXPECT_EQ(FieldsOf(popped)["data"], "theirs");
+  EXPECT_EQ(client_("queue.pop q"), kNothing);
+  EXPECT_EQ(client_("queue.extend q " + AttemptOf(popped) + " 60000"), kDone);
+  EXPECT_EQ(client_("queue.done q " + AttemptOf(popped)), kDone);
+  EXPECT_THAT(client_("queue.done q " + AttemptOf(popped)),
+              StartsWith("-NOJOB"));
+  EXPECT_THAT(client_("queue.extend q " + AttemptOf(popped) + " 60000"),
+              StartsWith("-NOJOB"));
+  EXPECT_EQ(FieldsOf(client_("queue.status q"))["running"], "1");
+  EXPECT_EQ(client_("dbsize"), kNo);
+}
+
+TEST_F(RedisQueue, AJobThatFailsTooOftenIsADeadLetter) {
+  const auto pop = [&] { return AttemptOf(client_("queue.pop q attempts 1")); };
+  client_("queue.push q data id a");
+  EXPECT_EQ(client_("queue.giveback q " + pop()), kDone);
+  EXPECT_EQ(client_("queue.retry q " + pop() + " error why"), kDone);
+  EXPECT_EQ(FieldsOf(ElementsOf(client_("queue.dead q")).at(0))["error"],
+            "why");
+  EXPECT_EQ(client_("queue.dead q skip 1"), "*0\r\n");
+  EXPECT_EQ(client_("queue.redrive q id other"), kNo);
+  EXPECT_EQ(client_("queue.redrive q"), kYes);
+  client_("queue.retry q " + pop());
+  EXPECT_EQ(client_("queue.cleardead q"), kYes);
+}
+
+TEST_F(RedisQueue, ADelayedJobCanBeCancelled) {
+  client_("queue.push q data id a delay 3600000");
+  EXPECT_EQ(client_("queue.pop q wait 1"), kNothing);
+  EXPECT_EQ(client_("queue.cancel q a"), kYes);
+  EXPECT_EQ(client_("queue.cancel q a"), kNo);
+}
+
+TEST_F(RedisQueue, APopThatWaitsTakesNothingOnceItsClientHasLeft) {
+  std::optional<TestClient> gone(service_);
+  TestClient unblocked(service_), waiter(service_);
+  for (TestClient* each : {&*gone, &unblocked, &waiter})
+    each->Send("queue.pop q wait 60000\r\n");
+  gone.reset();
+  EXPECT_EQ(client_("client unblock " +
+                    std::to_string(unblocked.session().mailbox().id())),
+            kYes);
+  EXPECT_EQ(unblocked.Next(), kNothing);
+  client_("queue.push q data");
+  EXPECT_EQ(FieldsOf(waiter.Next())["attempt"], "1");
+}
+
+TEST_F(RedisQueue, InExecItsWritesCountWithTheOthersOrNotAtAll) {
+  Configure([](auto& options) { options.notify_keyspace_events = "KEAn"; });
+  EXPECT_EQ(Exec(client_, {"set doc 1", "queue.push q doc id a"}),
+            "*2\r\n+OK\r\n$1\r\na\r\n");
+  const std::string done = "queue.done q " + AttemptOf(client_("queue.pop q"));
+  EXPECT_EQ(Exec(client_, {"incr doc", done}), "*2\r\n:2\r\n+OK\r\n");
+  EXPECT_THAT(Exec(client_, {"incr doc", done}),
+              AllOf(StartsWith("-EXECABORT"), HasSubstr("NOJOB")));
+  for (const char* bad : {"queue.push q doc priority 101",
+                          "queue.push q doc nonsense", "queue.pop q"})
+    EXPECT_THAT(Exec(client_, {"incr doc", bad}), StartsWith("-EXECABORT"));
+  EXPECT_EQ(node_->Get("doc")->data, "2");
+}
+
+using RedisLock = RedisTest;
+
+TEST_F(RedisLock, IsHeldByItsTicketOnAnyConnection) {
+  auto grant = FieldsOf(client_("lock.acquire l ttl 60000 holder me"));
+  EXPECT_EQ(grant["lease"], "48000");
+  EXPECT_TRUE(absl::IsAborted(Lock(*node_, "l").TryAcquire().status()));
+  TestClient other(service_);
+  EXPECT_EQ(other("lock.acquire l"), kNothing);
+  auto status = FieldsOf(other("lock.status l"));
+  EXPECT_EQ(status["holder"], "me");
+  EXPECT_EQ(status["token"], grant["token"]);
+  EXPECT_EQ(other("lock.release l " + std::string(32, '0')), kNo);
+  EXPECT_EQ(other("lock.renew l " + grant["ticket"]), kYes);
+  client_.Send("lock.acquire l wait 60000\r\n");
+  EXPECT_EQ(other("lock.release l " + grant["ticket"]), kYes);
+  EXPECT_GT(std::stoi(FieldsOf(client_.Next())["token"]),
+            std::stoi(grant["token"]));
+  EXPECT_EQ(other("lock.renew l " + grant["ticket"]), kNo);
+}
+
+TEST_F(RedisLock, ThePortDoesNotRenewIt) {
+  auto grant = FieldsOf(client_("lock.acquire l ttl 300 wait 60000"));
+  const auto guard = Lock(*node_, "l").Acquire(absl::Minutes(1));
+  ASSERT_TRUE(guard.ok());
+  EXPECT_EQ(client_("lock.renew l " + grant["ticket"]), kNo);
+  EXPECT_EQ(client_("lock.release l " + grant["ticket"]), kNo);
+  EXPECT_EQ(Lock(*node_, "l").status()->token, guard->token());
+}
+
+using RedisRecipes = RedisTest;
+
+TEST_F(RedisRecipes, ALimiterSharesItsCountersWithTheApplication) {
+  const RateLimiter limiter(*node_, "r",
+                            {.limit = 4, .window = absl::Hours(1)});
+  ASSERT_TRUE(limiter.Take("ann").ok());
+  const char* const take = "rate.take r ann 4 3600000 cost 2";
+  EXPECT_EQ(FieldsOf(client_(take))["remaining"], "1");
+  auto refused = FieldsOf(client_(take));
+  EXPECT_EQ(refused["allowed"], "0");
+  EXPECT_NE(refused["retry-after"], "0");
+}
+
+TEST_F(RedisRecipes, WhatCannotBeObeyedIsRefused) {
+  for (const char* line :
+       {"queue.push q d delay", "queue.push q d delay -1",
+        "queue.push q d id ''", "queue.push q d priority 4294967296",
+        "queue.pop q lease 0", "queue.pop q attempts 0", "queue.pop q ttl 1",
+        "queue.done q a b", "queue.redrive q id ''", "lock.acquire l ttl 1",
+        "lock.renew l nonsense", "rate.take r k 0 1000", "rate.take r k 1 0",
+        "rate.take r k 1 1000 cost 2", "client freshness soon",
+        "client freshness -1s"})
+    EXPECT_THAT(client_(line), StartsWith("-ERR")) << line;
+  client_("client ack memory");
+  EXPECT_THAT(client_("lock.acquire l"), HasSubstr("quorum"));
+  client_("client freshness linearizable");
+  EXPECT_THAT(client_("xread block 0 streams s 0"), HasSubstr("cannot block"));
+  EXPECT_THAT(Exec(client_, {"get k", "set k 1"}), HasSubstr("read-only"));
+  EXPECT_EQ(client_("exists k"), kNo);
+}
+
+TEST_F(RedisRecipes, TheirNamesAreKeysToTheAcl) {
+  client_("acl setuser default resetkeys %W~out %R~seen");
+  EXPECT_THAT(client_("queue.push out data"), StartsWith("$16"));
+  EXPECT_THAT(client_("queue.status seen"), StartsWith("*"));
+  for (const char* line :
+       {"queue.pop out", "queue.dead out", "queue.push seen data",
+        "queue.cancel seen a", "lock.acquire seen", "lock.status other",
+        "rate.take other k 1 1"})
+    EXPECT_THAT(client_(line), StartsWith("-NOPERM")) << line;
+}
+
+struct NodePort {
+  NodePort(Node& node, const RedisServerOptions& options)
+      : service(&node, options) {
+    AddAllCommands(service.commands());
+    serving = ServeReplicas(service);
+  }
+
+  Service service;
+  Subscription serving;
+  TestClient client{service};
+};
+
+class RedisRecipesInAGroup : public ::testing::Test {
+ protected:
+  static RedisServerOptions Forwarding() {
+    return {.write_timeout = absl::Seconds(15), .forward_writes = true};
+  }
+
+  test::Group group_{3};
+};
+
+TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {
+  NodePort plain(test::Replica(group_), {});
+  for (const char* line : {"queue.push q d", "queue.pop q", "queue.cancel q a",
+                           "lock.acquire l", "rate.take r k 1 1"})
+    EXPECT_THAT(plain.client(line), StartsWith("-READONLY")) << line;
+
+  // Without a port on the master, the replica proposes the transaction.
+  NodePort replica(test::Replica(group_, 1), Forwarding());
+  std::optional<NodePort> master;
+  for (const char* count : {"1", "2"}) {
+    EXPECT_THAT(Exec(replica.client, {"set k 1", "queue.push q d id a"}),
+                EndsWith("$1\r\na\r\n"));
+    const std::string done =
+        "queue.done q " + AttemptOf(replica.client("queue.pop q"));
+    EXPECT_THAT(Exec(replica.client, {"incr n", done}), EndsWith(kDone));
+    EXPECT_THAT(Exec(replica.client, {"incr n", done}),
+                StartsWith("-EXECABORT"));
+    EXPECT_EQ(test::Master(group_).Get("n")->data, count);
+    master.emplace(test::Master(group_), Forwarding());
+  }
+}
+
+TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
+  NodePort port(test::Replica(group_), Forwarding());
+  TestClient worker(port.service), contender(port.service);
+  const std::string ticket =
+      FieldsOf(port.client("lock.acquire l ttl 60000"))["ticket"];
+  worker.Send("queue.pop q wait 60000\r\n");
+  contender.Send("lock.acquire l wait 60000\r\n");
+  group_.Kill(group_.master());
+  group_.WaitForMaster();
+  EXPECT_EQ(port.client("lock.renew l " + ticket), kYes);
+  EXPECT_EQ(contender.Arrived(), "");
+  EXPECT_EQ(port.client("lock.release l " + ticket), kYes);
+  EXPECT_EQ(FieldsOf(contender.Next())["lease"], "8000");
+  port.client("queue.push q data");
+  EXPECT_EQ(FieldsOf(worker.Next())["data"], "data");
+}
+
+TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
+  NodePort port(test::Master(group_), Forwarding());
+  TestClient& client = port.client;
+  const std::string ticket = FieldsOf(client("lock.acquire l"))["ticket"];
+  ASSERT_TRUE(port.service
+                  .ChangeOptions([](RedisServerOptions& options) {
+                    options.write_timeout = absl::Milliseconds(20);
+                  })
+                  .ok());
+  group_.Isolate(group_.master());
+  const auto unconfirmed = ::testing::ContainsRegex(
+      "^-(TIMEOUT|(EXECABORT.*)?(NOREPLICAS|TRYAGAIN))");
+  // In one pipeline with a write of another Ack.
+  client.Send("set k 1\r\nmulti\r\nqueue.push q d\r\nexec\r\n");
+  for (int i = 0; i < 3; ++i) client.Next();
+  EXPECT_THAT(client.Next(), unconfirmed);
+  EXPECT_THAT(client("lock.renew l " + ticket), unconfirmed);
+  for (const char* line : {"queue.push q d", "queue.pop q", "lock.acquire m",
+                           "rate.take r k 1 1000"})
+    EXPECT_THAT(client(line), unconfirmed) << line;
+  client("client freshness linearizable");
+  EXPECT_THAT(client("get k"), StartsWith("-STALE"));
+}
+
+TEST_F(RedisRecipesInAGroup, AReadWithAReceiptSeesThatWriteOrFails) {
+  NodePort master(test::Master(group_), Forwarding());
+  NodePort replica(test::Replica(group_),
+                   {.write_timeout = absl::Milliseconds(20)});
+  TestClient& reader = replica.client;
+  group_.Isolate(group_.replicas()[0]);
+  EXPECT_EQ(master.client("client receipt"), kNil);
+  master.client("set k 1");
+  master.client("queue.push q d");
+  const std::string receipt = BulkOf(master.client("client receipt"));
+  for (const std::string& freshness :
+       std::vector<std::string>{"linearizable", "0s", receipt}) {
+    EXPECT_EQ(reader("client freshness local"), kDone);
+    EXPECT_EQ(reader("get k"), kNil);
+    EXPECT_EQ(reader("client freshness " + freshness), kDone);
+    for (const char* line : {"get k", "dbsize", "queue.status q"})
+      EXPECT_THAT(reader(line), StartsWith("-STALE")) << line;
+    EXPECT_THAT(Exec(reader, {"get k"}), HasSubstr("STALE"));
+  }
+  ASSERT_TRUE(replica.service
+                  .ChangeOptions([](RedisServerOptions& options) {
+                    options.write_timeout = absl::Seconds(15);
+                  })
+                  .ok());
+  reader.Send("get k\r\nqueue.status q\r\n");
+  group_.Heal();
+  EXPECT_EQ(reader.Next(), "$1\r\n1\r\n");
+  EXPECT_EQ(FieldsOf(reader.Next())["ready"], "1");
+}
+
+}  // namespace
+}  // namespace vigil::redis::recipes_test

@@ -1,0 +1,15 @@
+// The commands that Redis does not have: those of vigil/recipes.
+#ifndef VIGIL_REDIS_RECIPES_GROUPS_H_
+#define VIGIL_REDIS_RECIPES_GROUPS_H_
+
+#include "vigil/redis/dispatch/command_table.h"
+
+namespace vigil::redis {
+
+void AddQueueCommands(CommandTable& table);
+void AddLockCommands(CommandTable& table);
+void AddRateCommands(CommandTable& table);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_RECIPES_GROUPS_H_

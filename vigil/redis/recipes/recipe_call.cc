@@ -1,0 +1,69 @@
+#include "vigil/redis/recipes/recipe_call.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include "engine/base/reason.h"
+#include "vigil/reason.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+bool ParseInto(std::string_view text, std::string& word) {
+  word = text;
+  return true;
+}
+bool ParseInto(std::string_view text, std::integral auto& number) {
+  const char* const end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, number);
+  return error == std::errc() && stop == end;
+}
+bool ParseInto(std::string_view text, Duration& time) {
+  const int64_t ms = ParseInteger(text).value_or(-1);
+  time = absl::Milliseconds(ms);
+  return ms >= 0;
+}
+
+}  // namespace
+
+bool ParseArgument(Call& call, size_t i, ArgumentTarget target) {
+  return std::visit([&](auto* into) { return ParseInto(call[i], *into); },
+                    target) ||
+         Reject(call, kNotAnIntegerError);
+}
+
+bool ParseKeywords(
+    Call& call, size_t i,
+    std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known) {
+  for (; i < call.size(); i += 2) {
+    const auto* const keyword = std::ranges::find_if(
+        known, [&](const auto& each) { return Is(call[i], each.first); });
+    if (keyword == known.end() || i + 1 == call.size())
+      return Reject(call, kSyntaxError);
+    if (!ParseArgument(call, i + 1, keyword->second)) return false;
+  }
+  return true;
+}
+
+bool AdmitWrite(Call& call) {
+  if (const Reason standby = call.service().refusal(); standby != Reason::kNone)
+    return call.Check(engine::WithReason(
+        standby, absl::FailedPreconditionError("the server takes no writes")));
+  return call.session().options().forward_writes ||
+         call.service().node()->role().role == NodeRole::kMaster ||
+         Reject(call, kReadOnlyError);
+}
+
+std::string RecipeErrorOf(const absl::Status& status) {
+  const std::string message(status.message());
+  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status))
+    return "TIMEOUT " + message;
+  if (absl::IsNotFound(status)) return "NOJOB " + message;
+  if (absl::IsResourceExhausted(status) && ReasonOf(status) == Reason::kNone)
+    return "TRYAGAIN " + message;
+  return ErrorOf(status);
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,94 @@
+// What the commands of the recipes share. They are kRecipe: each parses its arguments, begins an
+// asynchronous call of the recipe on the node, and replies when that has ended. So the recipe
+// itself forwards, waits for the Ack, and outlasts a failover.
+//
+// A function that takes a Call has replied with the error if it returns false.
+#ifndef VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
+#define VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/session/session.h"
+
+namespace vigil::redis {
+
+inline constexpr uint32_t kRecipeRead = kRecipe | kNoScript | kReadOnly;
+inline constexpr uint32_t kRecipeWrite = kRecipe | kNoScript | kWrite;
+
+// Where an argument goes. A Duration is given in milliseconds, and is not negative.
+using ArgumentTarget =
+    std::variant<std::string*, int*, int64_t*, uint64_t*, Duration*>;
+bool ParseArgument(Call& call, size_t i, ArgumentTarget target);
+// The pairs of a keyword and a value from argument `i` on.
+bool ParseKeywords(
+    Call& call, size_t i,
+    std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known);
+
+// Whether this port takes writes. If so, gives `options` the Ack and the time-out of the client.
+bool AdmitWrite(Call& call);
+bool AdmitWrite(Call& call, auto& options) {
+  options.ack = call.session().client().AckFor(kRecipe);
+  options.timeout = call.session().options().write_timeout;
+  return AdmitWrite(call);
+}
+
+// As ErrorOf, but each unknown outcome is TIMEOUT, and kNotFound is NOJOB.
+std::string RecipeErrorOf(const absl::Status& status);
+
+// The reply to a result: its error, or `write(reply, *result)`.
+template <typename T, typename Write>
+WriteReply ReplyTo(absl::StatusOr<T> result, Write write) {
+  return [result = std::move(result), write](Reply& reply) {
+    result.ok() ? write(reply, *result)
+                : reply.Error(RecipeErrorOf(result.status()));
+  };
+}
+
+// Runs a call that ends within its time-out. `reply_to(result)` returns its WriteReply.
+template <typename T, typename ReplyToResult>
+void Await(Call& call, const Deferred<T>& deferred, ReplyToResult reply_to) {
+  const auto done =
+      [reply_to, answer = call.session().Delegate()](absl::StatusOr<T> result) {
+        answer(reply_to(std::move(result)));
+      };
+  if (const AsyncOperation begun = deferred.Then(done); !begun.accepted())
+    done(begun.status());
+}
+
+// Runs a call that waits to take something. It is cancelled when the client leaves or is
+// unblocked; what it has taken by then goes to `give_back`. The error `nothing` is a null reply.
+template <typename T, typename Write, typename GiveBack>
+void AwaitTaking(Call& call, const Deferred<T>& deferred,
+                 absl::StatusCode nothing, Write write, GiveBack give_back) {
+  const auto abandoned = std::make_shared<std::atomic<bool>>(false);
+  const auto done = [=, answer = call.session().Defer(absl::InfiniteFuture(),
+                                                      &Reply::NullArray)](
+                        absl::StatusOr<T> taken) {
+    if (taken.ok() && *abandoned) return give_back(*taken);
+    answer(taken.status().code() == nothing ? WriteReply(&Reply::NullArray)
+                                            : ReplyTo(std::move(taken), write));
+  };
+  const AsyncOperation begun = deferred.Then(done);
+  if (!begun.accepted()) return done(begun.status());
+  // The session keeps a check for just as long as the client waits.
+  const std::shared_ptr<void> waiting(nullptr, [abandoned, begun](void*) {
+    *abandoned = true;
+    begun.Cancel();
+  });
+  call.session().CheckWhileDeferred(
+      [waiting] { return absl::InfiniteFuture(); });
+}
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
