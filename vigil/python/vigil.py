@@ -10,14 +10,21 @@ It needs only libvigil-c: the one in its wheel, the one that VIGIL_LIBRARY names
 
 from __future__ import annotations
 
+import asyncio
 import atexit
+import concurrent.futures
+import contextlib
 import ctypes
 import ctypes.util
+import dataclasses
 import datetime
 import functools
+import inspect
 import logging
+import math
 import multiprocessing.util
 import os
+import random
 import re
 import socket
 import sys
@@ -29,14 +36,17 @@ from ctypes import POINTER, c_char_p, c_int, c_size_t, c_uint32, c_void_p
 
 if typing.TYPE_CHECKING:
     import redis
+    from redis.asyncio import Redis as _AsyncRedis
 
-__all__ = ["Error", "Node", "__version__"]
+__all__ = ["Decision", "Error", "Job", "Lock", "Node", "Queue", "RateLimiter", "__version__"]
 
 _Bytes = typing.Union[str, bytes, bytearray, memoryview]  # or any other buffer
 _Time = typing.Union[float, datetime.timedelta]  # a number is in seconds
 _Default = typing.TypeVar("_Default")
+_Result = typing.TypeVar("_Result")
 
-_TIMED_OUT, _NOT_FOUND = 4, 5
+_CANCELLED, _INVALID, _TIMED_OUT, _NOT_FOUND = 1, 3, 4, 5
+_EXHAUSTED, _REFUSED, _ABORTED, _INTERNAL, _UNAVAILABLE = 8, 9, 10, 13, 14
 _SOCKET_PATH_BYTES_MAX = 107
 
 
@@ -295,6 +305,37 @@ class Node:
         key = _bytes(key)
         return _call_and_wait(_delete, self._node, _options(database, timeout, ack), key, len(key), None)
 
+    def get_or_load(self, key: _Bytes, loader: typing.Callable[[], _Bytes], ttl: _Time | None = None,
+                    *, timeout: _Time = 5) -> bytes:
+        """After a miss, returns what `loader` returns, and stores it unless the key was set meanwhile.
+        Callers in the whole group wait for one loader, up to `timeout`. Then they run their own."""
+        if (value := self.get(key)) is not None:
+            return value
+        expiry = () if ttl is None else ("PX", _ms(ttl))
+        if ttl is not None and _seconds(ttl) <= 0:
+            raise ValueError("ttl must be positive")
+        lock = Lock(self, b"vigil:load:" + _bytes(key), ttl=5, wait=timeout)
+        try:
+            with contextlib.suppress(Error):  # a cache must answer even without its group
+                lock.acquire()
+            if (value := self.get(key)) is None:
+                value = _bytes(loader())
+                with contextlib.suppress(Error):
+                    _command(self, "SET", _bytes(key), value, "NX", *expiry)
+            return value
+        finally:
+            lock.release()
+
+    async def get_async(self, key: _Bytes, default: _Default | None = None,
+                        **options: typing.Any) -> bytes | _Default | None:
+        """As get(). Unless that reads local memory, it runs in the loop's executor."""
+        if self.is_owner and not options:
+            return self.get(key, default)
+        return await _in_executor(self.get, key, default, **options)
+
+    async def set_async(self, key: _Bytes, value: _Bytes, **options: typing.Any) -> str:
+        return await _in_executor(self.set, key, value, **options)
+
     def metrics(self) -> str:
         """The node's metrics, in Prometheus' format."""
         text = c_void_p()
@@ -340,6 +381,28 @@ class Node:
         return redis.Redis(connection_pool=redis.ConnectionPool(
             connection_class=Connection, host="in-process", **options))
 
+    def redis_async(self, **options: typing.Any) -> _AsyncRedis:
+        """As redis(), for asyncio."""
+        import redis.asyncio  # pylint: disable=import-outside-toplevel,redefined-outer-name
+        connect = self.connect
+
+        class Connection(redis.asyncio.Connection):
+            async def _connect(self):
+                try:
+                    connected = await _in_executor(connect)
+                except Error as error:
+                    raise OSError(error.code, str(error)) from error
+                self._reader, self._writer = await asyncio.open_connection(sock=connected)
+
+        client = redis.asyncio.Redis(connection_pool=redis.asyncio.ConnectionPool(
+            connection_class=Connection, host="in-process", **options))
+        client.auto_close_connection_pool = True
+        return client
+
+    @functools.cached_property
+    def _recipes_client(self):
+        return self.redis(max_connections=2**31)  # each call that waits takes one
+
     def close(self) -> None:
         """If this process is the owner, an attached one takes over."""
         try:
@@ -358,3 +421,400 @@ class Node:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+
+# --- What the recipes share. They are commands of the node's Redis port (docs/redis.md).
+
+_POLL_SECONDS = 0.02
+_BACK_OFF_SECONDS = 0.1  # a fraction of a failover
+_TRANSIENT = _TIMED_OUT, _EXHAUSTED, _UNAVAILABLE
+# By the first word of an error, or by the class that a version of redis-py has for it.
+_CODES = {"TIMEOUT": _TIMED_OUT, "ConnectionError": _TIMED_OUT, "TimeoutError": _TIMED_OUT,
+          "NOJOB": _NOT_FOUND, "OOM": _EXHAUSTED, "OutOfMemoryError": _EXHAUSTED,
+          "ReadOnlyError": _REFUSED, "MISCONF": _INTERNAL, "NOREPLICAS": _UNAVAILABLE,
+          "TRYAGAIN": _UNAVAILABLE, "TryAgainError": _UNAVAILABLE, "BusyLoadingError": _UNAVAILABLE}
+
+
+def _now():
+    return time.clock_gettime(time.CLOCK_BOOTTIME)  # it also counts while the machine is suspended
+
+
+def _ms(period):
+    return math.ceil(min(round(_seconds(period) * 1000, 3), 1e12))  # 30 years stand for infinity
+
+
+def _command(node, *words, stop=None):
+    """Never sends it twice. Once `stop` is set, it returns None, and the port ends its wait."""
+    import redis  # pylint: disable=import-outside-toplevel,redefined-outer-name
+    try:
+        with node._recipes_client.client() as client:  # pylint: disable=protected-access
+            connection = client.connection
+            try:
+                connection.send_command(*words)
+                while not connection.can_read(_POLL_SECONDS if stop else 3600):
+                    if stop and stop.is_set():
+                        return connection.disconnect()
+            except BaseException:
+                connection.disconnect()  # or the next command would get this one's reply
+                raise
+            return connection.read_response()
+    except redis.RedisError as error:
+        if node not in _open_nodes:
+            raise Error(_CANCELLED, "the node is closed") from error
+        code = _CODES.get(type(error).__name__) or _CODES.get(str(error).partition(" ")[0], _INVALID)
+        raise Error(code, str(error)) from error
+
+
+def _fields(reply):
+    pairs = reply.items() if isinstance(reply, dict) else zip(reply[::2], reply[1::2])
+    return {name.decode().replace("-", "_"): value for name, value in pairs}
+
+
+class _When(threading.Event):
+    """Set as soon as somebody looks, and `condition` holds."""
+
+    def __init__(self, condition):
+        super().__init__()
+        self._condition = condition
+
+    def is_set(self):
+        return super().is_set() or self._condition()
+
+    def wait(self, timeout=None):
+        end = math.inf if timeout is None else _now() + timeout
+        while not self.is_set() and (left := end - _now()) > 0:
+            super().wait(min(left, _POLL_SECONDS))
+        return self.is_set()
+
+
+class _Lease:
+    """Calls `renew` on a thread, until that returns False. As in vigil/recipes/lease.h, the lease
+    counts from before each request. The first one was sent at `sent`."""
+
+    def __init__(self, seconds, sent, renew):
+        self._seconds, self._renew, self._process = seconds, renew, os.getpid()
+        self._mutex, self._ended = threading.Lock(), threading.Event()
+        self._ends_at, self._renew_at = sent + seconds, sent + seconds / 4
+        if _now() >= self._renew_at:  # the request has waited
+            self._try_to_renew(revives=True)
+        threading.Thread(target=self._keep, name="vigil-lease", daemon=True).start()
+
+    def is_valid(self):
+        if os.getpid() != self._process:
+            return False
+        with self._mutex:
+            return not self._ended.is_set() and _now() < self._ends_at
+
+    def end(self):
+        """Returns whether it is this process' lease, and not that of the parent of a fork."""
+        if os.getpid() == self._process:
+            self._ended.set()
+        return os.getpid() == self._process
+
+    def _keep(self):
+        while not self._ended.wait(max(self._renew_at - _now(), 0)) and self.is_valid():
+            self._try_to_renew(revives=False)  # the application may have seen the loss
+
+    def _try_to_renew(self, revives):
+        sent = _now()
+        try:
+            if not self._renew():
+                self.end()
+        except Error as error:
+            if error.code not in _TRANSIENT:
+                self.end()
+            self._renew_at = sent + self._seconds / 16
+            return
+        with self._mutex:
+            if revives or _now() < self._ends_at:
+                self._ends_at, self._renew_at = sent + self._seconds, sent + self._seconds / 4
+
+
+async def _in_executor(function, *arguments, **options):
+    return await asyncio.get_running_loop().run_in_executor(
+        None, functools.partial(function, *arguments, **options))
+
+
+async def _on_own_thread(function):
+    """For a wait without a bound. Cancelling sets the event that `function` gets, and waits for its end."""
+    stop, executor = threading.Event(), concurrent.futures.ThreadPoolExecutor(1, "vigil-wait")
+    result = asyncio.get_running_loop().run_in_executor(executor, function, stop)
+    executor.shutdown(wait=False)
+    try:
+        return await asyncio.shield(result)
+    except asyncio.CancelledError:
+        stop.set()
+        await asyncio.gather(result, return_exceptions=True)
+        raise
+
+
+# --- The recipes.
+
+class Lock:
+    """Held by at most one caller in the group, and renewed by a thread. If the holder dies, the next
+    one gets it after about `ttl`. `wait` is how long to wait for it; None: without end.
+
+    Each thread or task needs a Lock object of its own. It is not reentrant.
+    """
+
+    def __init__(self, node: Node, name: _Bytes, *, ttl: _Time = 10, wait: _Time | None = None):
+        self._node, self._name, self._ttl, self._wait = node, _bytes(name), ttl, wait
+        self._in_use = threading.Lock()
+        self._lease: _Lease | None = None
+        self._ticket = b""
+        self.token = 0  # the fencing token: greater than that of every earlier holder
+
+    @property
+    def held(self) -> bool:
+        """It turns false before anybody else can get the lock, and stays so until the next acquire()."""
+        lease = self._lease
+        return lease is not None and lease.is_valid()
+
+    def acquire(self, stop: threading.Event | None = None) -> bool:
+        """Returns False if somebody else still holds the lock after the wait, or `stop` is set."""
+        if not self._in_use.acquire(blocking=False):  # pylint: disable=consider-using-with
+            raise RuntimeError("this Lock object is in use; make one for each thread or task")
+        end = math.inf if self._wait is None else _now() + _seconds(self._wait)
+        try:
+            while not (stop and stop.is_set()):
+                try:
+                    return self._ask(max(end - _now(), 0), stop)
+                except Error as error:
+                    if error.code not in _TRANSIENT or _now() >= end:
+                        raise
+                time.sleep(_BACK_OFF_SECONDS)
+            return False
+        finally:
+            if self._lease is None:
+                self._in_use.release()
+
+    def _ask(self, wait, stop):
+        sent = _now()
+        reply = _command(self._node, "LOCK.ACQUIRE", self._name, "TTL", _ms(self._ttl), "WAIT", _ms(wait),
+                         "HOLDER", f"{socket.gethostname()}/{os.getpid()}", stop=stop)
+        if reply is None:
+            return False
+        grant = _fields(reply)
+        self._ticket = grant["ticket"]
+        lease = _Lease(grant["lease"] / 1000, sent,
+                       functools.partial(_command, self._node, "LOCK.RENEW", self._name, self._ticket))
+        if not lease.is_valid():
+            self._give_up(lease)
+            raise Error(_TIMED_OUT, "the lock was lost before the master's answer came; raise its ttl")
+        self._lease, self.token = lease, grant["token"]
+        return True
+
+    def _give_up(self, lease):
+        try:
+            return lease.end() and bool(_command(self._node, "LOCK.RELEASE", self._name, self._ticket))
+        except Error:
+            return True  # the next holder waits for one ttl
+
+    def release(self) -> bool:
+        """Returns whether the lock was held until now."""
+        held, lease, self._lease = self.held, self._lease, None
+        if lease is None:
+            return False
+        try:
+            return self._give_up(lease) and held
+        finally:
+            self._in_use.release()
+
+    def lead(self, work: typing.Callable[[threading.Event], _Result],
+             stop: threading.Event | None = None) -> _Result | None:
+        """Calls `work` whenever this caller has got the lock. Its argument is set when the lock is lost,
+        or `stop` is set; it must then return. Ends at `stop`, or when `work` has returned unasked."""
+        while self.acquire(stop):
+            ending = _When(lambda: not self.held or (stop is not None and stop.is_set()))
+            try:
+                result = None if ending.is_set() else work(ending)
+                if not ending.is_set():
+                    return result
+            finally:
+                ending.set()
+                self.release()
+        return None
+
+    def __enter__(self) -> Lock:
+        return self._enter(None)
+
+    def _enter(self, stop):
+        if not self.acquire(stop):
+            raise Error(_ABORTED, "somebody else holds the lock")
+        return self
+
+    def __exit__(self, failure: object, *_: object) -> None:
+        if self._lease is not None and not self.release() and failure is None:
+            raise Error(_ABORTED, "the lock was lost before the end of its block")
+
+    async def __aenter__(self) -> Lock:
+        try:
+            return await _on_own_thread(self._enter)
+        except asyncio.CancelledError:
+            await _in_executor(self.release)
+            raise
+
+    async def __aexit__(self, failure: object, *_: object) -> None:
+        await asyncio.shield(_in_executor(self.__exit__, failure))
+
+
+@dataclasses.dataclass
+class Job:
+    id: str
+    data: bytes
+    attempt: int
+    error: str  # why the last attempt has failed
+    token: bytes  # names this attempt
+    # Set when a handler of Queue.work should return: its lease may be lost, or the worker is to stop.
+    stop: threading.Event = dataclasses.field(default_factory=threading.Event, repr=False, compare=False)
+
+
+def _job(reply):
+    job = _fields(reply)
+    return Job(job["id"].decode(errors="surrogateescape"), job["data"], job["attempt"],
+               job["error"].decode(errors="replace"), job["token"])
+
+
+class Queue:
+    """Jobs that the workers of a whole group share, also those in C++. A job runs at least once.
+    The options are those of QueueOptions in vigil/recipes/queue.h. Thread-safe."""
+
+    def __init__(self, node: Node, name: _Bytes, *, lease: _Time = 30, attempts_max: int = 5,
+                 backoff: _Time = 1, backoff_max: _Time = 600):
+        if not all(0 <= _seconds(each) < math.inf for each in (backoff, backoff_max)):
+            raise ValueError("backoff and backoff_max must be finite, and not negative")
+        self._node, self._name, self._lease, self._attempts_max = node, _bytes(name), lease, attempts_max
+        self._backoff, self._backoff_max = _seconds(backoff), _seconds(backoff_max)
+
+    def _send(self, verb, *words, pipeline=None, stop=None):
+        words = [each.encode(errors="surrogateescape") if isinstance(each, str) else each for each in words]
+        if pipeline is None:
+            return _command(self._node, "QUEUE." + verb, self._name, *words, stop=stop)
+        if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
+            raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
+        pipeline.execute_command("QUEUE." + verb, self._name, *words)
+        return True
+
+    def push(self, data: _Bytes, *, id: str | None = None,  # pylint: disable=redefined-builtin
+             delay: _Time = 0, priority: int = 0, pipeline: redis.client.Pipeline | None = None) -> str | None:
+        """Returns the job's id, or None if a job with that id waits already. With a `pipeline` of
+        node.redis(), the push takes effect with that transaction's other writes, or not at all."""
+        name = os.urandom(8).hex() if id is None else id
+        pushed = self._send("PUSH", _bytes(data), "ID", name, "DELAY", _ms(delay), "PRIORITY", priority,
+                            pipeline=pipeline)
+        return name if pushed else None
+
+    def done(self, job: Job, *, pipeline: redis.client.Pipeline | None = None) -> None:
+        """For a handler that ends its job together with other writes. If the attempt is over, all fail."""
+        self._send("DONE", job.id, job.token, pipeline=pipeline)
+
+    def cancel(self, id: str) -> bool:  # pylint: disable=redefined-builtin
+        """Removes a job. Returns whether there was one."""
+        return bool(self._send("CANCEL", id))
+
+    def status(self) -> dict[str, float]:
+        """How many jobs are ready, running, delayed and dead; and oldest_age, in seconds."""
+        counts = _fields(self._send("STATUS"))
+        return {**counts, "oldest_age": counts["oldest_age"] / 1000}
+
+    def dead_letters(self, count: int = 100, skip: int = 0) -> list[Job]:
+        return [_job(each) for each in self._send("DEAD", "COUNT", count, "SKIP", skip)]
+
+    def redrive(self, id: str | None = None) -> int:  # pylint: disable=redefined-builtin
+        """Queues one dead letter again, or all. Returns how many."""
+        return self._send("REDRIVE", *(() if id is None else ("ID", id)))
+
+    def work(self, handler: typing.Callable[[Job], object], stop: threading.Event | None = None) -> None:
+        """Calls `handler` for job after job until `stop` is set, and renews the lease meanwhile. If the
+        handler raises an exception, the job is retried after a back-off; after `stop`, it is given back."""
+        stop = stop or threading.Event()
+        while not stop.is_set():
+            sent = _now()
+            try:
+                reply = self._send("POP", "WAIT", _ms(math.inf), "LEASE", _ms(self._lease),
+                                   "ATTEMPTS", self._attempts_max, stop=stop)
+            except Error as error:
+                if error.code not in _TRANSIENT:
+                    raise
+                stop.wait(_BACK_OFF_SECONDS)
+                continue
+            if reply is not None:
+                self._attempt(_job(reply), sent, handler, stop)
+
+    def _attempt(self, job, sent, handler, stop):
+        lease = _Lease(_seconds(self._lease) * 0.8, sent,
+                       lambda: self._send("EXTEND", job.id, job.token, _ms(self._lease)))
+        job.stop = _When(lambda: stop.is_set() or not lease.is_valid())
+        verb, options = "GIVEBACK", ()
+        try:
+            if not stop.is_set():
+                if inspect.iscoroutine(result := handler(job)):
+                    result.close()
+                    raise TypeError("a coroutine needs Queue.work_async")
+                verb = "DONE"
+        except Exception as error:  # pylint: disable=broad-except
+            if not stop.is_set():
+                logging.getLogger("vigil").exception("attempt %d at the job %r has failed", job.attempt, job.id)
+                # With jitter, so that jobs that failed together do not return together.
+                most = min(self._backoff * 2 ** min(job.attempt - 1, 62), self._backoff_max)
+                verb, options = "RETRY", ("DELAY", _ms(most * random.uniform(0.5, 1)),
+                                          "ERROR", repr(error).encode(errors="replace")[:1024])
+        finally:
+            try:
+                self._end(job, verb, options)
+            finally:
+                lease.end()
+
+    def _end(self, job, verb, options):
+        """If this fails, the job comes back when its lease ends."""
+        while True:
+            try:
+                self._send(verb, job.id, job.token, *options)
+                return
+            except Error as error:
+                if error.code not in _TRANSIENT or job.stop.wait(_BACK_OFF_SECONDS):
+                    return
+
+    async def push_async(self, data: _Bytes, **options: typing.Any) -> str | None:
+        return await _in_executor(self.push, data, **options)
+
+    async def work_async(self, handler: typing.Callable[[Job], typing.Awaitable[object]]) -> None:
+        """As work(), until it is cancelled. In place of Job.stop, the handler is cancelled."""
+        loop = asyncio.get_running_loop()
+
+        async def attempt(job):
+            task = asyncio.ensure_future(handler(job))
+            while not task.done() and not job.stop.is_set():
+                await asyncio.wait([task], timeout=_POLL_SECONDS)
+            task.cancel()
+            await task
+
+        await _on_own_thread(functools.partial(
+            self.work, lambda job: asyncio.run_coroutine_threadsafe(attempt(job), loop).result()))
+
+
+@dataclasses.dataclass(frozen=True)
+class Decision:
+    """True if the call is allowed."""
+
+    allowed: bool
+    remaining: int  # in this window
+    retry_after: float  # seconds until the window ends; 0 if allowed
+
+    def __bool__(self) -> bool:
+        return self.allowed
+
+
+class RateLimiter:
+    """Allows each key `limit` calls in a `window`, in the whole group. Thread-safe."""
+
+    def __init__(self, node: Node, name: _Bytes, *, limit: int, window: _Time):
+        self._node, self._name, self._limit, self._window = node, _bytes(name), limit, window
+
+    def take(self, key: _Bytes, cost: int = 1) -> Decision:
+        taken = _fields(_command(self._node, "RATE.TAKE", self._name, _bytes(key), self._limit,
+                                 _ms(self._window), "COST", cost))
+        return Decision(bool(taken["allowed"]), taken["remaining"], taken["retry_after"] / 1000)
+
+    async def take_async(self, key: _Bytes, cost: int = 1) -> Decision:
+        return await _in_executor(self.take, key, cost)

@@ -1,0 +1,252 @@
+"""The queue, the lock, the rate limiter, the loader and asyncio of the Python module.
+
+    python_recipes_test.py LIBRARY PUSH_JOBS
+"""
+
+import asyncio
+import concurrent.futures
+import logging
+import os
+import pathlib
+import re
+import signal
+import sys
+import threading
+import time
+import unittest
+
+import programs
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+os.environ.update(VIGIL_LIBRARY=sys.argv[1], PYTHONPATH=str(ROOT / "vigil/python"))
+sys.path.append(str(ROOT / "vigil/python"))
+PUSH_JOBS = sys.argv[2]
+
+import redis  # pylint: disable=wrong-import-position
+import vigil  # pylint: disable=wrong-import-position
+
+logging.getLogger("vigil").disabled = True
+
+HOLDER = """
+import sys, vigil
+lock = vigil.Lock(vigil.Node(data_dir="data"), "l", ttl=1)
+lock.acquire()
+print(lock.token, flush=True)
+sys.stdin.readline()
+print(lock.held, lock.release())
+"""
+
+
+def until(condition):
+    while not condition():
+        time.sleep(0.01)
+
+
+class NodeTest(programs.ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.threads, self.stop = concurrent.futures.ThreadPoolExecutor(8), threading.Event()
+        self.addCleanup(self.threads.shutdown)
+        self.addCleanup(self.stop.set)
+        self.node = self.open()
+
+    def open(self, **options):
+        node = vigil.Node(**options)
+        self.addCleanup(node.close)
+        return node
+
+    def waiters(self):
+        return self.node.redis().info("clients")["blocked_clients"]
+
+
+class Queue(NodeTest):
+    def test_a_python_worker_does_the_jobs_of_a_cpp_producer(self):
+        [address] = programs.free_addresses(1)
+        node = self.open(group="shop", node_id="a", members={"a": address}, data_dir=self.directory / "a")
+        node.wait_until_ready()
+        queue, seen = vigil.Queue(node, "images"), []
+        worker = self.threads.submit(queue.work, lambda job: seen.append(job.data), self.stop)
+        self.finish(self.start(PUSH_JOBS, address, "images", "a.png", "b.png"))
+        until(lambda: len(seen) == 2)
+        self.stop.set()
+        worker.result()
+        self.assertEqual(seen, [b"a.png", b"b.png"])
+        self.assertFalse(any(queue.status().values()))
+
+    def test_a_job_that_fails_is_retried_later_and_then_is_a_dead_letter(self):
+        queue, times = vigil.Queue(self.node, "q", attempts_max=3, backoff=0.2), []
+        self.assertEqual((queue.push("x", id="a"), queue.push("y", id="a")), ("a", None))
+        self.threads.submit(queue.work, lambda _: times.append(time.monotonic()) or 1 / 0, self.stop)
+        until(queue.dead_letters)
+        self.stop.set()
+        [job] = queue.dead_letters()
+        self.assertEqual((job.id, job.data, job.attempt), ("a", b"x", 3))
+        self.assertIn("ZeroDivisionError", job.error)
+        self.assertGreater(times[2] - times[0], 0.29)
+        until(lambda: not self.waiters())
+        self.assertEqual((queue.redrive(), queue.cancel("a"), queue.cancel("a")), (1, True, False))
+
+    def test_a_job_outlasts_its_lease_and_is_given_back_at_the_stop(self):
+        queue, begun = vigil.Queue(self.node, "q", lease=1), threading.Event()
+
+        def handler(job):
+            begun.set()
+            job.stop.wait()
+            raise InterruptedError
+
+        worker = self.threads.submit(queue.work, handler, self.stop)
+        time.sleep(1)  # so the lease cannot count from the beginning of the pop
+        queue.push("x")
+        begun.wait()
+        begun.clear()
+        self.assertFalse(begun.wait(1.3))
+        self.stop.set()
+        worker.result()
+        self.assertEqual([queue.status()[each] for each in ("ready", "running", "delayed")], [1, 0, 0])
+
+    def test_a_job_is_pushed_and_done_in_transactions(self):
+        queue, client = vigil.Queue(self.node, "q"), self.node.redis()
+        pipeline = client.pipeline().set("order", 1)
+        queue.push("x", priority=101, pipeline=pipeline)
+        self.assertRaises(redis.ResponseError, pipeline.execute)
+        self.assertIsNone(self.node.get("order"))
+        queue.push("x", pipeline=pipeline.set("order", 2))
+        pipeline.execute()
+        self.assertRaises(ValueError, queue.push, "x", pipeline=client.pipeline(transaction=False))
+
+        def handler(job):
+            self.stop.set()
+            for _ in range(2):
+                queue.done(job, pipeline=pipeline.incr("order"))
+                pipeline.execute()
+
+        queue.work(handler, self.stop)
+        self.assertEqual((self.node.get("order"), any(queue.status().values())), (b"3", False))
+
+    def test_work_ends_with_an_error_that_waiting_does_not_cure(self):
+        self.assertRaisesRegex(vigil.Error, "lease", vigil.Queue(self.node, "q", lease=0).work, print)
+        worker = self.threads.submit(vigil.Queue(self.node, "q").work, print)
+        until(self.waiters)
+        self.node.close()
+        self.assertRaisesRegex(vigil.Error, "closed", worker.result)
+
+
+class Lock(NodeTest):
+    def test_it_renews_itself_and_the_next_token_is_greater(self):
+        other = vigil.Lock(self.node, "l", ttl=1)
+        with vigil.Lock(self.node, "l", ttl=1) as lock:
+            self.assertRaises(RuntimeError, lock.acquire)
+            self.assertRaisesRegex(vigil.Error, "somebody", vigil.Lock(self.node, "l", wait=0).__enter__)
+            waiter = self.threads.submit(other.acquire)
+            time.sleep(1.5)
+            self.assertEqual((lock.held, waiter.done()), (True, False))
+        self.assertEqual((waiter.result(), lock.held, other.held), (True, False, True))
+        self.assertGreater(other.token, lock.token)
+        self.assertEqual((other.release(), other.release()), (True, False))
+
+    def test_a_holder_that_was_paused_knows_of_its_loss(self):
+        node = self.open(data_dir=self.directory / "data")
+        holder = self.start(sys.executable, "-B", "-c", HOLDER)
+        token = int(holder.stdout.readline())
+        holder.send_signal(signal.SIGSTOP)
+        with vigil.Lock(node, "l") as lock:
+            holder.send_signal(signal.SIGCONT)
+            self.assertEqual(self.finish(holder), "False False\n")
+            self.assertGreater(lock.token, token)
+
+    def test_a_block_whose_lock_is_lost_raises(self):
+        with self.assertRaisesRegex(vigil.Error, "lost"), vigil.Lock(self.node, "l", ttl=1) as lock:
+            self.node.close()
+            until(lambda: not lock.held)
+
+    def test_one_leads_until_it_stops_and_then_another(self):
+        leads = threading.Event()
+        first = self.threads.submit(vigil.Lock(self.node, "l").lead,
+                                    lambda ending: leads.set() or ending.wait(), self.stop)
+        leads.wait()
+        second = self.threads.submit(vigil.Lock(self.node, "l").lead, lambda _: "finished")
+        until(self.waiters)
+        self.stop.set()
+        self.assertEqual((first.result(), second.result()), (None, "finished"))
+
+
+class Others(NodeTest):
+    def test_a_limiter_refuses_beyond_its_limit(self):
+        limiter = vigil.RateLimiter(self.node, "logins", limit=2, window=3600)
+        self.assertEqual([bool(limiter.take(user)) for user in "aaab"], [True, True, False, True])
+        self.assertGreater(limiter.take("a").retry_after, 3000)
+
+    def test_callers_that_miss_together_share_one_load(self):
+        loads = []
+
+        def load():
+            loads.append(1)
+            until(lambda: self.waiters() == 3)
+            return "value"
+
+        results = self.threads.map(lambda _: self.node.get_or_load("k", load, 100, timeout=60), range(4))
+        self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
+        self.assertGreater(self.node.redis().ttl("k"), 0)
+        self.assertRaises(ZeroDivisionError, self.node.get_or_load, "other", lambda: 1 / 0)
+        self.node.get_or_load("other", lambda: self.node.set("other", "newer"), timeout=1000)
+        self.assertEqual(self.node.get("other"), b"newer")
+
+    def test_the_recipes_of_the_page_run(self):
+        page = (ROOT / "docs/python.md").read_text().partition("## Queues, locks and limits")[2]
+        blocks = re.findall(r"```python\n(.*?)```", page.partition("\n## ")[0], re.S)
+        self.assertTrue(blocks)
+        self.stop.set()
+        for code in blocks:
+            exec(code, {"vigil": vigil, "node": self.node, "stop": self.stop,  # pylint: disable=exec-used
+                        "queue": vigil.Queue(self.node, "mail"), "send_mail": print,
+                        "more_to_do": lambda: False, "query_price": str})
+
+
+class Asyncio(NodeTest):
+    def test_calls_and_redis_py_share_the_data(self):
+        async def run():
+            async with self.node.redis_async() as client:
+                receipt = await self.node.set_async("k", "v", ttl=100)
+                return [await client.get("k"), await self.node.get_async("k"),
+                        await self.node.get_async("k", freshness=receipt),
+                        (await vigil.RateLimiter(self.node, "r", limit=1, window=1).take_async("k")).allowed]
+
+        self.assertEqual(asyncio.run(run()), [b"v", b"v", b"v", True])
+
+    def test_a_wait_for_a_lock_blocks_no_other_task_and_can_be_cancelled(self):
+        async def hold():
+            async with vigil.Lock(self.node, "l", ttl=1000) as lock:
+                return lock.held
+
+        async def run():
+            async with vigil.Lock(self.node, "l", ttl=1000):
+                with self.assertRaises(asyncio.TimeoutError):
+                    await asyncio.wait_for(hold(), 0.1)
+            return await hold()
+
+        self.assertTrue(asyncio.run(run()))
+
+    def test_a_worker_that_is_cancelled_cancels_its_handler_and_gives_the_job_back(self):
+        queue = vigil.Queue(self.node, "q")
+
+        async def run():
+            hangs = asyncio.Event()
+
+            async def handler(job):
+                if job.data == b"slow":
+                    hangs.set()
+                    await asyncio.sleep(1000)
+
+            worker = asyncio.ensure_future(queue.work_async(handler))
+            for data in "quick", "slow":
+                await queue.push_async(data)
+            await hangs.wait()
+            worker.cancel()
+            await asyncio.wait([worker])
+
+        asyncio.run(run())
+        self.assertEqual([queue.status()[each] for each in ("ready", "running", "delayed")], [1, 0, 0])
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
