@@ -104,6 +104,17 @@ class Queue(NodeTest):
         worker.result()
         self.assertEqual([queue.status()[each] for each in ("ready", "running", "delayed")], [1, 0, 0])
 
+    def test_a_handler_that_hangs_is_told_to_stop_and_loses_its_job(self):
+        queue = vigil.Queue(self.node, "q", lease=0.5, attempts_max=1, time_limit=0.1)
+        queue.push("x")
+
+        def handler(job):
+            job.stop.wait()
+            until(queue.dead_letters)
+            self.stop.set()
+
+        queue.work(handler, self.stop)
+
     def test_a_job_is_pushed_and_done_in_transactions(self):
         queue, client = vigil.Queue(self.node, "q"), self.node.redis()
         pipeline = client.pipeline().set("order", 1)
@@ -181,15 +192,17 @@ class Others(NodeTest):
 
         def load():
             loads.append(1)
-            until(lambda: self.waiters() == 3)
+            until(lambda: self.node.redis().info("commandstats")["cmdstat_load.claim"]["calls"] >= 4)
             return "value"
 
         results = self.threads.map(lambda _: self.node.get_or_load("k", load, 100, timeout=60), range(4))
         self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
         self.assertGreater(self.node.redis().ttl("k"), 0)
         self.assertRaises(ZeroDivisionError, self.node.get_or_load, "other", lambda: 1 / 0)
-        self.node.get_or_load("other", lambda: self.node.set("other", "newer"), timeout=1000)
+        self.node.get_or_load("other", lambda: self.node.set("other", "newer"), timeout=60)
         self.assertEqual(self.node.get("other"), b"newer")
+        self.assertEqual(self.node.get_or_load("stale", lambda: str(self.node.delete("stale"))), b"False")
+        self.assertIsNone(self.node.get("stale"))
 
     def test_the_recipes_of_the_page_run(self):
         page = (ROOT / "docs/python.md").read_text().partition("## Queues, locks and limits")[2]

@@ -307,24 +307,34 @@ class Node:
 
     def get_or_load(self, key: _Bytes, loader: typing.Callable[[], _Bytes], ttl: _Time | None = None,
                     *, timeout: _Time = 5) -> bytes:
-        """After a miss, returns what `loader` returns, and stores it unless the key was set meanwhile.
-        Callers in the whole group wait for one loader, up to `timeout`. Then they run their own."""
+        """After a miss, returns what `loader` returns, and stores it unless the key was set or deleted
+        meanwhile. Callers in the whole group wait for one loader; after half of `timeout`, the next loads."""
         if (value := self.get(key)) is not None:
             return value
-        expiry = () if ttl is None else ("PX", _ms(ttl))
-        if ttl is not None and _seconds(ttl) <= 0:
-            raise ValueError("ttl must be positive")
-        lock = Lock(self, b"vigil:load:" + _bytes(key), ttl=5, wait=timeout)
-        try:
+        if not 0 <= _seconds(timeout) <= 60 or (ttl is not None and _seconds(ttl) <= 0):
+            raise ValueError("ttl must be positive, and timeout from 0 to 60 seconds")
+        key, end = _bytes(key), _now() + _seconds(timeout)
+
+        def send(verb, *words):
             with contextlib.suppress(Error):  # a cache must answer even without its group
-                lock.acquire()
+                return _command(self, "LOAD." + verb, key, *words)
+            return None
+
+        while claim := _fields(send("CLAIM", "TIMEOUT", _ms(timeout)) or []):
+            if claim["granted"] or _now() >= end:
+                break
+            time.sleep(_POLL_SECONDS)
+            if (value := self.get(key)) is not None:
+                return value
+        ending: tuple = ("RELEASE",)
+        try:
             if (value := self.get(key)) is None:
                 value = _bytes(loader())
-                with contextlib.suppress(Error):
-                    _command(self, "SET", _bytes(key), value, "NX", *expiry)
+                ending = ("FILL", value, *(() if ttl is None else ("TTL", _ms(ttl))))
             return value
         finally:
-            lock.release()
+            if claim:
+                send(ending[0], claim["lease"], *ending[1:])
 
     async def get_async(self, key: _Bytes, default: _Default | None = None,
                         **options: typing.Any) -> bytes | _Default | None:
@@ -665,7 +675,8 @@ class Job:
     attempt: int
     error: str  # why the last attempt has failed
     token: bytes  # names this attempt
-    # Set when a handler of Queue.work should return: its lease may be lost, or the worker is to stop.
+    # Set when a handler of Queue.work should return: its lease may be lost, it was cancelled,
+    # its time limit has passed, or the worker is to stop.
     stop: threading.Event = dataclasses.field(default_factory=threading.Event, repr=False, compare=False)
 
 
@@ -680,9 +691,12 @@ class Queue:
     The options are those of QueueOptions in vigil/recipes/queue.h. Thread-safe."""
 
     def __init__(self, node: Node, name: _Bytes, *, lease: _Time = 30, attempts_max: int = 5,
-                 backoff: _Time = 1, backoff_max: _Time = 600):
+                 backoff: _Time = 1, backoff_max: _Time = 600, time_limit: _Time = math.inf):
         if not all(0 <= _seconds(each) < math.inf for each in (backoff, backoff_max)):
             raise ValueError("backoff and backoff_max must be finite, and not negative")
+        if not _seconds(time_limit) > 0:
+            raise ValueError("time_limit must be positive")
+        self._time_limit = _seconds(time_limit)
         self._node, self._name, self._lease, self._attempts_max = node, _bytes(name), lease, attempts_max
         self._backoff, self._backoff_max = _seconds(backoff), _seconds(backoff_max)
 
@@ -742,9 +756,10 @@ class Queue:
                 self._attempt(_job(reply), sent, handler, stop)
 
     def _attempt(self, job, sent, handler, stop):
+        limit = _now() + self._time_limit
         lease = _Lease(_seconds(self._lease) * 0.8, sent,
-                       lambda: self._send("EXTEND", job.id, job.token, _ms(self._lease)))
-        job.stop = _When(lambda: stop.is_set() or not lease.is_valid())
+                       lambda: _now() < limit and self._send("EXTEND", job.id, job.token, _ms(self._lease)))
+        job.stop = _When(lambda: stop.is_set() or _now() >= limit or not lease.is_valid())
         verb, options = "GIVEBACK", ()
         try:
             if not stop.is_set():

@@ -212,6 +212,29 @@ class RedisRecipesInAGroup : public ::testing::Test {
   test::Group group_{3};
 };
 
+TEST_F(RedisRecipesInAGroup, ADeleteDuringALoadKeepsItsValueOut) {
+  NodePort master(test::Master(group_), Forwarding());
+  NodePort replica(test::Replica(group_), Forwarding());
+  const char* const claim = "load.claim k timeout 60000";
+  auto first = FieldsOf(replica.client(claim));
+  EXPECT_EQ(first["granted"], "1");
+  EXPECT_EQ(FieldsOf(master.client(claim))["granted"], "0");
+  EXPECT_EQ(master.client("del k"), kNo);
+  EXPECT_EQ(replica.client("load.fill k " + first["lease"] + " old"), kNo);
+
+  EXPECT_EQ(master.client("load.release k " +
+                          FieldsOf(master.client(claim))["lease"]),
+            kDone);
+  auto next = FieldsOf(replica.client(claim));
+  EXPECT_EQ(next["granted"], "1");
+  EXPECT_THAT(replica.client("load.fill k " + next["lease"] + " new ttl 0"),
+              StartsWith("-ERR"));
+  const std::string lease = FieldsOf(replica.client(claim))["lease"];
+  EXPECT_EQ(replica.client("load.fill k " + lease + " new ttl 3600000"), kYes);
+  EXPECT_EQ(master.client("get k"), "$3\r\nnew\r\n");
+  EXPECT_EQ(master.client("persist k"), kYes);
+}
+
 TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {
   NodePort plain(test::Replica(group_), {});
   for (const char* line : {"queue.push q d", "queue.pop q", "queue.cancel q a",

@@ -38,6 +38,7 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/pending_calls.h"
 #include "engine/engine.h"
+#include "vigil/internal/load_request.h"
 #include "vigil/internal/read/recent_reads.h"
 #include "vigil/internal/steps.h"
 #include "vigil/internal/tasks/callback_gate.h"
@@ -118,54 +119,6 @@ class ReadThrough final : public Cancellable,
   // How many loads have ended. Changed under mu_, but hits read it without.
   std::atomic<uint64_t> ended_{0};
   DeadlineTimer late_;  // last: it uses the rest
-};
-
-// LoadRequest: what a GetOrLoad, blocking or asynchronous, says to the master
-// (write/load_leases.h). Pure. Its commands refer to it.
-struct LoadRequest {
-  // How often a node claims again while another one loads.
-  static constexpr absl::Duration kClaimInterval = absl::Milliseconds(20);
-
-  // The answer to Acquire() or Claim(). Without a master, each node loads for itself.
-  struct Grant {
-    static Grant Of(const absl::StatusOr<Outcome>& answer) {
-      if (!answer.ok()) return {};
-      internal::TupleReader in(answer->tuple.view());
-      return {in.Unsigned(), in.Bool()};
-    }
-
-    uint64_t lease = 0;    // 0: none, so the value is not stored
-    bool may_load = true;  // of Claim()
-  };
-
-  static absl::Status TimedOut() {
-    return absl::DeadlineExceededError(
-        "the loader of the key did not return in time; a later call loads "
-        "again");
-  }
-
-  internal::Request Acquire() const {
-    return internal::Request(Make(Command::Kind::kLease));
-  }
-  internal::Request Claim() const {
-    return internal::Request(Make(Command::Kind::kLease),
-                             std::max(options.timeout / 2, kClaimInterval));
-  }
-  // Stores `value`, or returns the one that a write has stored first. With null it only ends
-  // the lease.
-  internal::Request Fill(uint64_t lease, const std::string* value) const {
-    Command fill = Make(Command::Kind::kFill);
-    if (value != nullptr) fill.value = *value;
-    return internal::Request(fill, lease, value != nullptr, options.ttl);
-  }
-  Command Make(Command::Kind kind) const {
-    return {.kind = kind,
-            .key = {key, {options.database}},
-            .timeout = options.timeout};
-  }
-
-  std::string key;
-  LoadOptions options;
 };
 
 }  // namespace vigil

@@ -30,6 +30,7 @@ void AddAllCommands(CommandTable& table) {
   AddQueueCommands(table);
   AddLockCommands(table);
   AddRateCommands(table);
+  AddLoadCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);
   AddTransactionCommands(table);

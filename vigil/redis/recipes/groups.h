@@ -9,6 +9,7 @@ namespace vigil::redis {
 void AddQueueCommands(CommandTable& table);
 void AddLockCommands(CommandTable& table);
 void AddRateCommands(CommandTable& table);
+void AddLoadCommands(CommandTable& table);
 
 }  // namespace vigil::redis
 
