@@ -191,6 +191,27 @@ TEST_F(RedisRecipes, TheirNamesAreKeysToTheAcl) {
     EXPECT_THAT(client_(line), StartsWith("-NOPERM")) << line;
 }
 
+TEST_F(RedisRecipes, ARightThatIsLostBeforeExecLeavesNoOrderWithoutItsJob) {
+  for (const char* line : {"multi", "set order 1", "queue.push q d"})
+    client_(line);
+  TestClient(client_.session().service())(
+      "acl setuser default resetkeys ~order");
+  EXPECT_THAT(client_("exec"), StartsWith("-EXECABORT"));
+  EXPECT_EQ(client_("exists order"), kNo);
+}
+
+TEST_F(RedisQueue, AJobWhoseReplyWasNotWrittenIsGivenBack) {
+  const Queue queue(*node_, "q");
+  {
+    TestClient leaving(client_.session().service());
+    leaving.Send("queue.pop q wait 3600000\r\n");
+    ASSERT_TRUE(queue.Push("d").ok());
+    ASSERT_TRUE(test::Eventually(
+        [&] { return leaving.session().mailbox().has_mail(); }));
+  }
+  EXPECT_EQ(queue.Pop(absl::Seconds(20)).value().attempt, 1);
+}
+
 struct NodePort {
   NodePort(Node& node, const RedisServerOptions& options)
       : service(&node, options) {

@@ -6,12 +6,12 @@
 #ifndef VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
 #define VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -70,21 +70,27 @@ void Await(Call& call, const Deferred<T>& deferred, ReplyToResult reply_to) {
 template <typename T, typename Write, typename GiveBack>
 void AwaitTaking(Call& call, const Deferred<T>& deferred,
                  absl::StatusCode nothing, Write write, GiveBack give_back) {
-  const auto abandoned = std::make_shared<std::atomic<bool>>(false);
   const auto done = [=, answer = call.session().Defer(absl::InfiniteFuture(),
                                                       &Reply::NullArray)](
                         absl::StatusOr<T> taken) {
-    if (taken.ok() && *abandoned) return give_back(*taken);
-    answer(taken.status().code() == nothing ? WriteReply(&Reply::NullArray)
-                                            : ReplyTo(std::move(taken), write));
+    if (taken.status().code() == nothing) return answer(&Reply::NullArray);
+    if (!taken.ok()) return answer(ReplyTo(std::move(taken), write));
+    // An answer that comes too late is destroyed without being called.
+    const std::shared_ptr<std::optional<T>> unsent(
+        new std::optional(*std::move(taken)),
+        [give_back](std::optional<T>* left) {
+          if (*left) give_back(**left);
+          delete left;
+        });
+    answer([unsent, write](Reply& reply) {
+      write(reply, *std::exchange(*unsent, std::nullopt));
+    });
   };
   const AsyncOperation begun = deferred.Then(done);
   if (!begun.accepted()) return done(begun.status());
   // The session keeps a check for just as long as the client waits.
-  const std::shared_ptr<void> waiting(nullptr, [abandoned, begun](void*) {
-    *abandoned = true;
-    begun.Cancel();
-  });
+  const std::shared_ptr<void> waiting(nullptr,
+                                      [begun](void*) { begun.Cancel(); });
   call.session().CheckWhileDeferred(
       [waiting] { return absl::InfiniteFuture(); });
 }

@@ -27,6 +27,11 @@ void JobRunner::Exec(Reply& reply) {
   const auto job = std::make_shared<OwnedRun>(
       client_.NewJob(std::move(state.queue), /*is_exec=*/true));
   state.EndMulti();
+  // A job and the writes beside it go together.
+  for (const CommandQueue::Entry& entry : job->queue.entries()) {
+    if (!entry.refusal.empty() && (job->queue.flags() & kRecipe) != 0)
+      return reply.Error(ExecAbortError(entry.refusal));
+  }
   // A CLIENT CACHING runs after the reads, so all of them are tracked.
   if (state.tracking && state.tracking->opt_in &&
       std::ranges::any_of(job->queue.entries(), [](const auto& entry) {
