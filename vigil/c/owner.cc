@@ -57,10 +57,24 @@ struct ReceivedRequest {
   MonoTime deadline;
 };
 
+// A user may do no more by a request than by the command with the same effect.
+bool MayRun(const redis::Call& call, ApiRequest::Verb verb) {
+  using enum ApiRequest::Verb;
+  const std::string_view words[] = {verb == kGet      ? "get"
+                                    : verb == kSet    ? "set"
+                                    : verb == kDelete ? "del"
+                                                      : "info",
+                                    call[2]};
+  return call.MayRun(*call.service().commands().Find(words[0]), words);
+}
+
 void CallCommand(redis::Call& call) {
   const auto received = std::make_shared<ReceivedRequest>();
   if (absl::Status s = received->Read(call); !s.ok())
     return ReplyOf(s)(call.reply);
+  if (!MayRun(call, received->verb))
+    return ReplyOf(absl::PermissionDeniedError(
+        "the port's ACL forbids this call"))(call.reply);
   const auto run = [received, node = call.service().node()] {
     std::optional<std::string> result;
     const absl::Status status = Execute(
@@ -91,7 +105,6 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryOpen(
     if (*lock == nullptr) return nullptr;
     owner->lock_ = *std::move(lock);
     owner->socket_ = SocketPath::In(config.dir);
-    unlink(owner->socket_.text.c_str());  // of an owner that was killed
   }
   if (!config.options.is_private()) {
     if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
@@ -99,6 +112,8 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryOpen(
   auto node = Node::Open(config.options);
   if (!node.ok()) return node.status();
   owner->node_ = *std::move(node);
+  // Of an owner that was killed. Only now is it sure that the directory is nobody else's.
+  if (owner->lock_ != nullptr) unlink(owner->socket_.text.c_str());
   if (absl::Status s = owner->OpenPort(config); !s.ok()) return s;
   return owner;
 }

@@ -72,6 +72,12 @@ absl::StatusOr<int> SharedNode::Connect(absl::Duration timeout) {
   return status.ok() ? socket : status;
 }
 
+void SharedNode::StopStandby() {
+  // Of two callers of Stop, only the first would wait for a takeover.
+  const MutexLock lock(closing_);
+  standby_.Stop();
+}
+
 absl::Status SharedNode::Close() {
   const MutexLock lock(closing_);
   if (closed_.exchange(true)) return outcome_;

@@ -44,7 +44,7 @@ class SharedNode {
   absl::Status Run(const ApiRequest& request, TakeResult take);
   absl::StatusOr<int> Connect(absl::Duration timeout);
 
-  void StopStandby() { standby_.Stop(); }
+  void StopStandby();
   // Each caller returns only when the node has ended, and gets the same result.
   absl::Status Close();
 

@@ -115,6 +115,24 @@ TEST_F(SharedDirectory, AnOwnerThatClosesLeavesNoWriteUnknown) {
   }
 }
 
+TEST_F(SharedDirectory, CloseWaitsForATakeoverThatAnotherThreadIsStopping) {
+  std::atomic<bool> begun = false, may_end = false;
+  SharedNode& owner = Opened();
+  SharedNode& next = nodes_.emplace_back(NodeConfig{"", {}, dir_}, [&] {
+    begun = true;
+    while (!may_end) std::this_thread::yield();
+  });
+  ASSERT_TRUE(next.Open(absl::Minutes(1)).ok() && owner.Close().ok());
+  EXPECT_TRUE(Eventually([&] { return begun.load(); }));
+  {
+    const std::jthread stopping([&] { next.StopStandby(); });
+    const std::jthread closing([&] { next.Close().IgnoreError(); });
+    for (int i = 0; i < 1000; ++i) std::this_thread::yield();
+    may_end = true;
+  }
+  EXPECT_FALSE(next.is_owner());
+}
+
 TEST_F(SharedDirectory, ALongPathAndAStaleSocketFileDoNoHarm) {
   dir_ += "/" + std::string(200, 'd');
   std::filesystem::create_directory(dir_);
