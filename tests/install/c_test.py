@@ -146,6 +146,14 @@ class Python(programs.ProgramTest):
             vigil.Node(data_dir=self.directory / "data").close()
         self.assertIn("data loaded", "".join(log.output))
 
+    def test_the_descriptor_of_the_log_outlasts_the_interpreter(self):
+        self.assertEqual(self.run_python("""
+import gc
+descriptor = vigil._open_nodes[vigil.Node()].descriptor
+vigil._before_exit(), vigil._open_nodes.clear(), gc.collect()
+print(os.get_blocking(descriptor))
+"""), "False\n")
+
     def test_a_write_that_waits_lets_other_greenlets_run(self):
         members = dict(zip("abc", programs.free_addresses(3)))
         self.run_python(f"""
@@ -229,7 +237,11 @@ sys.stdin.read()
             stranger.connect(str(path))
             stranger.sendall(b"VIGIL.CALL x\r\nVIGIL.CALL set k v ttl\r\nVIGIL.ATTACH \xff\r\n*9\r\n\xff\r\n")
             self.assertIn(b"Protocol error", stranger.makefile("rb").read())
-            self.assertEqual(redis.Redis.from_url(node.url).dbsize(), 0)
+            client = redis.Redis.from_url(node.url)
+            self.assertEqual(client.dbsize(), 0)
+            client.execute_command("ACL SETUSER default resetkeys %R~k")
+            self.assertEqual([client.execute_command("VIGIL.CALL", verb, "k", "")[0] for verb in ("get", "set", "delete")],
+                             [5, 7, 7])
 
     def test_a_directory_of_another_user_is_refused(self):
         if os.getuid() != 0:
@@ -245,9 +257,10 @@ except vigil.Error as error:
 """), "^7 data_dir .* cannot be used: Permission denied")
 
     def test_a_directory_of_something_else_is_left_as_it_was(self):
-        (self.directory / "notes").touch()
+        for name in "notes", "redis.sock":
+            (self.directory / name).touch()
         self.assertRaisesRegex(vigil.Error, "notes", vigil.Node, data_dir=self.directory)
-        self.assertEqual(os.listdir(self.directory), ["notes"])
+        self.assertCountEqual(os.listdir(self.directory), ["notes", "redis.sock"])
 
     def test_a_forked_child_attaches_if_there_is_a_directory(self):
         self.assertEqual(self.run_python("""

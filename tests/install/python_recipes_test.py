@@ -14,6 +14,7 @@ import sys
 import threading
 import time
 import unittest
+import unittest.mock
 
 import programs
 
@@ -115,6 +116,18 @@ class Queue(NodeTest):
 
         queue.work(handler, self.stop)
 
+    def test_a_worker_that_stops_as_a_job_arrives_leaves_it_ready(self):
+        queues = [vigil.Queue(self.node, f"q{number}", lease=3600) for number in range(40)]
+        for number, queue in enumerate(queues):
+            stop = threading.Event()
+            worker = self.threads.submit(queue.work, lambda job: None, stop)
+            time.sleep(0.003)
+            stop.set()
+            time.sleep(0.014 + number / 8000)  # about when the worker looks at it
+            queue.push("x")
+            worker.result()
+        until(lambda: not any(queue.status()["running"] for queue in queues))
+
     def test_a_job_is_pushed_and_done_in_transactions(self):
         queue, client = vigil.Queue(self.node, "q"), self.node.redis()
         pipeline = client.pipeline().set("order", 1)
@@ -164,6 +177,17 @@ class Lock(NodeTest):
             holder.send_signal(signal.SIGCONT)
             self.assertEqual(self.finish(holder), "False False\n")
             self.assertGreater(lock.token, token)
+
+    def test_a_call_ends_although_the_owner_is_stopped(self):
+        owner = self.start(sys.executable, "-B", "-c", HOLDER)
+        owner.stdout.readline()
+        node = self.open(data_dir=self.directory / "data")
+        queue = vigil.Queue(node, "q")
+        queue.push("x")
+        owner.send_signal(signal.SIGSTOP)
+        os.waitpid(owner.pid, os.WUNTRACED)
+        with unittest.mock.patch.object(vigil, "_REPLY_SECONDS", 0):
+            self.assertRaisesRegex(vigil.Error, "unknown", queue.push, "y")
 
     def test_a_block_whose_lock_is_lost_raises(self):
         with self.assertRaisesRegex(vigil.Error, "lost"), vigil.Lock(self.node, "l", ttl=1) as lock:

@@ -200,9 +200,10 @@ class _Log:
     _LEVELS = {"debug": logging.DEBUG, "notice": logging.INFO}
 
     def __init__(self):
-        self._reader, self._writer = socket.socketpair()
-        self._writer.setblocking(False)
-        self.descriptor = self._writer.fileno()
+        self._reader, writer = socket.socketpair()
+        writer.setblocking(False)
+        # The interpreter would close a socket at its end, when the node has not closed yet.
+        self.descriptor = writer.detach()
         self._process = os.getpid()
         self._thread = threading.Thread(target=self._pass_on, name="vigil-log", daemon=True)
         self._thread.start()
@@ -216,12 +217,13 @@ class _Log:
     def end(self):
         """Passes on what was written, and nothing after it. The descriptor stays open."""
         if self._process == os.getpid():
-            self._writer.shutdown(socket.SHUT_WR)
+            with socket.socket(fileno=os.dup(self.descriptor)) as writer:
+                writer.shutdown(socket.SHUT_WR)
             self._thread.join(timeout=5)  # a handler of the application may hang
 
     def close(self):
         self.end()
-        self._writer.close()
+        os.close(self.descriptor)
 
 
 # --- The node.
@@ -411,7 +413,7 @@ class Node:
 
     @functools.cached_property
     def _recipes_client(self):
-        return self.redis(max_connections=2**31)  # each call that waits takes one
+        return self.redis(max_connections=2**31, socket_timeout=_REPLY_SECONDS)  # a connection for each call
 
     def close(self) -> None:
         """If this process is the owner, an attached one takes over."""
@@ -436,6 +438,7 @@ class Node:
 # --- What the recipes share. They are commands of the node's Redis port (docs/redis.md).
 
 _POLL_SECONDS = 0.02
+_REPLY_SECONDS = 10  # twice the port's time-out for a write
 _BACK_OFF_SECONDS = 0.1  # a fraction of a failover
 _TRANSIENT = _TIMED_OUT, _EXHAUSTED, _UNAVAILABLE
 # By the first word of an error, or by the class that a version of redis-py has for it.
@@ -453,21 +456,33 @@ def _ms(period):
     return math.ceil(min(round(_seconds(period) * 1000, 3), 1e12))  # 30 years stand for infinity
 
 
-def _command(node, *words, stop=None):
-    """Never sends it twice. Once `stop` is set, it returns None, and the port ends its wait."""
+def _command(node, *words, wait=0.0, stop=None):
+    """Never sends it twice. `wait`: the seconds that it may take, beyond those of any command.
+    Once `stop` is set, it returns None, unless the reply is on its way."""
     import redis  # pylint: disable=import-outside-toplevel,redefined-outer-name
+    end, stopped = _now() + wait + _REPLY_SECONDS, False
     try:
         with node._recipes_client.client() as client:  # pylint: disable=protected-access
             connection = client.connection
             try:
                 connection.send_command(*words)
-                while not connection.can_read(_POLL_SECONDS if stop else 3600):
-                    if stop and stop.is_set():
-                        return connection.disconnect()
-            except BaseException:
-                connection.disconnect()  # or the next command would get this one's reply
+                while not stopped and not connection.can_read(_POLL_SECONDS if stop else 1):
+                    if _now() >= end:
+                        raise redis.TimeoutError("the node has not answered in time; the outcome is unknown")
+                    if stopped := stop is not None and stop.is_set():
+                        # The port then sends its reply, or gives back what it has taken.
+                        connection._sock.shutdown(socket.SHUT_WR)  # pylint: disable=protected-access
+                return connection.read_response()
+            except redis.ResponseError:
                 raise
-            return connection.read_response()
+            except BaseException as error:
+                connection.disconnect()  # or the next command would get this one's reply
+                if stopped and isinstance(error, (redis.RedisError, OSError)):
+                    return None
+                raise
+            finally:
+                if stopped:
+                    connection.disconnect()
     except redis.RedisError as error:
         if node not in _open_nodes:
             raise Error(_CANCELLED, "the node is closed") from error
@@ -601,7 +616,8 @@ class Lock:
     def _ask(self, wait, stop):
         sent = _now()
         reply = _command(self._node, "LOCK.ACQUIRE", self._name, "TTL", _ms(self._ttl), "WAIT", _ms(wait),
-                         "HOLDER", f"{socket.gethostname()}/{os.getpid()}", stop=stop)
+                         "HOLDER", f"{socket.gethostname()}/{os.getpid()}",
+                         wait=wait + _seconds(self._ttl), stop=stop)  # a dead holder takes a ttl more
         if reply is None:
             return False
         grant = _fields(reply)
@@ -675,8 +691,8 @@ class Job:
     attempt: int
     error: str  # why the last attempt has failed
     token: bytes  # names this attempt
-    # Set when a handler of Queue.work should return: its lease may be lost, it was cancelled,
-    # its time limit has passed, or the worker is to stop.
+    # Set when a handler of Queue.work should give up, by an exception: to return means that the job is done.
+    # Its lease may be lost, it was cancelled, its time limit has passed, or the worker is to stop.
     stop: threading.Event = dataclasses.field(default_factory=threading.Event, repr=False, compare=False)
 
 
@@ -700,10 +716,10 @@ class Queue:
         self._node, self._name, self._lease, self._attempts_max = node, _bytes(name), lease, attempts_max
         self._backoff, self._backoff_max = _seconds(backoff), _seconds(backoff_max)
 
-    def _send(self, verb, *words, pipeline=None, stop=None):
+    def _send(self, verb, *words, pipeline=None, **waiting):
         words = [each.encode(errors="surrogateescape") if isinstance(each, str) else each for each in words]
         if pipeline is None:
-            return _command(self._node, "QUEUE." + verb, self._name, *words, stop=stop)
+            return _command(self._node, "QUEUE." + verb, self._name, *words, **waiting)
         if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
             raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
         pipeline.execute_command("QUEUE." + verb, self._name, *words)
@@ -736,7 +752,7 @@ class Queue:
 
     def redrive(self, id: str | None = None) -> int:  # pylint: disable=redefined-builtin
         """Queues one dead letter again, or all. Returns how many."""
-        return self._send("REDRIVE", *(() if id is None else ("ID", id)))
+        return self._send("REDRIVE", *(() if id is None else ("ID", id)), wait=3600)  # many writes
 
     def work(self, handler: typing.Callable[[Job], object], stop: threading.Event | None = None) -> None:
         """Calls `handler` for job after job until `stop` is set, and renews the lease meanwhile. If the
@@ -746,7 +762,7 @@ class Queue:
             sent = _now()
             try:
                 reply = self._send("POP", "WAIT", _ms(math.inf), "LEASE", _ms(self._lease),
-                                   "ATTEMPTS", self._attempts_max, stop=stop)
+                                   "ATTEMPTS", self._attempts_max, wait=math.inf, stop=stop)
             except Error as error:
                 if error.code not in _TRANSIENT:
                     raise
