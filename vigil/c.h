@@ -44,7 +44,8 @@ enum {
   VIGIL_PERMISSION_DENIED = 7,
   VIGIL_RESOURCE_EXHAUSTED = 8, /* memory is full, or the disk is behind */
   VIGIL_FAILED_PRECONDITION = 9,
-  VIGIL_INTERNAL = 13,    /* the disk has failed */
+  VIGIL_ABORTED = 10,  /* the write of a receipt was lost; or a lock is taken */
+  VIGIL_INTERNAL = 13, /* the disk has failed */
   VIGIL_UNAVAILABLE = 14, /* there is no master, or no owner; try again */
   VIGIL_DATA_LOSS = 15
 };

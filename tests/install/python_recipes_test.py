@@ -128,6 +128,40 @@ class Queue(NodeTest):
             worker.result()
         until(lambda: not any(queue.status()["running"] for queue in queues))
 
+    def test_an_exit_counts_as_an_attempt_but_that_of_a_forked_child_does_not(self):
+        self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", """
+import logging, os, sys, vigil
+logging.disable()
+queue = vigil.Queue(vigil.Node(data_dir="data"), "q", attempts_max=1)
+def handler(job):
+    if os.fork() != 0:
+        os.wait()
+        print(queue.status()["running"], flush=True)
+    sys.exit()
+queue.push("x")
+parent = os.getpid()
+try:
+    queue.work(handler)
+finally:
+    if os.getpid() == parent:
+        print(queue.status()["dead"])
+""")), "1\n1\n")
+
+    def test_an_interruption_leaves_no_lease_that_is_renewed(self):
+        start = threading.Thread.start
+
+        def interrupted(thread):
+            start(thread)
+            raise KeyboardInterrupt
+
+        queue = vigil.Queue(self.node, "q", attempts_max=1)
+        queue.push("x")
+        with unittest.mock.patch.object(threading.Thread, "start", interrupted):
+            self.assertRaises(KeyboardInterrupt, vigil.Lock(self.node, "l").acquire)
+            self.assertRaises(KeyboardInterrupt, queue.work, print)
+        with vigil.Lock(self.node, "l", wait=0):
+            self.assertEqual(queue.status()["running"], 0)
+
     def test_a_job_is_pushed_and_done_in_transactions(self):
         queue, client = vigil.Queue(self.node, "q"), self.node.redis()
         pipeline = client.pipeline().set("order", 1)
@@ -249,6 +283,22 @@ class Asyncio(NodeTest):
                         (await vigil.RateLimiter(self.node, "r", limit=1, window=1).take_async("k")).allowed]
 
         self.assertEqual(asyncio.run(run()), [b"v", b"v", b"v", True])
+
+    def test_a_task_that_is_cancelled_again_and_again_leaves_the_lock_free(self):
+        async def enter():
+            async with vigil.Lock(self.node, "l"):
+                await asyncio.Event().wait()
+
+        async def run():
+            for _ in range(20):
+                task = asyncio.ensure_future(enter())
+                await asyncio.sleep(0)
+                while task.cancel():
+                    await asyncio.sleep(0)
+            async with vigil.Lock(self.node, "l"):
+                pass
+
+        asyncio.run(run())
 
     def test_a_wait_for_a_lock_blocks_no_other_task_and_can_be_cancelled(self):
         async def hold():

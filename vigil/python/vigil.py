@@ -26,6 +26,7 @@ import multiprocessing.util
 import os
 import random
 import re
+import select
 import socket
 import sys
 import threading
@@ -147,7 +148,9 @@ def _seconds(period):
 
 
 def _time_text(period):
-    return period if period is None or isinstance(period, str) else f"{_seconds(period):.9f}s"
+    if period is None or isinstance(period, (str, bytes)):
+        return period
+    return "inf" if period == math.inf else f"{_seconds(period):.9f}s"
 
 
 def _text(name, value):
@@ -244,7 +247,7 @@ class Node:
 
     Several processes may open the same data_dir, with the same options: one runs the node, and the
     others attach to it. Keys and values are buffers, or text that is encoded as UTF-8. A call waits
-    for five seconds at most, or for its `timeout`, and then raises Error.
+    for five seconds, or for its `timeout`, and then raises Error; an owner that hangs adds a second.
     """
 
     def __init__(self, **options: typing.Any):
@@ -466,7 +469,10 @@ def _command(node, *words, wait=0.0, stop=None):
             connection = client.connection
             try:
                 connection.send_command(*words)
-                while not stopped and not connection.can_read(_POLL_SECONDS if stop else 1):
+                # Not can_read(), which takes a signal handler's TimeoutError for its own, and may drop the reply.
+                reply = select.poll()
+                reply.register(connection._sock, select.POLLIN)  # pylint: disable=protected-access
+                while not stopped and not reply.poll(1000 * (_POLL_SECONDS if stop else 1)):
                     if _now() >= end:
                         raise redis.TimeoutError("the node has not answered in time; the outcome is unknown")
                     if stopped := stop is not None and stop.is_set():
@@ -486,6 +492,8 @@ def _command(node, *words, wait=0.0, stop=None):
     except redis.RedisError as error:
         if node not in _open_nodes:
             raise Error(_CANCELLED, "the node is closed") from error
+        if isinstance(unsent := getattr(error.__context__, "__cause__", None), Error):
+            raise unsent from None  # of Node.connect
         code = _CODES.get(type(error).__name__) or _CODES.get(str(error).partition(" ")[0], _INVALID)
         raise Error(code, str(error)) from error
 
@@ -513,28 +521,33 @@ class _When(threading.Event):
 
 
 class _Lease:
-    """Calls `renew` on a thread, until that returns False. As in vigil/recipes/lease.h, the lease
+    """After start(), calls `renew` on a thread, until that returns False. As in vigil/recipes/lease.h, the lease
     counts from before each request. The first one was sent at `sent`."""
 
     def __init__(self, seconds, sent, renew):
         self._seconds, self._renew, self._process = seconds, renew, os.getpid()
         self._mutex, self._ended = threading.Lock(), threading.Event()
         self._ends_at, self._renew_at = sent + seconds, sent + seconds / 4
+
+    def start(self):
+        """An exception may interrupt it at any point, so the caller must already be sure to call end()."""
         if _now() >= self._renew_at:  # the request has waited
             self._try_to_renew(revives=True)
         threading.Thread(target=self._keep, name="vigil-lease", daemon=True).start()
 
+    def is_ours(self):
+        """False in a forked child."""
+        return os.getpid() == self._process
+
     def is_valid(self):
-        if os.getpid() != self._process:
+        if not self.is_ours():
             return False
         with self._mutex:
             return not self._ended.is_set() and _now() < self._ends_at
 
     def end(self):
-        """Returns whether it is this process' lease, and not that of the parent of a fork."""
-        if os.getpid() == self._process:
+        if self.is_ours():
             self._ended.set()
-        return os.getpid() == self._process
 
     def _keep(self):
         while not self._ended.wait(max(self._renew_at - _now(), 0)) and self.is_valid():
@@ -560,17 +573,26 @@ async def _in_executor(function, *arguments, **options):
         None, functools.partial(function, *arguments, **options))
 
 
-async def _on_own_thread(function):
-    """For a wait without a bound. Cancelling sets the event that `function` gets, and waits for its end."""
+async def _on_own_thread(function, undo=lambda: None):
+    """For a wait without a bound. Cancelling sets the event that `function` gets, and waits for its end
+    and then for `undo`. That runs even if the task is cancelled again."""
     stop, executor = threading.Event(), concurrent.futures.ThreadPoolExecutor(1, "vigil-wait")
-    result = asyncio.get_running_loop().run_in_executor(executor, function, stop)
-    executor.shutdown(wait=False)
+    result = asyncio.wrap_future(executor.submit(function, stop))
     try:
         return await asyncio.shield(result)
     except asyncio.CancelledError:
         stop.set()
-        await asyncio.gather(result, return_exceptions=True)
+        await asyncio.shield(asyncio.gather(result, asyncio.wrap_future(executor.submit(undo)), return_exceptions=True))
         raise
+    finally:
+        executor.shutdown(wait=False)
+
+
+def _refuse_coroutine(result, advice):
+    if inspect.iscoroutine(result):
+        result.close()
+        raise TypeError("a coroutine would never run; " + advice)
+    return result
 
 
 # --- The recipes.
@@ -599,8 +621,8 @@ class Lock:
         """Returns False if somebody else still holds the lock after the wait, or `stop` is set."""
         if not self._in_use.acquire(blocking=False):  # pylint: disable=consider-using-with
             raise RuntimeError("this Lock object is in use; make one for each thread or task")
-        end = math.inf if self._wait is None else _now() + _seconds(self._wait)
         try:
+            end = math.inf if self._wait is None else _now() + _seconds(self._wait)
             while not (stop and stop.is_set()):
                 try:
                     return self._ask(max(end - _now(), 0), stop)
@@ -609,6 +631,9 @@ class Lock:
                         raise
                 time.sleep(_BACK_OFF_SECONDS)
             return False
+        except BaseException:  # also a signal handler's, or gevent's Timeout
+            self._give_up()
+            raise
         finally:
             if self._lease is None:
                 self._in_use.release()
@@ -621,28 +646,35 @@ class Lock:
         if reply is None:
             return False
         grant = _fields(reply)
-        self._ticket = grant["ticket"]
-        lease = _Lease(grant["lease"] / 1000, sent,
-                       functools.partial(_command, self._node, "LOCK.RENEW", self._name, self._ticket))
-        if not lease.is_valid():
-            self._give_up(lease)
+        self._ticket, self.token = grant["ticket"], grant["token"]
+        self._lease = _Lease(grant["lease"] / 1000, sent,
+                             functools.partial(_command, self._node, "LOCK.RENEW", self._name, self._ticket))
+        self._lease.start()
+        if not self.held:
+            self._give_up()
             raise Error(_TIMED_OUT, "the lock was lost before the master's answer came; raise its ttl")
-        self._lease, self.token = lease, grant["token"]
         return True
 
-    def _give_up(self, lease):
+    def _give_up(self):
+        """Returns whether the lock was held. The renewals end even if this is interrupted."""
+        if (lease := self._lease) is None:
+            return False
         try:
-            return lease.end() and bool(_command(self._node, "LOCK.RELEASE", self._name, self._ticket))
+            held = lease.is_valid()
+        finally:
+            lease.end()
+            self._lease = None
+        try:
+            return lease.is_ours() and bool(_command(self._node, "LOCK.RELEASE", self._name, self._ticket)) and held
         except Error:
-            return True  # the next holder waits for one ttl
+            return held  # the next holder waits for one ttl
 
     def release(self) -> bool:
         """Returns whether the lock was held until now."""
-        held, lease, self._lease = self.held, self._lease, None
-        if lease is None:
+        if self._lease is None:
             return False
         try:
-            return self._give_up(lease) and held
+            return self._give_up()
         finally:
             self._in_use.release()
 
@@ -653,7 +685,7 @@ class Lock:
         while self.acquire(stop):
             ending = _When(lambda: not self.held or (stop is not None and stop.is_set()))
             try:
-                result = None if ending.is_set() else work(ending)
+                result = None if ending.is_set() else _refuse_coroutine(work(ending), "use `async with`")
                 if not ending.is_set():
                     return result
             finally:
@@ -674,11 +706,7 @@ class Lock:
             raise Error(_ABORTED, "the lock was lost before the end of its block")
 
     async def __aenter__(self) -> Lock:
-        try:
-            return await _on_own_thread(self._enter)
-        except asyncio.CancelledError:
-            await _in_executor(self.release)
-            raise
+        return await _on_own_thread(self._enter, undo=self.release)
 
     async def __aexit__(self, failure: object, *_: object) -> None:
         await asyncio.shield(_in_executor(self.__exit__, failure))
@@ -778,21 +806,23 @@ class Queue:
         job.stop = _When(lambda: stop.is_set() or _now() >= limit or not lease.is_valid())
         verb, options = "GIVEBACK", ()
         try:
+            lease.start()
             if not stop.is_set():
-                if inspect.iscoroutine(result := handler(job)):
-                    result.close()
-                    raise TypeError("a coroutine needs Queue.work_async")
+                _refuse_coroutine(handler(job), "use Queue.work_async")
                 verb = "DONE"
-        except Exception as error:  # pylint: disable=broad-except
-            if not stop.is_set():
+        except BaseException as error:  # pylint: disable=broad-except
+            if not stop.is_set() and lease.is_ours():
                 logging.getLogger("vigil").exception("attempt %d at the job %r has failed", job.attempt, job.id)
                 # With jitter, so that jobs that failed together do not return together.
                 most = min(self._backoff * 2 ** min(job.attempt - 1, 62), self._backoff_max)
                 verb, options = "RETRY", ("DELAY", _ms(most * random.uniform(0.5, 1)),
                                           "ERROR", repr(error).encode(errors="replace")[:1024])
+            if not isinstance(error, Exception):  # such as SystemExit
+                raise
         finally:
             try:
-                self._end(job, verb, options)
+                if lease.is_ours():  # not in a child that the handler has forked
+                    self._end(job, verb, options)
             finally:
                 lease.end()
 
@@ -814,7 +844,9 @@ class Queue:
         loop = asyncio.get_running_loop()
 
         async def attempt(job):
-            task = asyncio.ensure_future(handler(job))
+            if not inspect.isawaitable(begun := handler(job)):
+                return  # a plain function has done its job
+            task = asyncio.ensure_future(begun)
             while not task.done() and not job.stop.is_set():
                 await asyncio.wait([task], timeout=_POLL_SECONDS)
             task.cancel()
