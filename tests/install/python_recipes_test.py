@@ -262,6 +262,11 @@ class Others(NodeTest):
         self.assertEqual(self.node.get_or_load("stale", lambda: str(self.node.delete("stale"))), b"False")
         self.assertIsNone(self.node.get("stale"))
 
+    def test_the_example_of_the_readme_runs(self):
+        [code] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
+        prelude = "import threading, vigil\nstop = threading.Event()\nsend_mail = lambda data: (print(data), stop.set())\n"
+        self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", prelude + code)), "b'order:7'\n")
+
     def test_the_recipes_of_the_page_run(self):
         page = (ROOT / "docs/python.md").read_text().partition("## Queues, locks and limits")[2]
         blocks = re.findall(r"```python\n(.*?)```", page.partition("\n## ")[0], re.S)
