@@ -14,6 +14,7 @@
 #include "tests/sentinel/fixtures.h"
 #include "tests/sentinel/local_network.h"
 #include "tests/sentinel/model_member.h"
+#include "tests/support/nodes.h"
 
 namespace vigil::sentinel {
 namespace {
@@ -226,8 +227,18 @@ TEST(Monitor, ThreeElectAMasterAndReplaceIt) {
   TestNode b("b", group);
   TestNode c("c", group);
   for (TestNode* node : {&a, &b, &c}) node->monitor().Start();
-  ASSERT_TRUE(
-      group.events.WaitFor("*", "+failover-end master a 127.0.0.1 7001"));
+  // The end of a failover is not enough. On a busy machine a second election may have begun,
+  // whose leader has no data yet.
+  for (const char* name : {"b", "c"})
+    ASSERT_TRUE(
+        group.events.WaitFor(name, "+switch-master g - 0 127.0.0.1 7001"));
+  ASSERT_TRUE(test::Eventually([&] {
+    const MemberView master = a.member().view();
+    const auto follows = [&](const MemberView& replica) {
+      return replica.formed && replica.position == master.position;
+    };
+    return follows(b.member().view()) && follows(c.member().view());
+  })) << group.events.Text();
   a.Stop();
   const std::string line = "+switch-master g 127.0.0.1 7001 127.0.0.1 7002";
   EXPECT_TRUE(group.events.WaitFor("b", line)) << group.events.Text();
