@@ -155,6 +155,9 @@ class Restart : Site {
   }
 
   std::string Judge() {
+    const int64_t available_masters =
+        given_.strict ? 0 : std::ranges::count_if(all(), &Server::AdmitsWrites);
+    if (available_masters > 1) return "BAD: two masters";
     Server* master = nullptr;
     for (Server* server : all()) {
       if (!server->facts().is_master() || !server->Explanation().empty())
@@ -170,6 +173,13 @@ class Restart : Site {
         return "BAD: one is out, and says nothing";
     }
     const int64_t kept = given_.stores ? Count(Combination::kKept) : 0;
+    // Its other members have a backup, and refuse to give that up.
+    const auto refuses = [](const Server* server) {
+      return !server->facts().standing.superseded_by.empty();
+    };
+    if (master == nullptr && available_masters == 1 &&
+        std::ranges::any_of(all(), refuses))
+      return "one master without a quorum, and a refusal";
     if (master == nullptr) {
       // Somebody must have data, or no replicaof. A strict master needs a majority of its old group,
       // or a replica for a new one.

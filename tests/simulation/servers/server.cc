@@ -81,9 +81,13 @@ bool Server::Order(const std::string& master, bool watched) {
   return true;
 }
 
-bool Server::Set(const std::string& key) {
+bool Server::AdmitsWrites() const {
   return serves() && is_open_ && facts().is_master() && !facts().pending &&
-         placement_->Refusal().empty() && Write(key);
+         placement_->Refusal().empty();
+}
+
+bool Server::Set(const std::string& key) {
+  return AdmitsWrites() && Write(key);
 }
 
 std::string Server::Explanation() const {

@@ -29,6 +29,8 @@ class Server {
   void Wipe();
   // REPLICAOF; empty: NO ONE. False: it takes no commands now.
   bool Order(const std::string& master, bool watched = true);
+  // In the available mode it then takes writes, even without a quorum.
+  bool AdmitsWrites() const;
   // Returns whether it took the write.
   bool Set(const std::string& key);
   bool Has(const std::string& key) const;
