@@ -66,13 +66,16 @@ ForkDetector::ForkDetector() {
   constructed_in_ = generation_.load(std::memory_order_relaxed);
 }
 
-absl::Status OpenedBeforeFork() {
+// A shared libvigil exports this and CloseOnFork for the Redis port.
+[[gnu::visibility("default")]] absl::Status OpenedBeforeFork() {
   return absl::FailedPreconditionError(
       "this node was opened before fork(), and works in the parent process "
       "only; nothing was applied. Fork first, and open the node in the child");
 }
 
-void CloseOnFork(int descriptor) { ClosedOnFork::Get().Add(descriptor); }
+[[gnu::visibility("default")]] void CloseOnFork(int descriptor) {
+  ClosedOnFork::Get().Add(descriptor);
+}
 
 void CancelCloseOnFork(int descriptor) {
   ClosedOnFork::Get().Remove(descriptor);
