@@ -101,7 +101,8 @@ class Engine {
     return engine::CheckDatabase(database, limits().databases);
   }
   // What is stored stays. One caller at a time.
-  void SetLimits(int databases, size_t key_bytes_max, size_t value_bytes_max);
+  void SetLimits(int databases, size_t key_bytes_max, size_t value_bytes_max,
+                 bool reruns_jobs = true);
   // The fewest databases that have all keys, whatever the limits are.
   int DatabasesInUse() const;
 

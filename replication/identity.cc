@@ -1,5 +1,6 @@
 #include "replication/identity.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -175,7 +176,7 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     DropLostConfigurations(engine.last_index(), state);
     const Configuration& group = state.configurations.At(engine.last_index());
     if (const std::string why =
-            TooOld(state.name, OwnProtocol(), group.protocol);
+            TooOld(state.name, identity.protocol, group.protocol);
         group.version > 0 && !why.empty())
       return absl::FailedPreconditionError(why);
     if (state.configurations.newest().version == 0) {
@@ -185,10 +186,21 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     }
   }
   state.boot = identity.boot;
+  if (std::exchange(state.build_protocol, identity.protocol) !=
+      identity.protocol)
+    state.build_since = identity.now;
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {
     return saved;
   }
   return state;
+}
+
+MonoTime RollbackUntil(const MemberState& state, absl::Duration window,
+                       const Clock& clock) {
+  const absl::Duration passed = absl::Milliseconds(clock.Wall().ms) -
+                                absl::Milliseconds(state.build_since.ms);
+  // The wall clock may have been set back.
+  return clock.Mono() + (window - std::max(passed, absl::ZeroDuration()));
 }
 
 bool IsAlone(const MemberState& state, uint64_t last) {

@@ -29,6 +29,8 @@ struct Identity {
   // Identifies the current boot of the machine; "-" if every record is synced
   // before it is acknowledged.
   std::string boot;
+  uint32_t protocol = OwnProtocol();  // the newest that this build knows
+  WallTime now = {};
 };
 
 // Reads the state, or writes a first one with a new random id.
@@ -39,6 +41,10 @@ struct Identity {
 // member is not formed.
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
                                             const Identity& identity);
+
+// When a rollback window of that length ends, which began with the first start of this build.
+MonoTime RollbackUntil(const MemberState& state, absl::Duration window,
+                       const Clock& clock);
 
 // Whether the member is the only node of its group, if its log ends at `last`.
 // Then it needs nobody to be master, and nobody depends on its address.

@@ -120,7 +120,8 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
       .replicas_needed = core.options().min_replicas_to_write,
       .lacks_replicas = core.lacks_replicas(),
       .strict = core.is_strict(),
-      .check = replica.self_check().report()};
+      .check = replica.self_check().report(),
+      .upgrade_holds = core.upgrade_holds()};
   // To the sentinels its disk has failed, so they promote another member.
   if (core.is_master() && disk_hangs_) status.view.healthy = false;
   reported_settled_ = status.settled_master;

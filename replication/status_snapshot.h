@@ -48,6 +48,7 @@ struct ReplicatorStatus {
   bool lacks_replicas = false;   // by that number
   bool strict = true;            // see ReplicationCore::is_strict
   CheckReport check = {};
+  std::vector<UpgradeHold> upgrade_holds = {};
 };
 
 // What a write must know before it begins, read together so that the values are

@@ -113,6 +113,14 @@ class Admin {
       const std::string& name, const std::string& address,
       Duration timeout = absl::Seconds(60)) = 0;
 
+  // Ends the Options::rollback_window of all nodes: the group moves to the newest protocol now, and
+  // refuses nodes of the previous version from then on. OK also if it has that protocol already.
+  // Errors as above, and
+  //   kUnavailable  until the time-out a node ran an older version or was not connected. The
+  //                 message names it; nothing was changed
+  [[nodiscard]] virtual absl::Status FinishUpgrade(
+      Duration timeout = absl::Seconds(10)) = 0;
+
   // --- Handover and recovery.
 
   // Makes the member `target` the master; if it is empty, the other member with

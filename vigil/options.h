@@ -19,6 +19,7 @@
 #include "vigil/duration.h"
 #include "vigil/operation.h"
 #include "vigil/policies.h"  // IWYU pragma: export
+#include "vigil/procedure.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 
@@ -355,6 +356,12 @@ struct Options {
   // old files in the folder `damaged` of data_dir. Off: it only reports, or Open fails.
   bool auto_repair = true;
 
+  // For how long after its first start with a new version of Vigil this node keeps its group at the
+  // previous protocol, so that all nodes can still be rolled back (docs/operations.md, "Upgrading").
+  // Admin::FinishUpgrade ends that sooner. Without a data_dir, each start counts as the first.
+  // Not negative; infinite: until that call.
+  Duration rollback_window = absl::Hours(24);
+
   // Operations that take at least this long are recorded in
   // NodeStatus::slow_log. Timed are batches, transactions, scans, reads of several keys,
   // and calls that go through many bytes or wait for another thread; of the others, one in
@@ -379,6 +386,10 @@ struct Options {
   // their callback. Further ones are refused. Each takes about 0.5 KiB, and
   // what its callback holds. Range: 1 to 10,000,000.
   size_t async_operations_max = 100'000;
+
+  // The procedures that Call() can run while this node is master, by name (procedure.h). The node
+  // has them before it can become master, and for as long as it is open. None may be empty.
+  std::map<std::string, Procedure> procedures = {};
 
   // Receives the lines of the node's log, one at a time and in order, on a thread
   // that does nothing else. It must not call the node. If it is so slow that 256

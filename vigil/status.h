@@ -386,6 +386,20 @@ struct BigKey {
   uint64_t bytes = 0;  // of key and value
 };
 
+// A node that keeps its group at an older protocol (docs/operations.md, "Upgrading").
+struct UpgradeHold {
+  enum class Cause {
+    kOldVersion,      // it does not know the newer protocol
+    kNotConnected,    // it might return with any version
+    kRollbackWindow,  // its Options::rollback_window has not ended
+  };
+  std::string name;
+  Cause cause = Cause::kOldVersion;
+  absl::Duration remaining = {};  // of the window
+};
+// "'c' runs an older version", "'a' allows a roll-back for another 23h59m"
+std::string ToString(const UpgradeHold& hold);
+
 // A node's copy of the data: its log, keys, memory and disk.
 struct StoreStatus {
   // How far the log is in memory, handed to the operating system, and synced to
@@ -504,6 +518,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<BigKey> big_keys;         // largest first
   // The protocol that the group uses; 0: not known yet. It rises at the end of an upgrade.
   uint64_t protocol = 0;
+  // The newest protocol that this node knows.
+  uint64_t newest_protocol = 0;
+  // Master: who keeps `protocol` below `newest_protocol`.
+  std::vector<UpgradeHold> upgrade_holds = {};
   // The group's: "strict", or "available", which refuses quorum writes
   // (SentinelOptions::takeover_after). The warning says that this node asks for the other one.
   std::string failover_mode = {};
@@ -524,6 +542,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<LockStatus> locks = {};
   // The newest comparison of the group's copies that this node has seen since it started.
   CheckReport last_check = {};
+  // When this node's certificate ends, or one that it depends on. nullopt: it does not use TLS.
+  std::optional<absl::Time> certificate_expiry = {};
+  // When this node last completed an Admin::Backup. nullopt: never.
+  std::optional<absl::Time> last_backup = {};
 };
 
 }  // namespace vigil

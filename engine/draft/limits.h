@@ -28,6 +28,8 @@ struct WriteLimits {
   size_t patch_above_bytes = SIZE_MAX;
   size_t page_bytes_max = 0;
   int databases = kDatabasesMax;
+  // False while a master of version 0.3 may take over (engine/types/recipes/queue.cc).
+  bool reruns_jobs = true;
 
   // Every key and value that is accepted can also be renamed: that takes both names, the
   // value, and their encoding. An element of a collection may be as large.

@@ -92,8 +92,10 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
     actions.push_back(CloseLink{old, "the replica came back"});
     Unlink(old);
   }
-  links_[link] = {
-      {hello.name, hello.address, hello.id}, hello.opened, hello.protocol};
+  links_[link] = {{hello.name, hello.address, hello.id},
+                  hello.opened,
+                  hello.protocol,
+                  now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);

@@ -6,42 +6,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "replication/core/upgrade.h"
 #include "replication/protocol/change_request.h"
 
 namespace vigil::replication {
-namespace {
-
-// When a master raises the protocol of its group, as etcd does its cluster version.
-//
-//   nodes know    6 6 6     7 6 6     7 7 6     7 7 7
-//   the log       ... only what 6 can read ...  | configuration: 7 | anything
-//
-// The protocol is a part of the configuration. So it outlasts restarts and failovers, and
-// every log that has a record of the new protocol has that configuration before it.
-//
-// Returns the configuration with a higher protocol, if all nodes know one. `known` is the
-// master's. Only an open stream counts: a node that is away may return with any version.
-std::optional<Configuration> Upgraded(const Configuration& current,
-                                      NodeId master, uint32_t known,
-                                      const std::map<LinkId, Follower>& links) {
-  for (const auto& [link, follower] : links)
-    known = std::min(known, follower.protocol);
-  if (known <= current.protocol) return std::nullopt;
-  const auto is_present = [&](const Member& node) {
-    return node.id == master ||
-           std::ranges::any_of(links, [&](const auto& link) {
-             return link.second.id == node.id;
-           });
-  };
-  if (!std::ranges::all_of(current.everybody(), is_present))
-    return std::nullopt;
-  Configuration next = current;
-  ++next.version;
-  next.protocol = known;
-  return next;
-}
-
-}  // namespace
 
 void MembershipChange::Request(const ChangeAsked& event, uint64_t last,
                                Actions& actions) {
@@ -91,7 +60,10 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   if (!pending_) return;
   if (IsStable() && pending_->begun) return Answer(absl::OkStatus(), actions);
   if (now < pending_->asked.deadline) {
-    if (IsStable()) Begin(last, actions);
+    if (!IsStable()) return;
+    if (pending_->asked.request.kind == ChangeRequest::Kind::kFinishUpgrade)
+      return FinishUpgrade(last, now, actions);
+    Begin(last, actions);
   } else if (pending_->begun) {
     Answer(absl::DeadlineExceededError(
                "the change is in the log, and not committed yet: it will "
@@ -162,6 +134,39 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
   Append(std::move(change->target), last, actions);
 }
 
+void MembershipChange::FinishUpgrade(uint64_t last, MonoTime now,
+                                     Actions& actions) {
+  std::vector<std::string> reasons;
+  for (const UpgradeHold& hold : UpgradeHolds(current(), Nodes(), now)) {
+    if (!IsRollbackWindow(hold)) reasons.push_back(ToString(hold));
+  }
+  pending_->waits_for = absl::StrJoin(reasons, "; ");
+  if (!reasons.empty()) return;
+  if (current().protocol >= options_.protocol)
+    return Answer(absl::OkStatus(), actions);
+  pending_->begun = true;
+  Upgrade(options_.protocol, last, actions);
+}
+
+void MembershipChange::Upgrade(uint32_t protocol, uint64_t last,
+                               Actions& actions) {
+  actions.push_back(
+      Report{.line = absl::StrCat("the upgrade is finished: the group now uses "
+                                  "protocol ",
+                                  protocol,
+                                  ", and refuses nodes that do not know it")});
+  Append(Upgraded(current(), protocol, options_), last, actions);
+}
+
+std::vector<Follower> MembershipChange::Nodes() const {
+  std::vector<Follower> nodes = {{{state_.name, options_.address, state_.id},
+                                  options_.opened_with(),
+                                  options_.protocol,
+                                  options_.rollback_until}};
+  for (const auto& [link, replica] : links_) nodes.push_back(replica);
+  return nodes;
+}
+
 // Why the change cannot begin yet; empty: it can. A newcomer must have caught
 // up (protocol.md). And the members in reach must be able to commit the change:
 // until it is committed, nothing else can be.
@@ -189,11 +194,10 @@ std::string MembershipChange::WaitsFor(const ConfigurationChange& change,
 // Why it is not enough that those know of `joint` who hold the log up to `index`.
 std::string MembershipChange::Uninformed(const Configuration& joint,
                                          uint64_t index) const {
-  std::vector<Follower> informed = {
-      {{state_.name, options_.address, state_.id}, options_.opened_with()}};
-  for (const auto& [link, replica] : links_) {
-    if (master_.HeldBy(replica.id) >= index) informed.push_back(replica);
-  }
+  std::vector<Follower> informed = Nodes();
+  std::erase_if(informed, [&](const Follower& node) {
+    return node.id != state_.id && master_.HeldBy(node.id) < index;
+  });
   const Member* const absent = MustBeInformed(joint, informed);
   if (absent == nullptr) return {};
   return absl::StrCat(
@@ -221,17 +225,13 @@ Policy MembershipChange::DuePolicy() const {
 }
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
+  const bool is_upgraded = current().protocol >= options_.protocol;
+  holds_ = is_upgraded ? std::vector<UpgradeHold>()
+                       : UpgradeHolds(current(), Nodes(), now);
   if (pending_ || !IsStable()) return;
-  if (auto next = Upgraded(current(), state_.id, options_.protocol, links_)) {
-    // In the same record: from then on nodes with other limits are admitted.
-    if (!next->policy->limits)
-      next->policy->limits = options_.PolicyIn(next->protocol).limits;
-    actions.push_back(
-        Report{.line = absl::StrCat(
-                   "all nodes are upgraded: the group now uses protocol ",
-                   next->protocol)});
-    return Append(*std::move(next), last, actions);
-  }
+  if (const uint32_t due = DueProtocol(current(), options_.protocol, holds_);
+      due != current().protocol)
+    return Upgrade(due, last, actions);
   if (const Policy policy = DuePolicy(); policy != current().policy) {
     Configuration next = current();
     next.policy = policy;

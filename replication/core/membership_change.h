@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/concurrency/clock.h"
@@ -23,6 +24,7 @@
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
+#include "vigil/status.h"
 
 namespace vigil::replication {
 
@@ -58,6 +60,8 @@ class MembershipChange {
   // Why the requested change has not begun; empty: there is none, or it is on
   // its way through the log.
   std::string waits_for() const { return pending_ ? pending_->waits_for : ""; }
+  // As of the last tick.
+  const std::vector<UpgradeHold>& upgrade_holds() const { return holds_; }
 
  private:
   struct Pending {
@@ -75,6 +79,10 @@ class MembershipChange {
   Policy DuePolicy() const;
   absl::Status CheckRequest(const ChangeRequest& request) const;
   void Begin(uint64_t last, Actions& actions);
+  void FinishUpgrade(uint64_t last, MonoTime now, Actions& actions);
+  void Upgrade(uint32_t protocol, uint64_t last, Actions& actions);
+  // The master, and then the replicas on its streams.
+  std::vector<Follower> Nodes() const;
   std::string WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
                        uint64_t last) const;
   std::string Uninformed(const Configuration& joint, uint64_t index) const;
@@ -87,6 +95,7 @@ class MembershipChange {
   const std::map<LinkId, Follower>& links_;
   Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
+  std::vector<UpgradeHold> holds_;
   Epoch recovery_;           // of the last TakeOver
   uint64_t mode_index_ = 0;  // of the last record that has changed the mode
 };

@@ -94,6 +94,9 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .opened = options_.opened_with(),
               .damaged = needs_repair(),
               .unverified = state_.unverified};
+  if (now < options_.rollback_until)
+    hello.rollback_ms =
+        absl::ToInt64Milliseconds(options_.rollback_until - now);
   stream_.asked_for_repair = hello.damaged;
   if (resync_) hello.staged = resync_->ResumePoint();
   phase_ = Phase::kDialled;

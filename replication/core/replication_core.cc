@@ -26,14 +26,13 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   Configuration next = request.next_configuration.value_or(recorded);
   next.protocol = is_new ? options.protocol : recorded.protocol;
   next.policy = recorded.policy.value_or(options.PolicyIn(next.protocol));
-  // The only node of a group may have a new name, address, protocol or policy. No quorum
+  // The only node of a group may have a new name, address or policy. No quorum
   // changes with them, so the version stays.
   if (!request.next_configuration &&
       (is_new ||
        (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
-    next.protocol = options.protocol;
     const Policy own = options.PolicyIn(next.protocol);
     next.policy = NextPolicy(*next.policy, own, {}, true);
     // A node asks for at least the databases that had keys when it was opened.

@@ -98,6 +98,10 @@ class ReplicationCore {
   std::string change_waits_for() const {
     return master_ ? master_->membership().waits_for() : "";
   }
+  std::vector<UpgradeHold> upgrade_holds() const {
+    if (!master_) return {};
+    return master_->membership().upgrade_holds();
+  }
 
  private:
   void On(const LogProgressed& event, MonoTime now);

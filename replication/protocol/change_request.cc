@@ -238,6 +238,8 @@ absl::StatusOr<ConfigurationChange> Decide(
       return Move(request.name, request.address, from);
     case ChangeRequest::Kind::kRetain:
       return Retain(request, from);
+    case ChangeRequest::Kind::kFinishUpgrade:
+      break;
   }
   return absl::InvalidArgumentError("no change of a known kind");
 }
@@ -277,6 +279,8 @@ std::string ToString(const ChangeRequest& request) {
       return absl::StrCat("move '", request.name, "' to ", request.address);
     case ChangeRequest::Kind::kRetain:
       return "record the memory limit";
+    case ChangeRequest::Kind::kFinishUpgrade:
+      return "finish the upgrade";
   }
   return "";
 }

@@ -21,6 +21,7 @@ struct ChangeRequest {
     kReplace,    // `newcomer` takes the place of `name`, and may have its name
     kMove,       // `name`, a member or a read replica, gets `address`
     kRetain,  // the policy gets `max_memory` and `spared`, where they are set
+    kFinishUpgrade,  // ends the rollback windows; not for Decide
   };
   Kind kind = Kind::kAddMember;
   std::string name;
@@ -34,6 +35,7 @@ struct ChangeRequest {
 struct Follower : Member {
   OpenedWith opened = {};
   uint32_t protocol = kProtocol;  // the newest that it knows
+  MonoTime rollback_until = {};   // see Options
 };
 
 struct ConfigurationChange {

@@ -27,6 +27,13 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
     history.push_back({*epoch, *first, word == "takeover"});
     return true;
   }
+  if (word == "build" && words.size() == 3) {
+    const auto protocol = ParseNumber(words[1]), since = ParseNumber(words[2]);
+    if (!protocol || *protocol > UINT32_MAX || !since) return false;
+    state.build_protocol = static_cast<uint32_t>(*protocol);
+    state.build_since = {static_cast<int64_t>(*since)};
+    return true;
+  }
   if (words.size() != 2) return false;
   const std::string& value = words[1];
   if (word == "group") {
@@ -105,6 +112,8 @@ std::string EncodeMemberState(const MemberState& state) {
   if (state.old_copy)
     absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
   if (state.unverified) absl::StrAppend(&text, "\nunverified 1");
+  absl::StrAppend(&text, "\nbuild ", state.build_protocol, " ",
+                  static_cast<uint64_t>(state.build_since.ms));
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
     absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration_log.h"
 #include "replication/protocol/position.h"
 
@@ -50,6 +51,9 @@ struct MemberState {
   // "-" if everything is synced (after a clean close, or because every write
   // is).
   std::string boot = "-";
+  // The newest protocol of the build that opened this state last, and when such a build first did.
+  uint32_t build_protocol = 0;
+  WallTime build_since = {};
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };

@@ -54,6 +54,7 @@ struct Hello {
   OpenedWith opened = {};
   bool damaged = false;     // it asks for a full sync, whatever its log has
   bool unverified = false;  // see MemberState
+  int64_t rollback_ms = 0;  // what is left until its Options::rollback_until
 };
 
 struct ReplicaAck {

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration.h"
 #include "vigil/policies.h"
 
@@ -104,6 +105,8 @@ struct Options {
   // for it.
   size_t message_bytes = 256 << 10;
   uint32_t protocol = OwnProtocol();  // the newest that this node knows
+  // Until then this node keeps its group at the previous protocol.
+  MonoTime rollback_until = {};
 
   // As much of `policy` as a group can record whose protocol is `in_use`.
   Policy PolicyIn(uint32_t in_use) const {

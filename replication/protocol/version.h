@@ -15,6 +15,9 @@ inline constexpr uint32_t kProtocol = 7;
 // older one each node obeys its own options, so nodes that differ must refuse each other.
 inline constexpr uint32_t kProtocolWithLimits = 7;
 
+// The first protocol in which a queue's job may have a rerun, which an older master would forget.
+inline constexpr uint32_t kProtocolWithReruns = 7;
+
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();
 

@@ -25,7 +25,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord),
                    F(options, ReadSharedOptions), AS(listed, opened.listed),
                    AS(memory_only, opened.memory_only),
                    AS(autopilot, opened.autopilot), AS(policy, opened.policy),
-                   F(damaged), F(unverified),
+                   F(damaged), F(unverified), F(rollback_ms),
                    AS(zone, opened.zone, ReadSentence))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round),
                    F(read), F(seen))

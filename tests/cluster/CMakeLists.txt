@@ -38,7 +38,7 @@ vigil_test(guest_test integration SOURCES guest/*.cc
 # Nodes in processes of their own, which are killed, paused, cut off and upgraded.
 set(operator_files "/(bad_input|cli|recipes)_test.cc$")
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$|${operator_files}"
-  LINK vigil_live
+  LINK vigil_live vigil_recipes
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)

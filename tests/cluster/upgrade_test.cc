@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -14,6 +15,7 @@
 #include "tests/cluster/program_run.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/recipes/queue.h"
 
 namespace vigil::test {
 namespace {
@@ -30,10 +32,12 @@ class RollingUpgrade : public ::testing::Test {
     EXPECT_TRUE(old_[i]->AwaitLine(says, kLongEnough)) << old_[i]->Output();
   }
 
-  void Upgrade(size_t i) {
+  void Upgrade(size_t i, absl::Duration rollback_window = absl::Hours(24)) {
     old_[i]->process().Terminate();
     ASSERT_EQ(old_[i]->AwaitEnd(kLongEnough), 0) << old_[i]->Output();
-    new_[i] = std::make_unique<LiveNode>(OptionsOf(ports_, i, folder_.path()));
+    Options options = OptionsOf(ports_, i, folder_.path());
+    options.rollback_window = rollback_window;
+    new_[i] = std::make_unique<LiveNode>(options);
     ASSERT_EQ(new_[i]->status(), absl::OkStatus());
   }
 
@@ -51,7 +55,7 @@ class RollingUpgrade : public ::testing::Test {
   std::unique_ptr<LiveNode> new_[3];
 };
 
-TEST_F(RollingUpgrade, TheProtocolRisesWhenTheLastNodeIsUpgraded) {
+TEST_F(RollingUpgrade, CanBeUndoneUntilItIsFinished) {
   ClientOptions options;
   for (const size_t i : {0, 1, 2}) {
     StartOld(i);
@@ -66,11 +70,28 @@ TEST_F(RollingUpgrade, TheProtocolRisesWhenTheLastNodeIsUpgraded) {
     EXPECT_EQ(node(i).status().protocol, old_protocol_);
   }
 
+  EXPECT_THAT(client->admin().FinishUpgrade(absl::Milliseconds(300)).ToString(),
+              ::testing::HasSubstr("runs an older version"));
+
   ASSERT_NO_FATAL_FAILURE(Upgrade(2));
+  EXPECT_TRUE(Eventually([&] {
+    const auto master = client->status();
+    return master.ok() &&
+           std::ranges::count(master->upgrade_holds,
+                              UpgradeHold::Cause::kRollbackWindow,
+                              &UpgradeHold::cause) == 3;
+  }));
+  new_[2].reset();
+  StartOld(2);
+  ASSERT_TRUE(WriteEverywhere(*client, "rolled back"));
+  ASSERT_NO_FATAL_FAILURE(Upgrade(2));
+
+  ASSERT_EQ(client->admin().FinishUpgrade(kLongEnough), absl::OkStatus());
+  EXPECT_EQ(client->admin().FinishUpgrade(), absl::OkStatus()) << "again";
   for (const size_t i : {0, 1, 2}) {
     EXPECT_TRUE(Eventually(
         [&] { return node(i).status().protocol == replication::kProtocol; }));
-    for (const char* key : {"before", "during0", "during1"})
+    for (const char* key : {"before", "during0", "during1", "rolled back"})
       EXPECT_TRUE(node(i).Exists(key).value()) << key;
   }
 
@@ -82,11 +103,20 @@ TEST_F(RollingUpgrade, TheProtocolRisesWhenTheLastNodeIsUpgraded) {
   StartOld(2, "'c' knows only protocol");
 }
 
-TEST_F(RollingUpgrade, ANodeThatIsAloneIsUpgradedWhenItOpens) {
+TEST_F(RollingUpgrade, WhatNeedsTheNewProtocolIsRefusedUntilThen) {
   ports_.resize(1);
   StartOld(0);
   ASSERT_NO_FATAL_FAILURE(Upgrade(0));
-  EXPECT_EQ(node(0).status().protocol, replication::kProtocol);
+  const Queue queue(node(0), "jobs");
+  ASSERT_EQ(queue.Push("old", {.id = "id"}), absl::OkStatus());
+  const Job running = queue.Pop().value();
+  EXPECT_THAT(queue.Push("new", {.id = "id"}).ToString(),
+              ::testing::HasSubstr("vigil-cli upgrade finish"));
+
+  ASSERT_EQ(node(0).admin().FinishUpgrade(), absl::OkStatus());
+  ASSERT_EQ(queue.Push("new", {.id = "id"}), absl::OkStatus());
+  ASSERT_EQ(queue.Done(running), absl::OkStatus());
+  EXPECT_EQ(queue.Pop().value().data, "new");
 }
 
 TEST_F(RollingUpgrade, FromVersion02IsRefusedAndBothSidesSaySo) {
@@ -94,7 +124,7 @@ TEST_F(RollingUpgrade, FromVersion02IsRefusedAndBothSidesSaySo) {
   ports_.resize(2);
   StartOld(0);
   StartOld(1);
-  ASSERT_NO_FATAL_FAILURE(Upgrade(1));
+  ASSERT_NO_FATAL_FAILURE(Upgrade(1, absl::Milliseconds(500)));
   EXPECT_TRUE(old_[0]->AwaitLine("cannot be mixed", kLongEnough));
   EXPECT_TRUE(Eventually([&] {
     return absl::StrContains(node(1).status().refusal, "cannot be mixed");
@@ -105,7 +135,7 @@ TEST_F(RollingUpgrade, FromVersion02IsRefusedAndBothSidesSaySo) {
           .ToString(),
       ::testing::HasSubstr("cannot be mixed"));
 
-  ASSERT_NO_FATAL_FAILURE(Upgrade(0));
+  ASSERT_NO_FATAL_FAILURE(Upgrade(0, absl::Milliseconds(500)));
   EXPECT_TRUE(Eventually(
       [&] { return node(0).status().protocol == replication::kProtocol; }));
 }

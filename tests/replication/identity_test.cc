@@ -62,6 +62,23 @@ TEST_F(MemberIdentity, IsMadeOnceAndKept) {
   EXPECT_EQ(Open(Mine())->id, id);
 }
 
+TEST_F(MemberIdentity, ARollbackWindowBeginsWithTheFirstStartOfAVersion) {
+  const auto hours_left = [&](uint32_t protocol) {
+    Identity mine = Mine();
+    mine.protocol = protocol;
+    mine.now = clock_.Wall();
+    const MonoTime end = RollbackUntil(*Open(mine), absl::Hours(24), clock_);
+    const int64_t hours = absl::ToInt64Hours(end - clock_.Mono());
+    clock_.Advance(absl::Hours(1));
+    return hours;
+  };
+  EXPECT_EQ(hours_left(kProtocol), 24);
+  EXPECT_EQ(hours_left(kProtocol + 1), 24);
+  EXPECT_EQ(hours_left(kProtocol + 1), 23) << "a restart does not prolong it";
+  EXPECT_EQ(hours_left(kProtocol), 24);
+  EXPECT_EQ(hours_left(kProtocol + 1), 24) << "a new attempt has a new window";
+}
+
 TEST_F(MemberIdentity, OfAnotherGroupIsRefused) {
   ASSERT_TRUE(Open(Mine()).ok());
   Identity other = Mine();

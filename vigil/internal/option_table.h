@@ -184,6 +184,9 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .Where(o.check_period >= Milliseconds(100), "100ms or more")
       .InRedis("check-period", as::Time(absl::Seconds(1), -1), "600"));
   visit(OptionRow("auto_repair", o.auto_repair).InRedis("auto-repair", as::kFlag, "yes"));
+  visit(OptionRow("rollback_window", o.rollback_window)
+      .Where(o.rollback_window >= absl::ZeroDuration(), "0 or more")
+      .InRedis("rollback-window", as::Time(absl::Seconds(1), -1), "86400"));
   visit(OptionRow("close_timeout", o.close_timeout).In(Milliseconds(100), Hours(1)));
   visit(OptionRow("async_operations_max", o.async_operations_max).In(1, 10'000'000));
   // clang-format on

@@ -245,6 +245,12 @@ void QueuePush(Invocation& op, Jobs& jobs) {
       job && (job->place.stage == kReady || job->place.stage == kDelayed);
   op.out.Add(!waits);
   if (waits) return;
+  if (job && job->place.stage == kRunning && !op.limits().reruns_jobs) {
+    return op.Fail(absl::UnavailableError(
+        "a job with this id is running, and version 0.3 would forget to run it "
+        "again; nothing was pushed. Push it when the attempt has ended, or end "
+        "the group's upgrade with `vigil-cli upgrade finish`"));
+  }
   if (!job) job = JobState{std::string(id)};
   jobs.Add(*job, op.value(), op.in.Read<Rerun>());
 }

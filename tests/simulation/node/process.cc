@@ -109,10 +109,13 @@ void Process::Start() {
                                world_.network](const std::string& address) {
     return network.MachineAt(address);
   };
+  replication::Options member_options = MemberOptions();
+  member_options.rollback_until =
+      replication::RollbackUntil(state, rollback_window_, clock_);
   parts_->member = std::make_unique<Member>(
       Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk,
                            clock_, machine_at},
-      MemberOptions(), std::move(state), DroppedFilesOptions());
+      member_options, std::move(state), DroppedFilesOptions());
   parts_->writes = std::make_unique<WritePath>(
       *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, profile);
   parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member,
@@ -166,7 +169,9 @@ replication::MemberState Process::OpenState() {
                .name = name_,
                .may_move = world_.profile.autopilot,
                .members = members,
-               .boot = boot});
+               .boot = boot,
+               .protocol = protocol_,
+               .now = clock_.Wall()});
   if (!state.ok()) {
     world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
     return {};

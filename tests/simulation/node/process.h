@@ -54,7 +54,10 @@ class Process final : public Host {
   // Somebody deletes the data directory. REQUIRES: dead.
   void Wipe();
   // From its next start on, the process is of a version with this protocol.
-  void Install(uint32_t protocol) { protocol_ = protocol; }
+  void Install(uint32_t protocol, absl::Duration rollback_window = {}) {
+    protocol_ = protocol;
+    rollback_window_ = rollback_window;
+  }
   // From its next start on it asks for them. Only the log has them: its engine keeps its own.
   void AskFor(const replication::GroupLimits& limits) { limits_ = limits; }
   // The group has made it a member again, under its new identity.
@@ -166,6 +169,7 @@ class Process final : public Host {
   uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade
                            ? replication::kProtocol - 1
                            : replication::kProtocol;
+  absl::Duration rollback_window_;
   replication::GroupLimits limits_ = {16, 64 << 10, 16 << 20};
   bool wiped_ = false;
   bool rejoins_ = false;  // see FaultProfile::rejoins

@@ -7,17 +7,18 @@
 
 namespace vigil::simulation {
 
-// The nodes are upgraded in any order. Before its turn each is away for a while, and returns
-// with the old version. Afterwards one of them is replaced by an empty node of the old version.
+// All nodes are upgraded, and the group keeps its protocol. Then, in any order, each is rolled back
+// and upgraded again. The upgrade ends by itself, or by an operator's word. Afterwards one of them is replaced by an empty node of the old version.
 void Scripts::UpgradeInTurn(Process& master) {
   using replication::kProtocol;
   constexpr uint32_t kPrevious = kProtocol - 1;
   Side nodes = All();
   if (!AddReaders(master)) return;
+  absl::Duration window = absl::Hours(24);
   const auto restart = [&](Process& node, uint32_t protocol) {
     node.Kill("kill");
     RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
-    node.Install(protocol);
+    node.Install(protocol, window);
     node.Start();
   };
   const auto all_use = [&](uint32_t protocol) {
@@ -31,6 +32,16 @@ void Scripts::UpgradeInTurn(Process& master) {
                  (protocol >= replication::kProtocolWithLimits);
     });
   };
+  for (Process* const node : nodes) restart(*node, kProtocol);
+  if (AwaitWrite(All()) == nullptr) return;
+  RunFor(2 * world_.profile.down_after);
+  if (!Await("upgrade: it ends within the rollback window",
+             [&] { return all_use(kPrevious); }))
+    return;
+
+  const bool by_hand = world_.random.Uniform(2) == 0;
+  if (!by_hand)
+    window = world_.random.Between({}, 4 * world_.profile.down_after);
   while (!nodes.empty()) {
     std::swap(nodes[world_.random.Uniform(nodes.size())], nodes.back());
     restart(*nodes.back(), kPrevious);
@@ -40,9 +51,18 @@ void Scripts::UpgradeInTurn(Process& master) {
     restart(*nodes.back(), kProtocol);
     nodes.pop_back();
   }
+  const auto finish = [&] {
+    Process* const asked = by_hand ? AwaitWrite(All()) : nullptr;
+    if (asked == nullptr) return;
+    asked->member().ChangeMembers(
+        {replication::ChangeRequest::Kind::kFinishUpgrade, {}, {}},
+        asked->clock().Mono() + absl::Minutes(1), [](const absl::Status&) {});
+  };
+  finish();
   // Perhaps while the new protocol is on its way through the log.
   RunFor(world_.random.Between({}, world_.profile.down_after / 2));
   if (Process* const last = AwaitWrite(All())) restart(*last, kProtocol);
+  finish();
   if (!Await("upgrade: it never ends", [&] { return all_use(kProtocol); }))
     return;
   if (!ChangeLimitsInTurn()) return;

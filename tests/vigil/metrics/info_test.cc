@@ -204,6 +204,8 @@ min_slaves_good_slaves:1
 unreplicated_operations:2
 unreplicated_bytes:80
 unreplicated_age_ms:7
+group_protocol:0
+newest_protocol:0
 failover_state:none
 
 # Forwarding
@@ -293,6 +295,8 @@ master_replid:00000000000000ff
 master_repl_offset:150
 epoch:3
 commit_index:118
+group_protocol:0
+newest_protocol:0
 master_refusal:it lost its identity
 )");
 }
@@ -388,6 +392,14 @@ TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {
         "_sum{group=\"orders\",node=\"a\",operation=\"get\"} 2e-06\n"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part << text;
   }
+}
+
+TEST(Metrics, SayWhoHoldsBackAnUpgrade) {
+  NodeStatus s = Master();
+  s.upgrade_holds = {{"c", UpgradeHold::Cause::kNotConnected}};
+  EXPECT_NE(Metrics(s).find(R"(vigil_upgrade_held{group="orders",node="a",)"
+                            R"(peer="c",cause="not_connected"} 1)"),
+            std::string::npos);
 }
 
 TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {

@@ -75,15 +75,16 @@ LivePolicy::LivePolicy(const Policy& own, const GroupLimits& configured,
 
 // The engine is told under the lock, so that the newest values arrive last.
 void LivePolicy::Update() {
-  const auto recorded = member_.view().configuration.policy;
+  const replication::Configuration recorded = member_.view().configuration;
   const MutexLock lock(mu_);
   const auto before = InForce(own_, group_);
-  group_ = recorded.value_or(Policy{.mode = own_.mode});
+  group_ = recorded.policy.value_or(Policy{.mode = own_.mode});
   if (const auto after = InForce(own_, group_); after != before)
     engine_.RelaxMemoryLimit(after.first, after.second);
   const GroupLimits limits = group_.limits.value_or(asked_);
   engine_.SetLimits(static_cast<int>(limits.databases), limits.key_bytes_max,
-                    limits.value_bytes_max);
+                    limits.value_bytes_max,
+                    recorded.protocol >= replication::kProtocolWithReruns);
 }
 
 void LivePolicy::SetOwn(const Policy& own) {

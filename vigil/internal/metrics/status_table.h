@@ -184,6 +184,8 @@ void VisitStore(auto& s, auto&& row) {
   row("works", s.works);
   row("big_keys", s.big_keys);
   row("server", s.server);
+  row("certificate_expiry", s.certificate_expiry);
+  row("last_backup", s.last_backup);
 }
 
 void VisitActivity(auto& s, auto&& row) {
@@ -262,7 +264,12 @@ void VisitGroup(auto& s, auto&& row) {
   row("refusal", s.refusal);
   row("replicas", s.replicas);
   row("lineage", s.lineage);
-  row("protocol", s.protocol);
+  row("protocol", s.protocol, Info{kReplication, "group_protocol"},
+      Gauge("group_protocol", "The protocol that the group uses."));
+  row("newest_protocol", s.newest_protocol,
+      Info{kReplication, "newest_protocol"},
+      Gauge("newest_protocol", "The newest protocol that this node knows."));
+  row("upgrade_holds", s.upgrade_holds);
   row("kind", s.kind);
   row("members", s.members);
   row("members_version", s.members_version);

@@ -22,7 +22,8 @@ absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request,
   if (closing.stop_requested())
     return absl::CancelledError(
         "the node is being destroyed; nothing was changed");
-  if (parts_.options.is_private() && request.kind != Kind::kRetain) {
+  if (parts_.options.is_private() && request.kind != Kind::kRetain &&
+      request.kind != Kind::kFinishUpgrade) {
     return absl::FailedPreconditionError(
         "a private store has no address and no other members; nothing was "
         "changed. Open its data_dir with a group, a node_id and itself in "

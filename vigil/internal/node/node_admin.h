@@ -37,6 +37,9 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status Failover(const std::string& target, Duration timeout) override;
   absl::StatusOr<RecoveryReport> Recover(
       const RecoverOptions& options) override;
+  absl::Status FinishUpgrade(Duration timeout) override {
+    return Change({Kind::kFinishUpgrade, {}, {}}, timeout);
+  }
   absl::StatusOr<CheckReport> Check(const WorkOptions& options) override;
   // In backup.cc, beside what reads a backup.
   absl::Status Backup(const std::string& dir,

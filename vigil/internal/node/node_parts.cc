@@ -348,15 +348,15 @@ absl::Status NodeParts::OpenNetwork() {
 
 absl::Status NodeParts::OpenReplicator() {
   auto state = replication::OpenMemberState(
-      *engine,
-      {.group = options.group,
-       .name = options.node_id,
-       .address = AddressOf(options, options.node_id),
-       .moved_from = options.moved_from,
-       .may_move = options.autopilot.has_value(),
-       .data_dir = options.data_dir,
-       .members = ToConfiguration(options),
-       .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity()});
+      *engine, {.group = options.group,
+                .name = options.node_id,
+                .address = AddressOf(options, options.node_id),
+                .moved_from = options.moved_from,
+                .may_move = options.autopilot.has_value(),
+                .data_dir = options.data_dir,
+                .members = ToConfiguration(options),
+                .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity(),
+                .now = clock.Wall()});
   if (!state.ok()) return state.status();
   if (state->expelled) {
     LogMessage(callbacks.logger, LogSeverity::kWarning,
@@ -371,6 +371,8 @@ absl::Status NodeParts::OpenReplicator() {
         "members. To have it join another group, give it an empty data_dir");
   }
   databases_in_use_ = engine->DatabasesInUse();
+  rollback_until_ =
+      replication::RollbackUntil(*state, options.rollback_window, clock);
   replication::Options opened = ReplicationOptionsOf(options);
   if (!state->configurations.newest().policy)
     AddLimitOfVersion02(*engine, opened.policy);
@@ -444,6 +446,7 @@ replication::Options NodeParts::ReplicationOptionsOf(
   replication::Options to = MakeReplicationOptions(from);
   // It belongs to the boot identity that was saved at the start.
   to.all_synced = MakeReplicationOptions(options).all_synced;
+  to.rollback_until = rollback_until_;
   to.await_witness =
       shared_port && from.sentinel.takeover_after;  // a server (hooks.h)
   to.policy = PolicyOf(from, options);

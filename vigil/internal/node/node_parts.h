@@ -194,6 +194,7 @@ class NodeParts {
   absl::Status stopped_;
   bool restored_ = false;     // at the start: replication::AwaitsRestoredGroup
   int databases_in_use_ = 0;  // at the start
+  MonoTime rollback_until_;
   bool repaired_at_start_ = false;
   absl::Duration drained_for_;
   Signal role_published_;

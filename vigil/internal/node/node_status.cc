@@ -244,6 +244,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
                     parts.commands->admission().suspension().empty() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
+  to.newest_protocol = replication::OwnProtocol();
+  to.upgrade_holds = from.upgrade_holds;
   to.repairs = parts.CountRepairs(from);
   to.retired = from.view.old_copy;
   to.failover_mode = from.strict ? "strict" : "available";

@@ -239,7 +239,14 @@ inline absl::Status NotForClients() {
 struct ChangeMembersRequest {
   static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
   using Reply = Empty;
-  enum class Kind { kAddMember, kAddReadReplica, kRemove, kReplace, kMove };
+  enum class Kind {
+    kAddMember,
+    kAddReadReplica,
+    kRemove,
+    kReplace,
+    kMove,
+    kFinishUpgrade
+  };
   Kind kind = Kind::kAddMember;
   std::string name = {};
   std::string newcomer = {};

@@ -79,6 +79,7 @@ VIGIL_FIELDS(Candidate, F(name), F(epoch), F(index), F(priority),
 VIGIL_FIELDS(FailoverReport, F(epoch), F(leader), F(old_master), F(new_master),
              F(ended), F(took), F(cause), F(candidates), F(steps))
 VIGIL_FIELDS(CopyReport, F(name), F(compared), F(differs), F(keys), F(digest))
+VIGIL_FIELDS(UpgradeHold, F(name), F(cause), F(remaining))
 VIGIL_FIELDS(DifferingKey, F(database), F(key))
 VIGIL_FIELDS(CheckReport, F(index), F(copies), F(majority), F(keys))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),

@@ -139,6 +139,8 @@ NodeCalls::Result NodeCalls::operator()(
     case ChangeMembersRequest::Kind::kMove:
       return EmptyIfOk(
           node.admin().MoveMember(request.name, request.address, timeout));
+    case ChangeMembersRequest::Kind::kFinishUpgrade:
+      return EmptyIfOk(node.admin().FinishUpgrade(timeout));
   }
   return absl::InvalidArgumentError("not a change of members");
 }
