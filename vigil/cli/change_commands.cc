@@ -142,6 +142,13 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
                            node == nullptr ? "" : " = " + node->address));
 }
 
+Answer FinishUpgrade(Client& client, const Arguments& arguments) {
+  return Done(client.admin().FinishUpgrade(
+                  arguments.timeout.value_or(absl::Seconds(10))),
+              "the upgrade is finished: the group uses the newest protocol "
+              "that its master knows");
+}
+
 Answer Failover(Client& client, const Arguments& arguments) {
   const absl::StatusOr<NodeStatus> old = client.status();
   if (!old.ok()) return old.status();

@@ -84,6 +84,7 @@ Answer AddMember(Client& client, const Arguments& arguments);
 Answer RemoveMember(Client& client, const Arguments& arguments);
 Answer ReplaceMember(Client& client, const Arguments& arguments);
 Answer MoveMember(Client& client, const Arguments& arguments);
+Answer FinishUpgrade(Client& client, const Arguments& arguments);
 Answer Failover(Client& client, const Arguments& arguments);
 Answer Recover(Client& client, const Arguments& arguments);
 

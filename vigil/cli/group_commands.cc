@@ -36,7 +36,7 @@ std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
 // With rates, if there is a survey `before`.
 std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
   std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH",
-                            "INDEX", "LAG", "KEYS", "MEMORY"}};
+                            "INDEX", "LAG", "KEYS", "MEMORY", "VERSION"}};
   if (before != nullptr) rows[0].insert(rows[0].end(), {"WRITES/S", "READS/S"});
   for (const TopologyNode& node : now.topology.nodes) {
     Row& row = rows.emplace_back(
@@ -50,7 +50,8 @@ std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
                {s->role.role == NodeRole::kMaster ? "master" : "replica",
                 now.StateOf(node), absl::StrCat(s->role.epoch),
                 absl::StrCat(s->last_index), absl::StrCat(s->lag),
-                absl::StrCat(s->keys), Bytes(s->memory.used_bytes)});
+                absl::StrCat(s->keys), Bytes(s->memory.used_bytes),
+                s->server.version});
     if (const NodeStatus* old = before ? before->Find(node.name) : nullptr) {
       row.push_back(
           Rate(old->last_index, s->last_index, now.time - before->time));
@@ -76,7 +77,7 @@ std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
 // Leaves out the columns that matter least, until the table is narrow enough.
 std::string NarrowTable(std::vector<Row> rows, size_t width) {
   for (const char* title :
-       {"ADDRESS", "KIND", "EPOCH", "INDEX", "KEYS", "MEMORY"}) {
+       {"VERSION", "ADDRESS", "KIND", "EPOCH", "INDEX", "KEYS", "MEMORY"}) {
     if (Table(rows).find('\n') <= width) break;
     const auto column = std::ranges::find(rows[0], title) - rows[0].begin();
     for (Row& row : rows) {
@@ -119,8 +120,16 @@ std::string Headline(const Survey& survey, const std::string& trouble) {
 }
 
 std::string StatusText(const Survey& survey) {
+  const std::string protocol = survey.Protocol();
   return Headline(survey, survey.Advice()) + Table(NodeRows(survey, nullptr)) +
-         LabelsTable(survey.topology) + RemarksText(survey);
+         LabelsTable(survey.topology) +
+         (protocol.empty()
+              ? ""
+              : "\n" +
+                    absl::StrReplaceAll(protocol,
+                                        {{": ", ":\n  "}, {"; ", "\n  "}}) +
+                    "\n") +
+         RemarksText(survey);
 }
 
 // The newest events get the rows that are left.

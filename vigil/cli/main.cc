@@ -335,6 +335,9 @@ class CommandLine {
             MoveMember);
     move.add_option("NAME", a_.node)->required();
     move.add_option("ADDRESS", a_.other)->type_name("HOST:PORT")->required();
+    Add(AddGroup("upgrade", "End an upgrade of Vigil"), "finish",
+        "Move to the new protocol now; afterwards no node can be rolled back",
+        FinishUpgrade);
   }
 
   void AddConfig() {

@@ -32,6 +32,22 @@ TEST(Survey, ASecondMasterIsNotOkWhileItTakesWrites) {
   EXPECT_THAT(survey.Rivals(), IsEmpty());
 }
 
+TEST(Survey, SaysWhoHoldsBackAnUpgrade) {
+  Survey survey(MasterNamed("a", "b"));
+  NodeStatus& a = *survey.nodes.at("a");
+  a.protocol = 6;
+  EXPECT_EQ(survey.Protocol(), "The group uses protocol 6.");
+  (survey.nodes["b"] = NodeStatus{})->newest_protocol = 7;
+  EXPECT_THAT(survey.Protocol(), HasSubstr("'a' runs an older version"));
+  a.newest_protocol = 7;
+  a.upgrade_holds = {{"b", UpgradeHold::Cause::kRollbackWindow, absl::Hours(1)},
+                     {"c", UpgradeHold::Cause::kNotConnected}};
+  EXPECT_EQ(survey.Protocol(),
+            "The group uses protocol 6, so nodes can be rolled back. Protocol "
+            "7 waits because: 'b' allows a roll-back for another 1h; 'c' is "
+            "not connected to the master");
+}
+
 TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
   NodeStatus a = MasterNamed("a", "b");
   a.unavailable_reason = "no quorum";

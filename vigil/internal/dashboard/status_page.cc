@@ -57,6 +57,7 @@ Json FiguresJson(const NodeStatus& status) {
   return Json::Object(
       {{"master", status.role.role == NodeRole::kMaster},
        {"uptime_ms", absl::ToInt64Milliseconds(status.server.uptime)},
+       {"version", status.server.version},
        {"writes", status.last_index},
        {"reads", status.hits + status.misses},
        {"lag", status.lag},
@@ -140,6 +141,7 @@ void StatusPage::Refresh() {
                     {"group", group.group},
                     {"master", group.master},
                     {"epoch", group.epoch},
+                    {"protocol", survey.Protocol()},
                     {"conclusive", survey.conclusive()},
                     {"advice", survey.Advice()},
                     {"refused", survey.Refused()},

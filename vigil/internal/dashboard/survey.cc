@@ -163,6 +163,28 @@ std::string Survey::StateOf(const TopologyNode& node) const {
              : "ok";
 }
 
+std::string Survey::Protocol() const {
+  const NodeStatus* const master = Find(topology.master);
+  if (master == nullptr || master->protocol == 0) return {};
+  uint64_t newest = 0;
+  for (const auto& [name, status] : nodes) {
+    if (status.ok()) newest = std::max(newest, status->newest_protocol);
+  }
+  const std::string in_use =
+      absl::StrCat("The group uses protocol ", master->protocol);
+  if (newest <= master->protocol) return in_use + ".";
+  std::vector<std::string> holds;
+  // Only the master says who else it waits for, and an older one does not.
+  if (master->newest_protocol < newest)
+    holds.push_back(ToString(UpgradeHold{topology.master}));
+  for (const UpgradeHold& hold : master->upgrade_holds)
+    holds.push_back(ToString(hold));
+  return absl::StrCat(
+      in_use, ", so nodes can be rolled back. Protocol ", newest,
+      holds.empty() ? " is about to begin." : " waits because: ",
+      absl::StrJoin(holds, "; "));
+}
+
 std::vector<std::string> Survey::Remarks() const {
   std::vector<std::string> lines;
   std::set<std::string> losses;  // every node knows of the same

@@ -38,6 +38,8 @@ struct Survey {
   std::string RefusalOf(const std::string& name) const;
   // "ok", "down", "syncing", ...
   std::string StateOf(const TopologyNode& node) const;
+  // The group's protocol, and who holds back an upgrade. Empty: the master does not answer.
+  std::string Protocol() const;
   // What needs attention, a line each.
   std::vector<std::string> Remarks() const;
 

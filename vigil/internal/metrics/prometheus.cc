@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -206,6 +207,21 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
   }
 }
 
+void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
+  static constexpr const char* kCauses[] = {"old_version", "not_connected",
+                                            "rollback_window"};
+  std::set<std::pair<std::string, UpgradeHold::Cause>>
+      seen;  // names may repeat
+  for (const UpgradeHold& hold : s.upgrade_holds) {
+    if (!seen.emplace(hold.name, hold.cause).second) continue;
+    out.Add(Gauge("upgrade_held",
+                  "A node that keeps the group at the older protocol."),
+            true,
+            {{"peer", hold.name},
+             {"cause", kCauses[static_cast<int>(hold.cause)]}});
+  }
+}
+
 }  // namespace
 
 std::string Metrics(const NodeStatus& status) {
@@ -218,6 +234,7 @@ std::string Metrics(const NodeStatus& status) {
   ExposeOperations(status, out);
   ExposeRecipes(status, out);
   ExposeSentinel(status, out);
+  ExposeUpgrade(status, out);
   return out.Take();
 }
 
