@@ -96,14 +96,17 @@ if(VIGIL_BUILD_REDIS)
     set(old_commit 7610f812bfc9c02901a21ce9cbd08b3cb718bb5e)
     set(old_folder ${PROJECT_BINARY_DIR}/old/${old_commit})
     set(old_server ${old_folder}/build/bin/vigil-server)
-    add_custom_command(OUTPUT ${old_server}
-      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_old_server ${old_commit} ${old_folder}
+    set(old_application ${old_folder}/build/upgrade_application)
+    add_custom_command(OUTPUT ${old_server} ${old_application} DEPENDS upgrade/application.cc
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade/build_old_version ${old_commit} ${old_folder}
         -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} "-DCMAKE_PREFIX_PATH=${CMAKE_PREFIX_PATH}"
         -DVIGIL_BUILD_LUA=${VIGIL_BUILD_LUA}
       COMMENT "Building the vigil-server of commit ${old_commit}" USES_TERMINAL VERBATIM)
     add_custom_target(old_server DEPENDS ${old_server})
     add_dependencies(old_server vigil-server vigil-cli)  # two builds at once need twice the memory
-    add_dependencies(upgrade_tests old_server)
-    server_test(rolling_upgrade_test upgrade rolling_upgrade_test.py ${old_server})
+    vigil_program(upgrade_application SOURCES upgrade/application.cc LINK vigil::vigil)
+    add_dependencies(upgrade_tests old_server upgrade_application)
+    server_test(rolling_upgrade_test upgrade rolling_upgrade_test.py ${old_server}
+      $<TARGET_FILE:upgrade_application> ${old_application})
   endif()
 endif()

@@ -1,12 +1,15 @@
-"""Replaces the servers of a strict group one by one, while clients write to all of them.
+"""Replaces the nodes of a strict group one by one under load, rolls them all back to the previous
+release, and upgrades them again: servers with clients, and a program that embeds the library.
 
-    rolling_upgrade_test.py NEW-VIGIL-SERVER OLD-VIGIL-SERVER
+    rolling_upgrade_test.py NEW-VIGIL-SERVER OLD-VIGIL-SERVER NEW-APPLICATION OLD-APPLICATION
 """
 
 import collections
 import concurrent.futures
+import json
 import os
 import re
+import shutil
 import signal
 import sys
 import threading
@@ -14,11 +17,12 @@ import unittest
 
 import redis
 
-from server_fixture import PROGRAM, report, votes
+from server_fixture import PROGRAM, Test, cli, report, votes
 from deployment import until
 from vigil_server_test import WithFiles
 
 NEW, OLD = os.path.abspath(PROGRAM), os.path.abspath(sys.argv.pop(1))
+NEW_APPLICATION, OLD_APPLICATION = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 PIPELINES = 1, 1, 12  # the commands in flight on each connection to a server
 ROUNDS = 20  # without an error, on each connection in each stage: a few seconds
 COUNTER = "counter"
@@ -72,7 +76,7 @@ class Writer:
         self.connection.disconnect()
 
 
-class RollingUpgrade(WithFiles):
+class Servers(WithFiles):
     def test_no_write_is_lost_or_applied_twice(self):
         self.start_old_group()
         self.start_writers()
@@ -96,8 +100,18 @@ class RollingUpgrade(WithFiles):
 
         self.upgrade(last)
         self.stage("all are new", self.others(last))
-        # Only if the two versions have different protocols.
-        report(re.findall("all nodes are upgraded.*", self.deployment.logs()) or "one protocol")
+        self.assertRegex(cli(first, "status").stdout, "protocol 6, so nodes can be rolled back")
+
+        for server in self.servers:
+            self.roll_back(server)
+            self.stage("a server is rolled back", self.others(server))
+        self.assertIn("older version", cli(first, "upgrade", "finish").stderr)
+        for server in self.servers:
+            self.upgrade(server)
+            self.stage("a server is upgraded again", self.others(server))
+        self.assertEqual(cli(first, "upgrade", "finish").returncode, 0)
+        self.stage("the upgrade is finished", self.servers)
+        self.assertRegex(cli(first, "status").stdout, r"uses protocol 7\.")
 
         self.stop_writers()
         self.check_data()
@@ -133,6 +147,14 @@ class RollingUpgrade(WithFiles):
     def upgrade(self, server):
         server.stop(signal.SIGTERM)
         server.command[0] = NEW
+        server.start().ready()
+
+    def roll_back(self, server):
+        server.stop(signal.SIGTERM)
+        for entry in server.folder.iterdir():
+            if entry.is_dir():
+                shutil.rmtree(entry)
+        server.command[0] = OLD
         server.start().ready()
 
     def hand_over(self, master, successor):
@@ -191,6 +213,73 @@ class RollingUpgrade(WithFiles):
 
     def none(self, fault, found):
         self.assertFalse(found[:10], f"{len(found)} {fault}")
+
+
+class Application(Test):
+    """upgrade/application.cc says what the program does, and what it prints."""
+
+    def test_no_job_is_lost_and_the_lock_has_one_holder(self):
+        ports = [self.deployment.free_port() for _ in range(3)]
+        self.nodes = [self.deployment.add([], port) for port in ports]
+        for index, node in enumerate(self.nodes):
+            node.command = [OLD_APPLICATION, str(index), *map(str, ports)]
+            node.start()
+        self.stage("all are old")
+
+        self.deploy(NEW_APPLICATION)
+        self.kill_master()
+        self.deploy(OLD_APPLICATION)
+        self.kill_master()
+        self.deploy(NEW_APPLICATION)
+        self.assertEqual(cli(self.nodes[0], "upgrade", "finish").returncode, 0)
+        self.stage("the upgrade is finished")
+
+        pushed = set(self.lines("pushed"))
+        until(lambda: pushed <= set(self.lines("handled")))
+        for node in self.nodes:
+            node.stop(signal.SIGTERM)
+        counted = sorted(tuple(map(int, line.split())) for line in self.lines("counted"))
+        report(f"{len(pushed)} jobs handled, {len(counted)} turns of the lock")
+        for (token, value), (next_token, next_value) in zip(counted, counted[1:]):
+            self.assertLess(token, next_token)
+            self.assertLess(value, next_value)
+        self.assertEqual(self.lines("error"), [])
+
+    def deploy(self, program):
+        """Each node that gets the program is master for a while, beside those that lack it."""
+        for index, node in enumerate(self.nodes):
+            node.stop(signal.SIGTERM)
+            node.command[0] = program
+            if program == OLD_APPLICATION:
+                self.assertEqual(node.start().wait(), 1, "0.3 refuses a directory of 0.4")
+                shutil.rmtree(node.folder / "data")
+            node.start()
+            self.stage(f"n{index} runs {program}")
+            until(lambda: cli(node, "failover", f"n{index}").returncode == 0)
+            self.stage(f"n{index} is master")
+
+    def kill_master(self):
+        master = self.nodes[int(self.status()["master"][1])]
+        master.stop()
+        master.start()
+        self.stage("the master was killed")
+
+    def status(self):
+        return json.loads(cli(self.nodes[0], "status", "--json").stdout or '{"nodes": {}}')
+
+    def stage(self, name):
+        """Waits until the group is whole, and each node has done some of each kind of work."""
+        print(f"stage: {name}")
+        until(lambda: sum(node.get("formed", False) and node["kind"] == "member"
+                          for node in self.status()["nodes"].values()) == 3)
+        for kind in "pushed", "handled", "counted":
+            for node in self.nodes:
+                before = len(self.lines(kind, [node]))
+                until(lambda: len(self.lines(kind, [node])) >= before + 5)
+
+    def lines(self, kind, nodes=None):
+        logs = [node.folder / f"output-{node.port}.log" for node in nodes or self.nodes]
+        return [line for log in logs for line in re.findall(f"(?m)^{kind} (.*)\n", log.read_text())]
 
 
 if __name__ == "__main__":
