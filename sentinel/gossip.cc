@@ -113,6 +113,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     if (IsMember(topology_.configuration(), peer->name, question.id))
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
+    if (!question.to.empty()) peer->ping.received_at = now;  // not a probe
     if (peer->sdown) peer->ping.returning_until = now + options_.down_after;
     PingBack(*peer, now);
   }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/detection/readiness.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/unavailability.h"
 
@@ -178,6 +179,7 @@ void Sentinel::Evaluate(MonoTime now) {
   quorum_loss_.Update(now);
   takeover_.Update(quorum_loss_.lost(), now);
   EvaluateStream(now);
+  if (!established_) established_ = IsEstablished(topology_, now);
 }
 
 // A node without a vote takes its stream for the master's answers, as long as the last pings
@@ -461,7 +463,8 @@ Status Sentinel::status(MonoTime now) const {
                 .unavailable_reason = UnavailableReason(),
                 .last_failover = gossip_.FailoverAfter(0, now),
                 .candidates = CandidatesIn(topology_),
-                .witnessed = arbitration_.IsWitnessed()};
+                .witnessed = arbitration_.IsWitnessed(),
+                .established = established_};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {

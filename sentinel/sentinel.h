@@ -118,6 +118,7 @@ class Sentinel {
   std::string announced_master_;  // of the last +switch-master
   Epoch announced_epoch_;
   std::string possible_loss_;  // of the last +possible-loss
+  bool established_ = false;
   // Since when the own member does not follow the standing master.
   std::optional<MonoTime> misdirected_since_;
   MonoTime repoint_due_;

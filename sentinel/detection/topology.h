@@ -68,9 +68,10 @@ struct PingLog {
   MonoTime ping_back_at;  // from then on, a missed peer's ping is returned
   // The peer is down, but has pinged this node since: it will soon answer.
   MonoTime returning_until{INT64_MIN};
-  uint64_t sent = 0;      // the newest
-  uint64_t answered = 0;  // the newest with a valid answer
-  uint64_t settled = 0;   // the newest with an answer or a failure
+  MonoTime received_at{INT64_MIN};  // the peer's last ping that named this node
+  uint64_t sent = 0;                // the newest
+  uint64_t answered = 0;            // the newest with a valid answer
+  uint64_t settled = 0;             // the newest with an answer or a failure
   // Pongs to pings up to this number may be older than the member's latest
   // answer to another question. They only prove that the member is alive.
   uint64_t outdated = 0;

@@ -92,6 +92,9 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status);
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
 // What clients follow: far cheaper. REQUIRES: also, it is no private store.
 admin::NodeReport CollectReport(NodeParts& parts);
+// Whether a rolling restart may go on to the next node. A caller that only wants to use this
+// node needs less: NodeReport::ready. REQUIRES: as for CollectReport.
+bool IsReadyForProbes(NodeParts& parts);
 
 using OpenStorage =
     std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
@@ -141,7 +144,8 @@ class NodeParts {
   const Clock& clock;
   NodeCallbacks callbacks;
   // Calls the parts below only once the node is open.
-  admin::AdminServer admin_server{[this] { return CollectReport(*this); }};
+  admin::AdminServer admin_server{[this] { return CollectReport(*this); },
+                                  [this] { return IsReadyForProbes(*this); }};
   std::optional<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
   std::shared_ptr<SharedPort> shared_port;  // may be set before Start()

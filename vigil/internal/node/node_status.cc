@@ -299,4 +299,12 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   return to;
 }
 
+bool IsReadyForProbes(NodeParts& parts) {
+  if (!CollectReport(parts).ready) return false;
+  // No quorum waits for a read replica.
+  const replication::MemberView view = parts.replicator->view();
+  return view.configuration.IsReader(view.id) ||
+         parts.monitor->status().established;
+}
+
 }  // namespace vigil

@@ -14,9 +14,11 @@
 
 namespace vigil::admin {
 
-AdminServer::AdminServer(std::function<NodeReport()> report)
+AdminServer::AdminServer(std::function<NodeReport()> report,
+                         std::function<bool()> ready)
     : run_(RandomFromSystem()),
       report_(std::move(report)),
+      ready_(std::move(ready)),
       polls_(run_, report_) {}
 
 void AdminServer::Open(Node& node, const Parts& parts) {
@@ -121,8 +123,8 @@ absl::StatusOr<Reply> AdminServer::CheckHealth(
                                : HealthReply::Serving::kNo};
   };
   if (request.service.empty()) return reply(true);
+  if (request.service == "ready") return reply(ready_());
   const NodeReport report = report_();
-  if (request.service == "ready") return reply(report.ready);
   if (request.service == "master") return reply(report.master == report.name);
   return absl::NotFoundError("the services are '', 'ready' and 'master'");
 }

@@ -8,7 +8,7 @@
 //          └─ others ─▶ Executor ─▶ NodeCalls ─▶ Node
 //
 // Thread-safety: thread-safe.
-// Lifetime: the node is used from Open() to Stop(); `report` until Close() and
+// Lifetime: the node is used from Open() to Stop(); `report` and `ready` until Close() and
 // every Serve() have returned.
 // Invariant: each request is answered exactly once, by Close() at the latest.
 #ifndef VIGIL_INTERNAL_RPC_ADMIN_SERVER_H_
@@ -47,8 +47,8 @@ class AdminServer {
     engine::Engine* engine = nullptr;
   };
 
-  // `report` must not block.
-  explicit AdminServer(std::function<NodeReport()> report);
+  // Neither function may block. `ready` answers the health service of that name.
+  AdminServer(std::function<NodeReport()> report, std::function<bool()> ready);
   ~AdminServer() { Stop(); }
 
   // Until then requests get kUnavailable. Stop `turns` before this object.
@@ -72,6 +72,7 @@ class AdminServer {
 
   const uint64_t run_;
   const std::function<NodeReport()> report_;
+  const std::function<bool()> ready_;
   std::atomic<Node*> node_{nullptr};  // null: not open, or closed
   PendingCalls<absl::StatusOr<Reply>> calls_;
   Parts parts_;                // set before node_

@@ -1,0 +1,29 @@
+#include "sentinel/detection/readiness.h"
+
+#include <algorithm>
+
+namespace vigil::sentinel {
+
+bool IsEstablished(const Topology& topology, MonoTime now) {
+  // Two of the longest ping periods: the peer may have another down_after.
+  constexpr absl::Duration kPingValidity = absl::Seconds(2);
+  const replication::Configuration& members = topology.configuration();
+  if (members.version == 0 || members.joint() ||
+      !topology.Counts(topology.own()))
+    return false;
+  const Instance* const master = topology.StandingMaster();
+  const replication::MemberView& own = *topology.own().view;
+  if (master == nullptr) return false;
+  if (!master->own && !(own.linked && own.formed && own.exact &&
+                        own.position.index >= master->view->commit))
+    return false;
+  return std::ranges::all_of(topology.instances(), [&](const Instance& peer) {
+    if (peer.own || !topology.IsNamed(peer)) return true;
+    const bool pings = now < peer.ping.received_at + kPingValidity;
+    if (peer.sdown) return !pings;
+    // One that has lost its identity has no vote to give, and may not know this node.
+    return peer.view.has_value() && (pings || !topology.Counts(peer));
+  });
+}
+
+}  // namespace vigil::sentinel
