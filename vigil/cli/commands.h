@@ -31,6 +31,7 @@ struct Arguments {
 
   bool json = false;
   bool follow = false;
+  bool serve = false;
   bool all = false;
   bool read_replica = false;
   bool dry_run = false;

@@ -1,5 +1,7 @@
 // The commands that look at a group.
 #include <algorithm>
+#include <csignal>
+#include <cstdlib>
 #include <deque>
 #include <iostream>
 #include <map>
@@ -224,6 +226,36 @@ Answer ShowRecipes(const std::vector<Row>& rows) {
   return true;
 }
 
+absl::StatusOr<dashboard::HttpServer> ListenForHttp(const Arguments& arguments,
+                                                    const char* what,
+                                                    const char* path) {
+  const std::string& host = arguments.bind;
+  auto http = dashboard::HttpServer::Listen(host, arguments.port);
+  if (!http.ok()) return http;
+  std::cout << what << " at http://"
+            << (host.find(':') == host.npos ? host : "[" + host + "]") << ":"
+            << http->port() << path << std::endl;
+  return http;
+}
+
+// Prometheus calls its targets by any name, so the host is not checked.
+Answer ServeMetrics(Client& client, const Arguments& arguments) {
+  auto http = ListenForHttp(arguments, "The metrics are", "/metrics");
+  if (!http.ok()) return http.status();
+  // As the first process of a container, it would otherwise ignore the signal.
+  std::signal(SIGTERM, [](int) { std::_Exit(0); });
+  const auto answer =
+      [&](const dashboard::HttpRequest& request) -> dashboard::HttpResponse {
+    if (request.path != "/metrics") return {.status = "404 Not Found"};
+    const absl::StatusOr<NodeStatus> status = client.status(arguments.node);
+    if (!status.ok())
+      return {.status = "503 Service Unavailable",
+              .body = absl::StrCat(status.status().message(), "\n")};
+    return {.type = kMetricsContentType, .body = Metrics(*status)};
+  };
+  while (true) http->ServeFor(absl::Seconds(1), answer);
+}
+
 }  // namespace
 
 void CollectEvent(const Arguments& arguments, const std::string& node,
@@ -254,6 +286,7 @@ Answer ShowInfo(Client& client, const Arguments& arguments) {
 }
 
 Answer ShowMetrics(Client& client, const Arguments& arguments) {
+  if (arguments.serve) return ServeMetrics(client, arguments);
   const absl::StatusOr<NodeStatus> status = client.status(arguments.node);
   if (status.ok()) std::cout << Metrics(*status);
   return Yes(status.status());
@@ -346,12 +379,8 @@ Answer Top(Client& client, const Arguments& arguments) {
 }
 
 Answer ServePage(Client& client, const Arguments& arguments) {
-  const std::string& host = arguments.bind;
-  auto http = dashboard::HttpServer::Listen(host, arguments.port);
+  auto http = ListenForHttp(arguments, "The status page is", "/");
   if (!http.ok()) return http.status();
-  std::cout << "The status page is at http://"
-            << (host.find(':') == host.npos ? host : "[" + host + "]") << ":"
-            << http->port() << "/" << std::endl;
   dashboard::StatusPage page([&] { return Survey(client); });
   while (true) {
     // By name, so that it does not wait for a master that is down.

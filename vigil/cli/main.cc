@@ -74,7 +74,10 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
     if (options.secret.ends_with('\n')) options.secret.pop_back();
   }
   if (!arguments.tls.authority_file.empty()) options.tls = arguments.tls;
-  auto client = Client::Connect(options, options.timeout);
+  // An exporter may start before its node.
+  auto client =
+      Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration())
+                                               : options.timeout);
   if (!absl::IsUnavailable(client.status())) return client;
   return absl::UnavailableError(
       absl::StrCat(client.status().message(),
@@ -249,9 +252,20 @@ class CommandLine {
     Add(app_, "locks", "Show who holds the locks, and who leads", ShowLocks);
     Add(app_, "explain",
         "Explain the last failover, and who could be master next", Explain);
-    Add(app_, "metrics", "Print a node's metrics in Prometheus' text format",
-        ShowMetrics)
-        .add_option("--node", a_.node, "Default: the master");
+    CLI::App& metrics =
+        Add(app_, "metrics",
+            "Print a node's metrics in Prometheus' text format", ShowMetrics);
+    metrics.add_option("--node", a_.node, "Default: the master");
+    CLI::Option* const serve = metrics.add_flag(
+        "--serve", a_.serve, "Serve them over HTTP, until Ctrl-C");
+    metrics.add_option("--port", a_.port, "0: any free one")
+        ->capture_default_str()
+        ->needs(serve);
+    metrics
+        .add_option("--bind", a_.bind,
+                    "Whoever reaches this address can read them")
+        ->capture_default_str()
+        ->needs(serve);
   }
 
   void AddKeys() {
