@@ -48,6 +48,19 @@ TEST(Survey, SaysWhoHoldsBackAnUpgrade) {
             "not connected to the master");
 }
 
+TEST(Survey, AGroupWhoseMasterHasAFullDiskTakesNoWrites) {
+  NodeStatus a = MasterNamed("a", "b");
+  a.peers.clear();
+  EXPECT_EQ(Survey(a).unavailable_reason(), "");
+  a.health = absl::ResourceExhaustedError("the disk is full");
+  a.takes_writes = false;
+  const Survey survey(a);
+  EXPECT_EQ(survey.unavailable_reason(), "a: the disk is full");
+  EXPECT_EQ(survey.Refused(), "writes");
+  EXPECT_THAT(survey.Advice(), HasSubstr("the master a has a full disk"));
+  EXPECT_THAT(survey.Remarks(), ElementsAre("a: the disk is full"));
+}
+
 TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
   NodeStatus a = MasterNamed("a", "b");
   a.unavailable_reason = "no quorum";

@@ -51,8 +51,12 @@ const NodeStatus* Survey::Find(const std::string& name) const {
 }
 
 std::string Survey::unavailable_reason() const {
-  if (const NodeStatus* master = Find(topology.master))
+  if (const NodeStatus* master = Find(topology.master)) {
+    // A master with a full disk still serves reads and deletions, so it is not unavailable.
+    if (!master->health.ok())
+      return absl::StrCat(topology.master, ": ", master->health.message());
     return master->unavailable_reason;
+  }
   return topology.unavailable_reason.empty()
              ? "the master is not in reach from here"
              : topology.unavailable_reason;
@@ -101,6 +105,12 @@ std::string Survey::RefusalOf(const std::string& name) const {
 std::string Survey::Advice() const {
   const std::string why = unavailable_reason();
   if (why.empty()) return {};
+  if (const NodeStatus* master = Find(topology.master);
+      master != nullptr && absl::IsResourceExhausted(master->health)) {
+    return absl::StrCat(
+        "the master ", topology.master,
+        " has a full disk, or lacks another resource. See below.");
+  }
   std::vector<std::string> down;
   size_t voters = 0;
   bool begun = false;
