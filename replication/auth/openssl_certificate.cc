@@ -6,10 +6,13 @@
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
+#include <algorithm>
+#include <ctime>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 
 namespace vigil::replication {
@@ -88,8 +91,21 @@ absl::Status CheckHost(X509* certificate, const std::string& host) {
   return Untrusted(certificate, absl::StrCat("it is not for '", host, "'"));
 }
 
-absl::Status Verify(X509* leaf, const std::vector<Certificate>& between,
-                    const std::vector<Certificate>& authority, Side side) {
+absl::Time EarliestEnd(const STACK_OF(X509) * chain) {
+  absl::Time earliest = absl::InfiniteFuture();
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    std::tm end{};
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(sk_X509_value(chain, i)), &end) == 1)
+      earliest = std::min(earliest, absl::FromTM(end, absl::UTCTimeZone()));
+  }
+  return earliest;
+}
+
+// Returns until when `leaf` is trusted.
+absl::StatusOr<absl::Time> Verify(X509* leaf,
+                                  const std::vector<Certificate>& between,
+                                  const std::vector<Certificate>& authority,
+                                  Side side) {
   const Store store(X509_STORE_new());
   for (const Certificate& root : authority)
     X509_STORE_add_cert(store.get(), root.get());
@@ -115,7 +131,7 @@ absl::Status Verify(X509* leaf, const std::vector<Certificate>& between,
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()), 2);
   const bool good = X509_verify_cert(context.get()) == 1;
   const int why = X509_STORE_CTX_get_error(context.get());
-  if (good) return absl::OkStatus();
+  if (good) return EarliestEnd(X509_STORE_CTX_get0_chain(context.get()));
   return Untrusted(leaf, X509_verify_cert_error_string(why));
 }
 
@@ -123,7 +139,8 @@ absl::Status Wrong(std::string why) {
   return absl::InvalidArgumentError(std::move(why));
 }
 
-absl::Status CheckForSide(const TlsMaterial& material, Side side) {
+absl::StatusOr<absl::Time> CheckForSide(const TlsMaterial& material,
+                                        Side side) {
   const NoErrorsLeft at_the_end;
   const auto chain = ReadCertificates(material.certificate);
   if (chain.empty()) return Wrong("the certificate is not PEM");
@@ -136,22 +153,32 @@ absl::Status CheckForSide(const TlsMaterial& material, Side side) {
   X509* const leaf = chain.front().get();
   const bool fits = X509_check_private_key(leaf, key.get()) == 1;
   if (!fits) return Wrong("the key is not the certificate's");
-  if (absl::Status s = Verify(leaf, chain, authority, side); !s.ok())
-    return Wrong(std::string(s.message()));
-  return absl::OkStatus();
+  const absl::StatusOr<absl::Time> until = Verify(leaf, chain, authority, side);
+  return until.ok() ? until : Wrong(std::string(until.status().message()));
+}
+
+absl::StatusOr<absl::Time> CheckForNode(const TlsMaterial& material,
+                                        bool dials) {
+  const auto dialled = CheckForSide(material, Side::kIsDialled);
+  if (!dialled.ok() || !dials) return dialled;
+  const auto dialling = CheckForSide(material.ForDialling(), Side::kDials);
+  if (!dialling.ok()) return dialling;
+  return std::min(*dialled, *dialling);
 }
 
 }  // namespace
 
 absl::Status CheckMaterial(const TlsMaterial& material, bool dials) {
-  absl::Status fits = CheckForSide(material, Side::kIsDialled);
-  if (dials) fits.Update(CheckForSide(material.ForDialling(), Side::kDials));
-  return fits;
+  return CheckForNode(material, dials).status();
+}
+
+absl::Time ExpiryOf(const TlsMaterial& material, bool dials) {
+  return CheckForNode(material, dials).value_or(absl::UnixEpoch());
 }
 
 absl::Status CheckClientMaterial(const TlsMaterial& material) {
   if (!material.certificate.empty() || !material.key.empty())
-    return CheckForSide(material, Side::kDials);
+    return CheckForSide(material, Side::kDials).status();
   const NoErrorsLeft at_the_end;
   return ReadCertificates(material.authority).empty()
              ? Wrong("the authority's certificate is not PEM")
@@ -167,7 +194,8 @@ absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority,
   const auto roots = ReadCertificates(authority);
   const auto between = ReadCertificates(peer.chain);
   X509* const shown = leaf.front().get();
-  if (absl::Status s = Verify(shown, between, roots, side); !s.ok()) return s;
+  if (absl::Status s = Verify(shown, between, roots, side).status(); !s.ok())
+    return s;
   return host ? CheckHost(shown, *host) : absl::OkStatus();
 }
 

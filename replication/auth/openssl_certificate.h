@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "replication/auth/security.h"
 
 namespace vigil::replication {
@@ -22,6 +23,11 @@ absl::Status CheckMaterial(const TlsMaterial& material, bool dials);
 
 // The same for a client, which only dials, and may have no certificate and key.
 absl::Status CheckClientMaterial(const TlsMaterial& material);
+
+// When CheckMaterial will begin to fail: the earliest end among this node's certificates and
+// those that they depend on. Other authorities that it trusts do not count. The year 1970: it
+// fails already.
+absl::Time ExpiryOf(const TlsMaterial& material, bool dials);
 
 enum class Side { kDials, kIsDialled };
 

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 RULES = pathlib.Path(__file__).resolve().parents[2] / "vigil/package/monitoring/alerts.yml"
-MINUTES = 60  # each series has a value a minute, in promtool's notation; the rules are asked at the end
+STEPS = 60  # each series has a value a minute, in promtool's notation; the rules are asked at the end
 ALWAYS, NEVER = "1x60", "0x60"
 JUST_NOW = "0x59 1"
 
@@ -49,6 +49,21 @@ CASES = {
     "DeadLetters": ({"queue_jobs queue=q state=dead": JUST_NOW},
                     {"queue_jobs queue=q state=dead": NEVER, "queue_jobs queue=q state=ready": ALWAYS}),
 }
+# The same, but with a value an hour. The rules are asked at 60 hours after the start of 1970.
+HOUR = 3600
+HOURLY_CASES = {
+    "CertificateEndsSoon": ({"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x60"},
+                            {"certificate_expiry_timestamp_seconds": f"{240 * HOUR}x60"},
+                            {"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x59 {2000 * HOUR}"}),
+    # The node that made the backups has lost its directory, and none has been made since.
+    "NoRecentBackup": ({"last_backup_timestamp_seconds": f"0x19 {20 * HOUR}x20 0x19"},
+                       {"last_backup_timestamp_seconds": NEVER},
+                       {"master": ALWAYS},  # without a data_dir
+                       {"last_backup_timestamp_seconds": f"0 {HOUR}x50"},  # the group is gone
+                       # Another node has made one since, and is down now.
+                       {"last_backup_timestamp_seconds": f"0 {HOUR}x59",
+                        "last_backup_timestamp_seconds node=b": f"0x39 {40 * HOUR}x10"}),
+}
 
 
 def selector(name):
@@ -57,23 +72,27 @@ def selector(name):
     return f"vigil_{metric}{{" + ",".join(f'{key}="{value}"' for key, value in labels.items()) + "}"
 
 
-def promtool_test(alert, series, fires):
-    return {"name": f"{alert} with {series}", "interval": "1m",
+def promtool_test(alert, series, fires, unit):
+    return {"name": f"{alert} with {series}", "interval": f"1{unit}",
             "input_series": [{"series": selector(name), "values": values} for name, values in series.items()],
             "promql_expr_test": [{"expr": f'count(ALERTS{{alertname="Vigil{alert}", alertstate="firing"}}) > bool 0',
-                                  "eval_time": f"{MINUTES}m",
+                                  "eval_time": f"{STEPS}{unit}",
                                   "exp_samples": [{"labels": "{}", "value": 1}] if fires else []}]}
 
 
 class Rules(unittest.TestCase):
     def test_each_rule_has_its_cases(self):
-        self.assertCountEqual(re.findall(r"alert: Vigil(\w+)", RULES.read_text()), CASES)
+        self.assertCountEqual(re.findall(r"alert: Vigil(\w+)", RULES.read_text()), CASES | HOURLY_CASES)
 
     def test_each_rule_fires_only_when_it_should(self):
-        tests = [promtool_test(alert, series, fires=number == 0)
-                 for alert, cases in CASES.items() for number, series in enumerate(cases)]
+        self.check(CASES, "m")
+        self.check(HOURLY_CASES, "h")
+
+    def check(self, table, unit):
+        tests = [promtool_test(alert, series, number == 0, unit)
+                 for alert, cases in table.items() for number, series in enumerate(cases)]
         with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "1m", "tests": tests}, file)
+            json.dump({"rule_files": [str(RULES)], "evaluation_interval": f"1{unit}", "tests": tests}, file)
             file.flush()
             subprocess.run(["promtool", "test", "rules", file.name], check=True)
 

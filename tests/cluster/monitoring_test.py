@@ -27,13 +27,19 @@ def get(port, path):
 
 
 class Monitored(Test):
-    """Three members after a handover and a write, with a job and a lock, which some metrics wait for."""
+    """Three members after a handover and a write, with a job, a lock and a certificate, which some metrics wait for."""
 
     def setUp(self):
         super().setUp()
         self.ports = [self.deployment.free_port() for _ in range(3)]
         options = [("--maxmemory", "100mb", "--write-ack", "quorum", "--metrics-port", port)
                    for port in self.ports]
+        key, certificate = self.deployment.root / "key", self.deployment.root / "crt"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                        "-nodes", "-subj", "/CN=test", "-days", "30", "-keyout", key, "-out", certificate],
+                       check=True, capture_output=True)
+        options[0] += ("--tls-port", self.deployment.free_port(), "--tls-cert-file", certificate,
+                       "--tls-key-file", key, "--tls-ca-cert-file", certificate, "--appendonly", "yes")
         first = self.server(*options[0]).start().ready()
         self.servers = [first, *(self.replica(first, *more).start().ready() for more in options[1:])]
         self.sentinel(first, "sentinel down-after-milliseconds m 5000").start().ready()

@@ -324,8 +324,9 @@ TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
 
 class Files {
  public:
-  void Write(const TestAuthority& authority, const std::string& name) const {
-    const auto issued = authority.Issue(name);
+  void Write(const TestAuthority& authority, const std::string& name,
+             const TestAuthority::Terms& terms = {}) const {
+    const auto issued = authority.Issue(name, terms);
     std::ofstream(path("crt")) << issued.certificate;
     std::ofstream(path("key")) << issued.key;
     std::ofstream(path("ca")) << authority.certificate();
@@ -440,6 +441,24 @@ TEST(NodeSecurity, ReplacedFilesAreUsedAndTheOldOnesRefused) {
   EXPECT_TRUE(group.live(0).AwaitLog("read new certificates"));
   EXPECT_TRUE(AskIn(address, fresh).ok()) << AskIn(address, fresh);
   EXPECT_FALSE(AskIn(address, old).ok());
+}
+
+TEST(NodeSecurity, TheExpiryInTheStatusFollowsEachReplacement) {
+  const TestAuthority authority;
+  const Files files;
+  files.Write(authority, "a", {.ends = absl::Minutes(10)});
+  LiveGroup group(1, [&](Options& o) { o.security.tls = files.options(); });
+  const auto minutes_left = [&] {
+    return absl::ToDoubleMinutes(
+        group.master().status().certificate_expiry.value() - absl::Now());
+  };
+  EXPECT_NEAR(minutes_left(), 10, 5);
+  files.Write(authority, "a", {.ends = absl::Minutes(30)});
+  ASSERT_TRUE(group.live(0).AwaitLog("read new certificates"));
+  EXPECT_NEAR(minutes_left(), 30, 5);
+  ASSERT_TRUE(
+      group.master().admin().UpdateSecurity({.tls = Pem(authority, "a")}).ok());
+  EXPECT_NEAR(minutes_left(), 60, 5);
 }
 
 TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {

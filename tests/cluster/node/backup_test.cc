@@ -67,6 +67,25 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   EXPECT_TRUE(again->Set("after", "v", {.ack = Ack::kQuorum}).ok());
 }
 
+TEST_F(NodeBackup, ItsTimeOutlastsARestartButIsNotRestored) {
+  const Options options{.data_dir = Dir("data")};
+  auto node = Node::Open(options).value();
+  EXPECT_FALSE(node->admin().Backup(Dir("data")).ok());
+  EXPECT_EQ(node->status().last_backup, std::nullopt);
+  const absl::Time before = absl::Now() - absl::Milliseconds(1);
+  ASSERT_TRUE(node->admin().Backup(Dir("first")).ok());
+  ASSERT_TRUE(node->admin().Backup(Dir("second")).ok());
+  const std::optional<absl::Time> made = node->status().last_backup;
+  EXPECT_GE(made, before);
+  EXPECT_LE(made, absl::Now());
+  node.reset();
+  EXPECT_EQ(Node::Open(options).value()->status().last_backup, made);
+
+  const Options restored{.data_dir = Dir("restored")};
+  ASSERT_TRUE(RestoreBackup(Dir("second"), restored).ok());
+  EXPECT_EQ(Node::Open(restored).value()->status().last_backup, std::nullopt);
+}
+
 TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
   std::map<std::string, std::string> data;
   {

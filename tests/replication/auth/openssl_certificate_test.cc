@@ -34,6 +34,27 @@ TEST_F(CertificateTest, OneOfTheAuthorityIsBelieved) {
   EXPECT_TRUE(Verify(a, Side::kIsDialled).ok());
 }
 
+TEST_F(CertificateTest, TheExpiryIsTheEarliestEndThatTheNodeDependsOn) {
+  const auto minutes_left = [](const TlsMaterial& material, bool dials) {
+    return absl::ToDoubleMinutes(ExpiryOf(material, dials) - absl::Now());
+  };
+  const auto own = ours_.Issue("a", {.ends = absl::Minutes(30)});
+  const auto client = ours_.Issue("a", {.ends = absl::Minutes(10)});
+  const auto other = theirs_.Issue("x", {.ends = absl::Minutes(2)});
+  const TlsMaterial material{own.certificate, own.key,
+                             other.certificate + ours_.certificate(),
+                             client.certificate, client.key};
+  EXPECT_NEAR(minutes_left(material, false), 30, 5);
+  EXPECT_NEAR(minutes_left(material, true), 10, 5);
+
+  const absl::Duration decades = absl::Hours(24 * 365 * 30);
+  const auto lasting = ours_.Issue("a", {.ends = decades});
+  const absl::Time of_authority =
+      ExpiryOf({lasting.certificate, lasting.key, ours_.certificate()}, true);
+  EXPECT_GT(of_authority, absl::Now());
+  EXPECT_LT(of_authority, absl::Now() + decades / 2);
+}
+
 TEST_F(CertificateTest, WhatIsNotBelievedIsNamed) {
   const struct {
     const char* what;

@@ -422,6 +422,20 @@ TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {
   EXPECT_TRUE(has("memory_evicts", "1"));
 }
 
+TEST(Metrics, GiveCertificatesAndBackupsAsTimestampsWhereTheyApply) {
+  NodeStatus s;
+  EXPECT_EQ(Metrics(s).find("timestamp"), std::string::npos);
+  const auto has = [&](const char* line) {
+    return Metrics(s).find(line) != std::string::npos;
+  };
+  s.persistent = true;
+  EXPECT_TRUE(has("\nvigil_last_backup_timestamp_seconds 0\n"));
+  s.last_backup = absl::FromUnixSeconds(1'800'000'000);
+  s.certificate_expiry = absl::FromUnixSeconds(5'000'000'000);
+  EXPECT_TRUE(has("\nvigil_last_backup_timestamp_seconds 1800000000\n"));
+  EXPECT_TRUE(has("\nvigil_certificate_expiry_timestamp_seconds 5000000000\n"));
+}
+
 TEST(Metrics, OfAPrivateStoreHaveNoGroupAndEscapeTheirLabels) {
   NodeStatus s;
   s.server.version = "a\"\\\n";

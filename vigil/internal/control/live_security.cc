@@ -4,10 +4,33 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "replication/auth/openssl_certificate.h"
 #include "vigil/internal/config/option_files.h"
 
 namespace vigil {
 using replication::Security;
+
+namespace {
+
+std::optional<absl::Time> CertificateExpiryIn(const Security& security) {
+  if (!security.tls) return std::nullopt;
+  return replication::ExpiryOf(security.material, security.client_certificates);
+}
+
+}  // namespace
+
+LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security,
+                           const Clock& clock, Logger logger)
+    : clock_(clock),
+      logger_(std::move(logger)),
+      credentials_(std::move(security)),
+      options_(options),
+      expiry_(CertificateExpiryIn(credentials_.now()->security)) {}
+
+std::optional<absl::Time> LiveSecurity::certificate_expiry() const {
+  MutexLock lock(mu_);
+  return expiry_;
+}
 
 absl::Status LiveSecurity::Update(const SecurityOptions& given,
                                   const Limit& limit) {
@@ -20,6 +43,7 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given,
     return security.status();
   });
   if (!done.ok()) return done;
+  const std::optional<absl::Time> expiry = CertificateExpiryIn(*read);
   MutexLock lock(mu_);
   const Security& now = credentials_.now()->security;
   if (now.tls != read->tls || now.tls_is_optional != read->tls_is_optional ||
@@ -29,6 +53,7 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given,
         "off while the node runs");
   }
   options_ = options;
+  expiry_ = expiry;
   credentials_.Replace(std::move(*read));
   return absl::OkStatus();
 }
@@ -66,12 +91,15 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
     return;
   }
   complaint_.clear();
+  const absl::Time expiry =
+      replication::ExpiryOf(*material, tls.client_certificates);
   MutexLock lock(mu_);
   // An update may have named other files meanwhile.
   if (options_.tls != tls ||
       credentials_.now()->security.material == *material) {
     return;
   }
+  expiry_ = expiry;
   credentials_.Replace(*material);
   LogMessage(logger_, LogSeverity::kNotice, "read new certificates");
 }

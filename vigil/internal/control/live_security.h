@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "engine/base/logger.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
@@ -24,11 +25,7 @@ class LiveSecurity {
  public:
   // REQUIRES: `security` is SecurityOf(options).
   LiveSecurity(const SecurityOptions& options, replication::Security security,
-               const Clock& clock, Logger logger)
-      : clock_(clock),
-        logger_(std::move(logger)),
-        credentials_(std::move(security)),
-        options_(options) {}
+               const Clock& clock, Logger logger);
 
   // To be called regularly: has the files read again when it is time for that.
   // Does not block.
@@ -46,6 +43,8 @@ class LiveSecurity {
   void StopReloading() { reloader_.Stop(); }
 
   const replication::Credentials& credentials() const { return credentials_; }
+  // As NodeStatus::certificate_expiry. Does not use OpenSSL, which may have ended.
+  std::optional<absl::Time> certificate_expiry() const;
 
  private:
   // The files to read again; nullopt if it is not time for that.
@@ -56,8 +55,9 @@ class LiveSecurity {
   const Clock& clock_;
   const Logger logger_;
   replication::Credentials credentials_;
-  Mutex mu_;
+  mutable Mutex mu_;
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
+  std::optional<absl::Time> expiry_ ABSL_GUARDED_BY(mu_);
   MonoTime reloaded_at_ ABSL_GUARDED_BY(mu_) = clock_.Mono();
   std::string complaint_;  // the last one logged; of the reloading thread
   ExclusiveTask updates_{"vigil-read", "update of the security"};

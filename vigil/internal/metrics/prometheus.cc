@@ -91,6 +91,12 @@ void ExposeNode(const NodeStatus& s, Exposition& out) {
   out.Add(
       Gauge("memory_evicts", "Whether any key may be evicted to make room."),
       policy != "noeviction" && !policy.starts_with("volatile-"));
+  if (s.certificate_expiry.has_value()) {
+    out.Add(
+        Gauge("certificate_expiry_timestamp_seconds",
+              "When this node's certificate ends, or one that it depends on."),
+        absl::ToUnixSeconds(*s.certificate_expiry));
+  }
 }
 
 void ExposeData(const NodeStatus& s, Exposition& out) {
@@ -106,6 +112,9 @@ void ExposeData(const NodeStatus& s, Exposition& out) {
   const Metric disk = Gauge("disk_bytes", "Estimated use of the data_dir.");
   out.Add(disk.Where("part", "state"), s.state_disk_bytes);
   out.Add(disk.Where("part", "log"), s.log_disk_bytes);
+  out.Add(Gauge("last_backup_timestamp_seconds",
+                "When this node last completed a backup; 0: never."),
+          absl::ToUnixSeconds(s.last_backup.value_or(absl::UnixEpoch())));
 }
 
 // The bounds of the buckets are the powers of four from 256 ns to 4.3 s. They are

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -37,12 +38,19 @@ engine::TaskRegistry::Listener ListenerOf(const OnWork& on_work) {
 // The label that says when a backup was begun, in milliseconds since 1970.
 constexpr char kBackupTimeLabel[] = "made";
 
+// The named value of a node that says when its last backup ended, in the same unit.
+constexpr char kLastBackupMeta[] = "last_backup";
+
+std::optional<absl::Time> ParseUnixMillis(const std::string& text) {
+  int64_t ms = 0;
+  if (!absl::SimpleAtoi(text, &ms)) return std::nullopt;
+  return absl::FromUnixMillis(ms);
+}
+
 absl::Time BackupTimeIn(const engine::MetaMap& labels) {
   const auto label = labels.find(kBackupTimeLabel);
-  int64_t ms = 0;
-  return label != labels.end() && absl::SimpleAtoi(label->second, &ms)
-             ? absl::FromUnixMillis(ms)
-             : absl::InfinitePast();
+  if (label == labels.end()) return absl::InfinitePast();
+  return ParseUnixMillis(label->second).value_or(absl::InfinitePast());
 }
 
 absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
@@ -111,6 +119,7 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
                                    const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
+  dropped.push_back(kLastBackupMeta);  // of another node, and not this backup
   engine::MetaMap expected;
   if (!node.is_private()) expected["group"] = node.group;
   const auto manifest =
@@ -167,10 +176,23 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir,
                                    const WorkOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   const std::string to = AbsolutePath(dir);
-  return parts_.backups.Do(
-      Limit::In(options.timeout, options.cancel),
-      std::bind_front(BackUpEngine, std::ref(*parts_.engine), to),
+  const Limit limit = Limit::In(options.timeout, options.cancel);
+  engine::Engine& engine = *parts_.engine;
+  const absl::Status made = parts_.backups.Do(
+      limit, std::bind_front(BackUpEngine, std::ref(engine), to),
       /*undo=*/std::bind_front(Remove, to));
+  // Only now is it certain that the backup stays. It is good even if the node's own disk is
+  // full or fails, which the status reports anyway.
+  if (!made.ok() || !engine.shortage().ok()) return made;
+  const auto record = [&engine, now = parts_.clock.Wall()](const Limit&) {
+    return engine.WriteMeta(kLastBackupMeta, std::to_string(now.ms));
+  };
+  parts_.backups.Do(limit, record).IgnoreError();
+  return made;
+}
+
+std::optional<absl::Time> LastBackupOf(const engine::Engine& engine) {
+  return ParseUnixMillis(engine.ReadMeta(kLastBackupMeta));
 }
 
 absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,

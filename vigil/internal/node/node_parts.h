@@ -85,6 +85,9 @@ struct NodeCallbacks {
 
 class NodeParts;
 
+// As NodeStatus::last_backup (backup.cc).
+std::optional<absl::Time> LastBackupOf(const engine::Engine& engine);
+
 // What a node reports about itself (node_status.cc).
 RoleView ToRoleView(const replication::ReplicatorStatus& status);
 

@@ -244,6 +244,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
                     parts.commands->admission().suspension().empty() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
+  to.certificate_expiry = parts.security->certificate_expiry();
+  to.last_backup = LastBackupOf(*parts.engine);
   to.newest_protocol = replication::OwnProtocol();
   to.upgrade_holds = from.upgrade_holds;
   to.repairs = parts.CountRepairs(from);

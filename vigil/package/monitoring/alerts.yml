@@ -67,3 +67,13 @@ groups:
       - alert: VigilDeadLetters
         expr: max by (job, namespace, group, queue) (vigil_queue_jobs{state="dead"}) > 0
         annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
+      - alert: VigilCertificateEndsSoon  # shorten the time if yours are renewed later than that
+        expr: vigil_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        annotations: {summary: "The certificate of {{ $labels.node }}, or its authority, ends within a week"}
+      # For daily backups, on any node. It is silent until the group's first backup. The range
+      # covers the absence of the node that makes them, and the last line a group that was deleted.
+      - alert: VigilNoRecentBackup
+        expr: >-
+          time() - max by (job, namespace, group) (max_over_time(vigil_last_backup_timestamp_seconds[7d]) > 0) > 36 * 3600
+          and on (job, namespace, group) vigil_last_backup_timestamp_seconds
+        annotations: {summary: "{{ $labels.group }} has not been backed up for 36 hours"}
