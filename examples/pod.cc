@@ -1,20 +1,54 @@
 // A service that embeds Vigil, as vigil/package/kubernetes/statefulset.yaml runs it. At
 // SIGTERM it closes its node, so a master hands over before the process ends.
 //
-//   pod NAME LISTEN_ADDRESS MEMBER=ADDRESS...
+//   pod NAME=ADDRESS LISTEN_ADDRESS FOUNDER=ADDRESS...
 //
-// The members' secret is in VIGIL_SECRET, and the data are in ./NAME.
+// The founders form the group when all of them run, so no pod can form one alone. Any other
+// pod joins them, and gets its vote from the autopilot. The data are in ./NAME.
+//
+//   VIGIL_SECRET  the members' secret
+//   MAX_MEMORY    as in "512mb"
+//   FOUNDED       if it is set, the founders join, too, and never form a group again
 #include <signal.h>
 #include <vigil/vigil.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <iostream>
 #include <string>
+#include <vector>
+
+vigil::MemberAddress ParseMember(const std::string& word) {
+  const size_t equals = word.find('=');
+  return {word.substr(0, equals), word.substr(equals + 1)};
+}
+
+void SetMembers(const vigil::MemberAddress& self,
+                const std::vector<vigil::MemberAddress>& founders,
+                vigil::Options& options) {
+  options.node_id = self.name;
+  // A pod that was scaled away counts as a member that is down, until it is removed.
+  options.autopilot =
+      vigil::AutopilotOptions{.remove_after = absl::Seconds(15)};
+  if (std::getenv("FOUNDED") == nullptr &&
+      std::ranges::count(founders, self.name, &vigil::MemberAddress::name) >
+          0) {
+    options.members = founders;
+    return;
+  }
+  options.members = {self};
+  for (const vigil::MemberAddress& founder : founders)
+    options.join.push_back(founder.address);
+}
 
 int main(int argc, char** argv) {
   const char* secret = std::getenv("VIGIL_SECRET");
-  if (argc < 4 || secret == nullptr) {
-    std::cerr << "usage: VIGIL_SECRET=... pod NAME LISTEN MEMBER=ADDRESS...\n";
+  const char* max_memory = std::getenv("MAX_MEMORY");
+  const auto limit =
+      vigil::ParseOptions({{"max_memory", max_memory ? max_memory : ""}});
+  if (argc < 4 || secret == nullptr || !limit.ok()) {
+    std::cerr << "usage: VIGIL_SECRET=... MAX_MEMORY=... pod NAME=ADDRESS "
+                 "LISTEN FOUNDER=ADDRESS...\n";
     return 2;
   }
   // Before any thread starts, so that only sigtimedwait receives the signal.
@@ -25,14 +59,12 @@ int main(int argc, char** argv) {
 
   vigil::Options options;
   options.group = "shop";
-  options.node_id = argv[1];
+  std::vector<vigil::MemberAddress> founders;
+  for (int i = 3; i < argc; ++i) founders.push_back(ParseMember(argv[i]));
+  SetMembers(ParseMember(argv[1]), founders, options);
   options.listen = argv[2];
-  for (int i = 3; i < argc; ++i) {
-    const std::string member = argv[i];
-    const size_t equals = member.find('=');
-    options.members.push_back(
-        {member.substr(0, equals), member.substr(equals + 1)});
-  }
+  options.max_memory = *limit->max_memory;
+  options.eviction = vigil::Eviction::kNoEviction;  // unless it is a cache
   options.data_dir = options.node_id;
   options.security.secrets.push_back(secret);
   auto opened = vigil::Node::Open(options);

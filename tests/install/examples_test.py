@@ -1,6 +1,6 @@
 """Runs the programs of examples/, and checks what they print.
 
-    examples_test.py DIRECTORY_OF_THE_PROGRAMS
+    examples_test.py DIRECTORY_OF_THE_PROGRAMS [VIGIL-CLI]
 """
 
 import pathlib
@@ -8,7 +8,7 @@ import re
 import sys
 import unittest
 
-import documents
+import pods
 import programs
 
 EXAMPLES = pathlib.Path(sys.argv[1]).resolve()
@@ -80,26 +80,38 @@ class Examples(programs.ProgramTest):
             await_master(counter, counters)
         self.assertCountEqual(tickets, set(tickets))
 
-    def test_pod_takes_the_arguments_of_the_stateful_set_and_closes_at_sigterm(self):
-        manifest = (documents.ROOT / "vigil/package/kubernetes/statefulset.yaml").read_text()
-        names = re.findall(r"- ([\w-]+)=\S+:7001", manifest)
-        addresses = dict(zip(names, programs.free_addresses(len(names))))
-        members = [f"{name}={address}" for name, address in addresses.items()]
-        pods = {name: self.start("env", "VIGIL_SECRET=" + "s" * 32, EXAMPLES / "pod", name,
-                                 address, *members) for name, address in addresses.items()}
 
-        def await_master(pod):
-            for line in pod.stdout:
-                if (master := re.fullmatch(r"visit \d+ \(master (.*)\)\n", line)[1]) in pods:
-                    return master
-            self.fail("the pod has ended")
+class Pods(pods.PodTest):
+    TIMEOUT_SECONDS = 60
+    POD = EXAMPLES / "pod"
 
-        masters = [await_master(pod) for pod in pods.values()]
-        master = pods.pop(masters[-1])
-        master.terminate()
-        self.finish(master)
-        for pod in pods.values():
-            await_master(pod)
+    def test_a_new_pod_is_ready_only_when_the_others_reach_it(self):
+        for number in range(4):  # the last is no founder
+            self.create(number)
+        self.until(self.all_are_ready)
+        number = int(self.await_write(self.pods[0])[1].removeprefix("shop-"))
+        self.delete(number)  # the master, which hands over
+        self.until(self.all_are_ready)
+
+        others = list(self.pods.values())
+        late = self.create(number, publish=False)
+        self.await_write(late)
+        self.assertFalse(late.ready())
+        self.until(lambda: all(pod.ready() for pod in others))
+        self.publish(late)
+        self.until(late.ready)
+
+        if len(sys.argv) > 2:
+            exporter = late.run("metrics", sys.argv[2])
+            self.until(lambda: late.metric("members") == 4)
+            exporter.terminate()
+            self.assertEqual(exporter.wait(), 0)
+
+    def test_the_memory_limit_leaves_room_for_max_memory(self):
+        manifest = pods.MANIFEST.read_text()
+        max_memory = int(re.search(r"MAX_MEMORY, value: (\d+)mb", manifest)[1])
+        limit = int(re.search(r"limits: {memory: (\d+)Gi}", manifest)[1]) * 1024
+        self.assertLess(1.25 * max_memory + 24 + 64 + 30, limit)
 
 
 if __name__ == "__main__":

@@ -1,22 +1,24 @@
 """Gives vigil/package/kubernetes/statefulset.yaml to Kubernetes' API server and controllers.
 
-There is no kubelet, so the pods are created but do not run. examples_test.py runs their program.
+There is no kubelet, so the pods are created but do not run. The class Updates runs their programs
+instead, which it finds in the variables POD and VIGIL_CLI.
 """
 
 import json
+import os
 import re
 import shutil
 import ssl
 import subprocess
+import threading
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-import documents
 import programs
+from pods import MANIFEST, PodTest
 
-MANIFEST = documents.ROOT / "vigil/package/kubernetes/statefulset.yaml"
 COLLECTIONS = {"Service": "api/v1/namespaces/test/services",
                "Pod": "api/v1/namespaces/test/pods",
                "StatefulSet": "apis/apps/v1/namespaces/test/statefulsets",
@@ -101,7 +103,7 @@ class Kubernetes(programs.ProgramTest):
         members = [f"{pod['metadata']['name']}={pod['spec']['hostname']}."
                    f"{service['metadata']['name']}:{port}" for pod in pods]
         for pod in pods:
-            [container] = pod["spec"]["containers"]
+            container = pod["spec"]["containers"][0]
             self.assertEqual(container["args"][1:], [f"0.0.0.0:{port}", *members])
             self.assertEqual(pod["spec"]["subdomain"], service["metadata"]["name"])
             self.assertLessEqual(service["spec"]["selector"].items(),
@@ -114,6 +116,96 @@ class Kubernetes(programs.ProgramTest):
 
         self.until(lambda: budget()["expectedPods"] == replicas)
         self.assertGreater(budget()["desiredHealthy"], replicas / 2)
+
+
+class Updates(PodTest):
+    POD = os.environ.get("POD")
+    DNS_DELAY_SECONDS = 20
+
+    def setUp(self):
+        super().setUp()
+        for number in range(3):
+            self.create(number)
+        self.until(self.all_are_ready)
+
+    def await_members(self, count):
+        """REQUIRES: pod 1 serves its metrics."""
+        self.until(lambda: self.pods[1].metric("members") == count and self.all_are_ready())
+        self.await_write(self.pods[1])
+
+    def assert_one_counter(self):
+        """A second group, or a lost write, would give a number twice."""
+        numbers = [number for file in self.directory.glob("*.out")
+                   for number in re.findall(r"^visit (\d+)", file.read_text(), re.M)]
+        self.assertCountEqual(numbers, set(numbers))
+
+    def test_writes_go_on_during_an_update_though_dns_follows_late(self):
+        writes, ended = [], threading.Event()
+
+        def watch():
+            sizes = 0
+            while not ended.wait(0.02):
+                before, sizes = sizes, sum(file.stat().st_size for file in self.directory.glob("*.out"))
+                if sizes > before:
+                    writes.append(time.monotonic())
+
+        watcher = threading.Thread(target=watch)
+        watcher.start()
+        self.addCleanup(watcher.join)
+        self.addCleanup(ended.set)
+        for number in 2, 1, 0:
+            self.delete(number)
+            pod = self.create(number, publish=False)
+            dns = threading.Timer(self.DNS_DELAY_SECONDS, self.publish, [pod])
+            dns.start()
+            self.addCleanup(dns.cancel)
+            self.until(self.all_are_ready)
+        self.await_write(pod)
+        pause = max(later - earlier for earlier, later in zip(writes, writes[1:]))
+        print(f"measured: the longest time between two writes was {pause:.2f} s")
+        self.assertLess(pause, self.DNS_DELAY_SECONDS / 4)
+        self.assert_one_counter()
+
+    def test_the_group_grows_shrinks_and_grows_again_on_the_old_volumes(self):
+        self.pods[1].run("metrics", os.environ["VIGIL_CLI"])
+        for _ in range(2):
+            self.create(3)
+            self.create(4)
+            self.await_members(5)
+            self.assertEqual(self.pods[1].execute(os.environ["VIGIL_CLI"], f"--address={self.pods[1].ip}:7001",
+                                                  "failover", "shop-4").wait(), 0)
+            self.delete(3, 4)
+            self.await_members(3)
+        self.delete(0)  # two of three are a quorum again
+        self.await_write(self.pods[1])
+        self.assert_one_counter()
+
+    def test_a_founder_with_an_empty_volume_founds_no_second_group(self):
+        self.await_write(self.pods[0])
+        self.delete(0, 1, 2)
+        shutil.rmtree(self.directory / "shop-0")
+        alone = self.create(0)
+        alone.run("metrics", os.environ["VIGIL_CLI"])
+        self.until(lambda: (alone.metric("uptime_seconds") or 0) > 5)
+        self.assertEqual((alone.metric("master"), alone.ready(), alone.visits()), (0, False, []))
+        self.create(1)
+        self.create(2)
+        self.until(self.all_are_ready)
+        self.await_write(alone)
+        self.assert_one_counter()
+
+    def test_once_founded_not_even_all_founders_together_found_a_second_group(self):
+        for number in range(3):
+            self.delete(number)
+            self.create(number, FOUNDED="yes")
+            self.until(self.all_are_ready)
+        self.delete(0, 1, 2)
+        for number in range(3):
+            shutil.rmtree(self.directory / f"shop-{number}")
+            self.create(number, FOUNDED="yes")
+        began = time.monotonic()
+        while time.monotonic() < began + 5:
+            self.assertFalse(any(pod.ready() or pod.visits() for pod in self.pods.values()))
 
 
 if __name__ == "__main__":

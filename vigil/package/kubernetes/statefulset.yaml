@@ -1,7 +1,9 @@
-# Three pods of an application that embeds Vigil: examples/pod.cc. Put in your image, then:
+# Three pods of an application that embeds Vigil: examples/pod.cc. Put in your images, then:
 #
 #   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
 #   kubectl apply -f statefulset.yaml
+#
+# docs/installing.md says what to do after the first start, and how to scale.
 
 # Discovery: this service gives the pods the names shop-0.shop, shop-1.shop and shop-2.shop.
 apiVersion: v1
@@ -27,22 +29,24 @@ kind: StatefulSet
 metadata: {name: shop}
 spec:
   serviceName: shop
-  # One for each member in args. The first start records the members: to change them later,
-  # use `vigil-cli member`.
+  # From 3 to 7. Remove at most two pods at a time: those that stay must be a majority.
   replicas: 3
   # The first pod cannot become ready alone. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector: {matchLabels: {app: shop}}
   template:
-    metadata: {labels: {app: shop}}
+    metadata:
+      labels: {app: shop}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9121"}
     spec:
       # More than Options::close_timeout (20 s), within which a master hands over and syncs.
       terminationGracePeriodSeconds: 30
-      topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector: {matchLabels: {app: shop}}
+      # One pod on a machine. A pod for which no machine is left stays pending.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app: shop}}
       securityContext:
         runAsNonRoot: true
         runAsUser: 999
@@ -54,25 +58,47 @@ spec:
           # No shell in between: the program itself must receive SIGTERM.
           command: [pod]
           args:
-            - $(POD_NAME)
+            - $(POD_NAME)=$(POD_NAME).shop:7001
             - 0.0.0.0:7001
+            # The founders. They stay the same when you scale.
             - shop-0=shop-0.shop:7001
             - shop-1=shop-1.shop:7001
             - shop-2=shop-2.shop:7001
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
-          # For the memory, see docs/operations.md. Set no limit for the processor: throttling
-          # delays the pings, which can cause a failover.
-          resources: {requests: {cpu: 500m, memory: 1Gi}}
+            # Vigil takes up to 1.25 times this + 88 MiB (docs/operations.md, "Memory"), which is
+            # 728 MiB. The rest of the limit below is for the code and your application.
+            - {name: MAX_MEMORY, value: 512mb}
+          # Set no limit for the processor: throttling delays the pings, which can cause a failover.
+          resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
           workingDir: /data
           volumeMounts: [{name: data, mountPath: /data}]
           ports: [{name: vigil, containerPort: 7001}]
           # The port opens when the data are loaded. This allows ten minutes for that.
           startupProbe: {grpc: {port: 7001}, periodSeconds: 2, failureThreshold: 300}
           livenessProbe: {grpc: {port: 7001}, timeoutSeconds: 5}
-          # Ready: the node has the group's data, and a master takes its writes.
+          # Ready: the node has caught up and the others reach it, so the next pod may be stopped.
           readinessProbe: {grpc: {port: 7001, service: ready}, periodSeconds: 2}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+        # Leave this container out if your application serves vigil::Metrics itself.
+        - name: metrics
+          image: registry.example/vigil:1  # vigil/package/container/Dockerfile
+          command: [vigil-cli]
+          args:
+            - --address=127.0.0.1:7001
+            - metrics
+            - --node=$(POD_NAME)
+            - --serve
+            - --bind=0.0.0.0
+            - --port=9121
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
+          resources: {requests: {cpu: 10m, memory: 128Mi}, limits: {memory: 128Mi}}
+          ports: [{name: metrics, containerPort: 9121}]
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
