@@ -421,7 +421,8 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
     return absl::FailedPreconditionError(
         "a node without data_dir has no files to back up");
   }
-  if (absl::Status s = parts_->persistence.Persist(limit); !s.ok()) return s;
+  if (absl::Status s = parts_->persistence.PersistUnlessFull(limit); !s.ok())
+    return s;
   MetaMap all_labels = labels;
   // While the keys are on disk only, the storage knows about how many there are.
   const uint64_t keys =

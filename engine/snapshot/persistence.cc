@@ -63,9 +63,14 @@ absl::Status Persistence::Persist(const Limit& limit) {
   return log_.AwaitPersisted(log_.last_index(), limit);
 }
 
+absl::Status Persistence::PersistUnlessFull(const Limit& limit) {
+  if (!log_writer_ || storage_->shortage() == nullptr) return Persist(limit);
+  return AwaitLogWriter(log_.last_index(), limit);
+}
+
 absl::Status Persistence::PersistHere() {
   const uint64_t last = log_.last_index();
-  if (log_writer_ && MayRunShort()) return AwaitLogWriter(last);
+  if (log_writer_ && MayRunShort()) return AwaitLogWriter(last, {});
   if (blobs_) blobs_->WriteAll().IgnoreError();  // the log reports a failure
   if (syncs_each_write_) RequestSync(last);
   return log_.AwaitPersisted(last, {});
@@ -85,12 +90,13 @@ bool Persistence::MayRunShort() {
   return false;
 }
 
-absl::Status Persistence::AwaitLogWriter(uint64_t index) {
+absl::Status Persistence::AwaitLogWriter(uint64_t index, const Limit& limit) {
   for (;;) {
     // No signal moves when a shortage begins.
     const absl::Status persisted = log_.AwaitPersisted(
         index, {.deadline = SystemClock().Mono() + Shortage::kPollInterval});
     if (!absl::IsDeadlineExceeded(persisted)) return persisted;
+    if (absl::Status s = limit.Check(); !s.ok()) return s;
     if (!storage_->shortage()->blocked()) continue;
     if (absl::Status lack = log_.shortage(); !lack.ok()) return lack;
   }

@@ -54,6 +54,8 @@ class Persistence {
 
   // Returns when everything in the log is persisted, or `limit` is reached.
   absl::Status Persist(const Limit& limit = {});
+  // Likewise, but does not wait for space or descriptors: kResourceExhausted.
+  absl::Status PersistUnlessFull(const Limit& limit);
   // Likewise, but writes on this thread, which saves two wake-ups. It does not wait for
   // space on a full volume (kResourceExhausted); the log writer does.
   absl::Status PersistHere();
@@ -79,7 +81,7 @@ class Persistence {
 
  private:
   bool MayRunShort();
-  absl::Status AwaitLogWriter(uint64_t index);
+  absl::Status AwaitLogWriter(uint64_t index, const Limit& limit);
   absl::StatusOr<LogSlice> ReadStoredLog(uint64_t from, size_t bytes_max);
 
   Log& log_;

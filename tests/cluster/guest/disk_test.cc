@@ -253,6 +253,8 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
     const std::string ballast = FillVolume(volume);
     Require(node->Set("k", std::string(kMiB, 'v')).status());
     Require(absl::IsResourceExhausted(node->PersistLog()), "an error");
+    Require(absl::IsResourceExhausted(node->admin().Backup(folder + "/backup")),
+            "a backup does not wait either");
     unlink(ballast.c_str());
     RequireWritable(*node, Ack::kDisk);
     Require(node->PersistLog());
