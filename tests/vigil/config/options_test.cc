@@ -120,6 +120,8 @@ std::vector<Refusal> Refusals() {
       {"ReplicateFromItself",
        [](Options& o) { o.replicate_from = o.members[0].address; },
        "replicate_from", "127.0.0.1", "the address of another node"},
+      {"EmptyProcedure", [](Options& o) { o.procedures["sell"] = nullptr; },
+       "procedures[sell]", "empty", "a function"},
       {"NoMembers", [](Options& o) { o.members.clear(); }, "members",
        "0 members", "1 to 7 members"},
       {"TooManyMembers",

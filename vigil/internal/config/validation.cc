@@ -283,6 +283,10 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   }
   CheckLabels(options.labels, check);
   CheckSecurity(options.security, check);
+  for (const auto& [name, procedure] : options.procedures) {
+    check.That(procedure != nullptr, absl::StrCat("procedures[", name, "]"),
+               "empty", "a function");
+  }
   if (options.sentinel.takeover_after) {
     check.That(options.autopilot && !IsQuorum(options.default_ack),
                "sentinel.takeover_after", "set",

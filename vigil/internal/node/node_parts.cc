@@ -155,6 +155,8 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   if (absl::Status s = OpenNetwork(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
+  // Before this node can be promoted, or reached.
+  if (absl::Status s = RegisterProcedures(); !s.ok()) return s;
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
   live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
                        callbacks.logger);
@@ -439,6 +441,25 @@ void NodeParts::OpenOperations() {
       [this] { return static_cast<bool>(replicator->write_terms().epoch); }});
   async.emplace(*commands, reader, *transactions, loads,
                 options.is_private() ? "" : options.node_id);
+}
+
+// They stay registered while the node closes, so that no late call is told that its procedure is
+// missing. The gate keeps a thread that is left behind from calling the application.
+absl::Status NodeParts::RegisterProcedures() {
+  for (const auto& [name, procedure] : options.procedures) {
+    auto registered = commands->writer().procedures().Register(
+        name, [gate = callbacks.gate, procedure = procedure](
+                  Transaction& transaction, absl::Span<const KeyName> keys,
+                  std::string_view argument) {
+          std::optional<absl::StatusOr<std::string>> result;
+          gate->Pass([&] { result = procedure(transaction, keys, argument); });
+          if (!result) result = absl::CancelledError("the node is closed");
+          return *std::move(result);
+        });
+    if (!registered.ok()) return registered.status();
+    procedures_.push_back(*std::move(registered));
+  }
+  return absl::OkStatus();
 }
 
 replication::Options NodeParts::ReplicationOptionsOf(

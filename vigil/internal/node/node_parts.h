@@ -70,7 +70,7 @@ struct NodeCallbacks {
         on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
         events(executor, CallbackGate::Guard(gate, options.on_event)) {}
 
-  // Once it is closed, on_event and on_dropped_writes are not called.
+  // Once it is closed, on_event, on_dropped_writes and Options::procedures are not called.
   const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
   const Reporter reporter;
   const Logger logger = reporter.logger();
@@ -184,6 +184,7 @@ class NodeParts {
   absl::Status OpenNetwork();
   absl::Status OpenReplicator();
   void OpenOperations();
+  absl::Status RegisterProcedures();
   absl::Status OpenMonitor();
   replication::Options ReplicationOptionsOf(const Options& from) const;
   sentinel::Options SentinelOptionsOf(const Options& from) const;
@@ -204,6 +205,7 @@ class NodeParts {
   MonoTime rollback_until_;
   bool repaired_at_start_ = false;
   absl::Duration drained_for_;
+  std::vector<Subscription> procedures_;  // those of the options
   Signal role_published_;
   CheckEvents check_events_;  // of PublishRole()
 };

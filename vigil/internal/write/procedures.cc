@@ -81,7 +81,10 @@ absl::StatusOr<std::string> Procedures::Run(std::string_view name,
     return absl::UnknownError(about("threw"));
   }
   if (result) return *std::move(result);
-  return absl::UnimplementedError(about("is not registered on the master"));
+  return absl::UnimplementedError(absl::StrCat(
+      about("is not registered on the master"),
+      ". Add it to Options::procedures, and call it only after that version of "
+      "your program runs on all nodes"));
 }
 
 }  // namespace vigil
