@@ -94,8 +94,8 @@ struct Group::Parts {
 
   void Start(int node) {
     Incarnation& next = incarnations.emplace_back();
-    const absl::Status started = next.Start(
-        at(node).options, network, *at(node).clock, options.procedures);
+    const absl::Status started =
+        next.Start(at(node).options, network, *at(node).clock);
     if (!started.ok())
       Throw(
           absl::StrCat("node ", node, " does not start: ", started.ToString()));

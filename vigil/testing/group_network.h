@@ -18,11 +18,6 @@ class GroupNetwork {
  public:
   std::unique_ptr<NodeNetwork> ForNode(const std::string& address,
                                        const Clock& clock);
-  // Calls to a node that has opened wait for this.
-  void Admit(const std::string& address) {
-    writes_.Admit(address);
-    questions_.Admit(address);
-  }
   ClientNetwork ForClient(const std::string& address);
   struct Faults {
     bool cut = false;     // it breaks the connections, and prevents new ones

@@ -7,12 +7,10 @@
 
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/concurrency/clock.h"
@@ -31,9 +29,9 @@ class Incarnation {
  public:
   ~Incarnation() { Kill(); }
 
-  // Call it once. Errors: those of Node::Open and RegisterProcedure.
-  absl::Status Start(Options options, GroupNetwork& network, const Clock& clock,
-                     const std::map<std::string, Procedure>& procedures) {
+  // Call it once. Errors: those of Node::Open.
+  absl::Status Start(Options options, GroupNetwork& network,
+                     const Clock& clock) {
     if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
     options.logger = [this, next = options.logger](LogSeverity severity,
                                                    std::string_view line) {
@@ -56,12 +54,6 @@ class Incarnation {
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
     running_ = true;
-    for (const auto& [name, procedure] : procedures) {
-      auto registered = node_->RegisterProcedure(name, procedure);
-      if (!registered.ok()) return registered.status();
-      procedures_.push_back(*std::move(registered));
-    }
-    network.Admit(address);
     return absl::OkStatus();
   }
 
@@ -106,7 +98,6 @@ class Incarnation {
   bool running_ = false;
   std::unique_ptr<Node> node_;
   engine::Storage* storage_ = nullptr;  // the node's; null: it has none
-  std::vector<Subscription> procedures_;
 };
 
 // TestClock: the clocks of one node of a testing::Group. Every thread of a node reads them all

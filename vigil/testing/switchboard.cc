@@ -64,11 +64,6 @@ void Switchboard::Listen(const std::string& address,
   listeners_[address].reset(new Listener{handlers, clock});
 }
 
-void Switchboard::Admit(const std::string& address) {
-  MutexLock lock(mu_);
-  listeners_.at(address)->thread.Begin();
-}
-
 void Switchboard::Unlisten(const std::string& address) {
   decltype(listeners_)::node_type listener;  // its thread ends under no lock
   MutexLock lock(mu_);

@@ -64,10 +64,9 @@ class Switchboard {
     Executor thread_{{.thread = "vigil-net"}};
   };
 
-  // Requests wait until Admit(), and while `clock` does not answer.
+  // Requests wait while `clock` does not answer.
   void Listen(const std::string& address, const NodeNetwork::Handlers& handlers,
               const Clock& clock);
-  void Admit(const std::string& address);
   // Fails the calls to `address`, and waits for the request that is running.
   void Unlisten(const std::string& address);
   void SetFaults(const std::string& a, const std::string& b, bool cut,
@@ -77,7 +76,7 @@ class Switchboard {
   struct Listener {
     NodeNetwork::Handlers handlers;
     const Clock& clock;
-    Executor thread{{.thread = "vigil-net", .begun = false}};
+    Executor thread{{.thread = "vigil-net"}};
   };
   struct OpenCall {
     Caller& caller;

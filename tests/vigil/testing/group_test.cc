@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <future>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -63,15 +65,51 @@ TEST(TestGroup, ACutSeparatesOnlyTwoNodes) {
   EXPECT_EQ(ValueOf(group[replicas[0]]), "");
 }
 
+absl::StatusOr<std::string> Count(Transaction& t, absl::Span<const KeyName>,
+                                  std::string_view) {
+  t.Increment("k").IgnoreError();
+  return "";
+}
+void AddCount(Options& options) { options.procedures["count"] = Count; }
+
+TEST(ProceduresInOptions, AreThereFromTheStartUntilTheEndOfALoneNode) {
+  const auto captured = std::make_shared<int>();
+  auto node = Node::Open({.procedures = {{"count",
+                                          [captured](auto&&... all) {
+                                            return Count(all...);
+                                          }}}})
+                  .value();
+  EXPECT_EQ(node->Call("count", {"k"}, "").status(), absl::OkStatus());
+  EXPECT_TRUE(
+      absl::IsAlreadyExists(node->RegisterProcedure("count", Count).status()));
+  const absl::Status missing = node->Call("other", {"k"}, "").status();
+  EXPECT_TRUE(absl::IsUnimplemented(missing));
+  EXPECT_THAT(missing.ToString(), ::testing::HasSubstr("Options::procedures"));
+  EXPECT_EQ(node->Close(), absl::OkStatus());
+  EXPECT_TRUE(absl::IsCancelled(node->Call("count", {"k"}, "").status()));
+  EXPECT_EQ(ValueOf(*node), "1");
+  node.reset();
+  EXPECT_EQ(captured.use_count(), 1);
+}
+
+// A group of one is master before Open returns. The call waits for it, and comes at once.
+TEST(ProceduresInOptions, ServeACallThatWaitsForThePromotion) {
+  Group group(1, {.configure = AddCount});
+  Client& client = group.Connect();
+  group.Stop(0);
+  std::promise<absl::Status> called;
+  const AsyncOperation call =
+      client.async()
+          .Call("count", {"k"}, "", {.timeout = kLong})
+          .Then([&](const auto& result) { called.set_value(result.status()); });
+  group.Restart(0);
+  EXPECT_EQ(called.get_future().get(), absl::OkStatus());
+}
+
 TEST(TestGroup, EachStartGetsTheProceduresAndCallsAreAppliedOnceOverKills) {
-  const auto count = [](Transaction& t, auto,
-                        auto) -> absl::StatusOr<std::string> {
-    t.Increment("k").IgnoreError();
-    return "";
-  };
   int starts = 0;
-  Group group(3, {.procedures = {{"count", count}},
-                  .on_start = [&](int, Node&) { ++starts; }});
+  Group group(
+      3, {.configure = AddCount, .on_start = [&](int, Node&) { ++starts; }});
   Client& client = group.Connect();
   int calls = 0;
   std::jthread caller([&](std::stop_token stop) {
