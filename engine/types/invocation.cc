@@ -110,6 +110,14 @@ bool Invocation::Require(bool condition) {
   return condition;
 }
 
+[[gnu::noinline, gnu::cold]] void Invocation::FailAsUnknownFormat(
+    std::string_view what) {
+  Fail(absl::UnimplementedError(
+      std::string(what) +
+      " is stored in an unknown format; nothing was applied. A newer version "
+      "of Vigil probably wrote it: upgrade this node"));
+}
+
 // --- Collections
 
 [[gnu::noinline]] Invocation::Others::value_type& Invocation::OtherNamed(

@@ -57,6 +57,10 @@ class Invocation : public RuleRun {
   }
   // Returns `condition`. If it does not hold, a batch fails; a lone command does not.
   bool Require(bool condition);
+  bool in_batch() const { return nested_; }
+  // For a stored value that this version cannot read, and so must neither ignore nor rewrite.
+  // `what` is such as "this lock".
+  void FailAsUnknownFormat(std::string_view what);
 
   WallTime now() { return workspace().now(); }
   WallTime expiry_cutoff() { return workspace().expiry_cutoff(); }

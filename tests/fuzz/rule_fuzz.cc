@@ -38,7 +38,8 @@ class Data {
       const absl::Status status = bench_.Execute(command, workspace, outcome);
       Require(status.ok() || absl::IsInvalidArgument(status) ||
                   absl::IsOutOfRange(status) || absl::IsNotFound(status) ||
-                  absl::IsAlreadyExists(status) || absl::IsAborted(status),
+                  absl::IsAlreadyExists(status) || absl::IsAborted(status) ||
+                  absl::IsUnimplemented(status),
               "an error speaks of the call, not of the node");
       if (!workspace.status().ok()) return false;  // nothing is committed
       engine::Draft& draft = workspace.draft();

@@ -20,8 +20,15 @@ namespace {
 
 // Each step reads the whole line. Further waiters get their places as it shortens.
 constexpr size_t kLineMax = 1024;
-// No value of version 0.2 begins with this.
+// The first member of a lock. It must stay below 24, whose byte is the digit '0'.
 constexpr int kLockFormat = 1;
+
+// Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as
+// "10s". Its holders cannot reach this version, so such a lock is free.
+bool IsBlank(const KeyState& lock) {
+  return !lock.exists ||
+         (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');
+}
 
 int64_t Bounded(int64_t ms) {
   return std::clamp<int64_t>(ms, 0, kDurationMsMax);
@@ -55,12 +62,18 @@ struct LockState {
 
 class OpenLock {
  public:
-  explicit OpenLock(Invocation& op)
+  // An unknown format fails the rule. Without `may_fail`, it reads as a lock that nobody holds.
+  explicit OpenLock(Invocation& op, bool may_fail = true)
       : op_(op), key_(op.Locate(0)), owner_(op.Locate(1)) {
-    TupleReader in(op.PeekString(key_).value_or(KeyState{}).value);
-    if (in.Integer() != kLockFormat) return;
-    in.Read(state);
-    in.Read(line);
+    const KeyState stored = op.PeekString(key_).value_or(KeyState{});
+    if (IsBlank(stored)) return;
+    if (TupleReader in(stored.value); in.Integer() == kLockFormat) {
+      in.Read(state);
+      in.Read(line);
+      if (in.done()) return;  // or Save() would drop the rest
+    }
+    state = {};
+    if (may_fail) op.FailAsUnknownFormat("this lock");
   }
 
   bool held() const { return state.holder.caller != 0; }
@@ -147,9 +160,9 @@ void LockAcquire(Invocation& op) {
   op.out.Add(takes, lock.state.beat, holder.ttl_ms, holder.AgeAt(op.now()));
 }
 
-// grant ─▶ whether it still holds
+// It must not fail a batch, which has the renewals of other leases. grant ─▶ whether it still holds
 void LockRenew(Invocation& op) {
-  OpenLock lock(op);
+  OpenLock lock(op, /*may_fail=*/!op.in_batch());
   const bool holds = lock.WasGranted(op.in.Unsigned());
   op.out.Add(holds);
   if (!holds) return;
@@ -185,10 +198,11 @@ void LockReap(Invocation& op) {
 // A node with waiters asks this at each change, so it reads only the first of the line.
 // caller, or nothing for any ─▶ the caller; nothing unless it may take the lock
 void LockTurn(Invocation& op) {
-  TupleReader in(op.PeekString(op.Locate()).value_or(KeyState{}).value);
-  if (in.Integer() != kLockFormat || in.Read<LockState>().beat != 0 ||
-      !in.More())
-    return;
+  const KeyState stored = op.PeekString(op.Locate()).value_or(KeyState{});
+  if (IsBlank(stored)) return;
+  TupleReader in(stored.value);
+  if (in.Integer() != kLockFormat) return op.FailAsUnknownFormat("this lock");
+  if (in.Read<LockState>().beat != 0 || !in.More()) return;
   const uint64_t first = in.Unsigned();
   if (op.in.done() || op.in.Unsigned() == first) op.out.Add(first);
 }

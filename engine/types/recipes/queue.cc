@@ -19,6 +19,9 @@
 //
 // Only the timer compares times, and it runs on the master. So whether there is a job to
 // pop does not depend on the clock of the node that asks.
+//
+// Nothing here has a number for its format. A later version's is known by another stage, or by
+// more members in a JobState or in the metadata.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -33,6 +36,25 @@ namespace vigil::engine {
 namespace {
 
 enum Stage : char { kReady = 'r', kRunning = 'u', kDelayed = 'w', kDead = 'x' };
+
+bool IsKnown(Stage stage) {
+  switch (stage) {
+    case kReady:
+    case kRunning:
+    case kDelayed:
+    case kDead:
+      return true;
+  }
+  return false;
+}
+
+// Two rules only leave alone what they cannot read. The timer has other jobs to move, and a batch
+// of renewals has other leases.
+void RefuseFormat(Invocation& op, std::string_view what) {
+  const std::string_view rule = op.rule().name;
+  if (rule != kTimerRule && !(rule == "queue.extend" && op.in_batch()))
+    op.FailAsUnknownFormat(what);
+}
 
 // The start of a key of the index.
 struct JobPlace {
@@ -102,6 +124,15 @@ class Jobs {
   uint64_t Count(Stage stage) const {
     return RankOf({Stage(stage + 1)}) - RankOf({stage});
   }
+  // Fails the rule if a job has an unknown stage, or if the timer cannot get past one. Or else the
+  // queue would seem to have fewer jobs than it has.
+  void CheckAllAreSeen() const {
+    if (Count(kReady) + Count(kRunning) + Count(kDelayed) + Count(kDead) !=
+        data_.size())
+      RefuseFormat(op_, "a job of this queue");
+    First(kRunning);
+    First(kDelayed);
+  }
   // The first entry of the index from `place` on, if it is of that stage.
   std::optional<Element> From(const JobPlace& place, uint64_t skip = 0) const {
     const Element entry = index_.At(RankOf(place) + skip);
@@ -116,8 +147,11 @@ class Jobs {
     JobState job{std::string(id)};
     const std::optional<std::string_view> stored = index_.Find('j' + job.id);
     if (!stored) return std::nullopt;
-    TupleReader(*stored).Read(job);
-    return job;
+    TupleReader in(*stored);
+    in.Read(job);
+    if (in.done() && IsKnown(job.place.stage)) return job;
+    RefuseFormat(op_, "a job of this queue");
+    return std::nullopt;
   }
   // The job, if the attempt with this token is running. Without an id, any job.
   std::optional<JobState> FindAttempt(std::string_view id,
@@ -221,6 +255,9 @@ void OnQueue(Invocation& op) {
   if (hash == nullptr) return;
   if (hash->existed() && hash->metadata().empty())
     return op.Fail(WrongTypeError());
+  TupleReader metadata(hash->metadata());
+  metadata.Unsigned();
+  if (!metadata.done()) return RefuseFormat(op, "this queue");
   Jobs jobs(op, *hash);
   rule(op, jobs);
   if (op.rule().has(Rule::kWrites)) jobs.SetTimer();
@@ -258,7 +295,7 @@ void QueuePush(Invocation& op, Jobs& jobs) {
 // token, lease, attempts_max ─▶ the job
 void QueuePop(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = jobs.First(kReady);
-  if (!job) return;
+  if (!job) return jobs.CheckAllAreSeen();
   const uint64_t token = op.in.Unsigned();
   const uint64_t deadline = jobs.After(op.in.Integer());
   ++job->attempts;
@@ -335,6 +372,7 @@ void QueueDeadLetters(Invocation& op, Jobs& jobs) {
 
 // ─▶ as vigil::QueueStatus
 void QueueCount(Invocation& op, Jobs& jobs) {
+  jobs.CheckAllAreSeen();
   uint64_t oldest = jobs.now();
   for (auto first = jobs.From({kReady}); first;  // of each priority
        first = jobs.From({kReady, JobPlace::In(first->key).major + 1}))

@@ -25,7 +25,10 @@ void RateTake(Invocation& op) {
   if (!counter->exists && share != 0 &&
       key.stored.shard->recipe_keys().counter_bytes >= share)
     return op.out.Add(false);
-  uint64_t count = TupleReader(counter->value).Unsigned();
+  TupleReader stored(counter->value);
+  uint64_t count = stored.Unsigned();
+  if (!stored.done())
+    return op.FailAsUnknownFormat("this rate limiter's counter");
   WallTime end{op.now().ms + window_ms};
   if (counter->expires_at != WallTime{})
     end = std::min(end, counter->expires_at);

@@ -58,6 +58,33 @@ TEST_F(LockReaping, TheLocksOfDeadHoldersGoAfterTheirTtlAndOthersStay) {
   EXPECT_FALSE(Renew("250"));
 }
 
+TEST_F(LockReaping, ALockOfAnUnknownFormatStaysAndHoldsUpNoOther) {
+  Acquire("new");
+  Acquire("old");
+  Outcome outcome;
+  ASSERT_TRUE(
+      master_
+          ->Execute(internal::SetRequest("lock:beat:new", "\4",
+                                         {.database = kProtectedDatabase})
+                        .command(),
+                    outcome)
+          .ok());
+
+  std::string renewals;
+  for (const char* name : {"new", "old"})
+    internal::TupleWriter(renewals).Add(*LockCommands{name, {}}.Renew(7));
+  ASSERT_TRUE(
+      master_->Execute({.rule = "batch", .value = renewals}, outcome).ok());
+  internal::TupleReader results(outcome.tuple.view());
+  EXPECT_FALSE(internal::TupleReader(results.String()).Bool());
+  EXPECT_TRUE(internal::TupleReader(results.String()).Bool());
+
+  EXPECT_EQ(Pass(12), 2u);
+  const uint64_t index = master_->last_index();
+  EXPECT_EQ(Pass(60), 2u);
+  EXPECT_EQ(master_->last_index(), index);
+}
+
 TEST_F(LockReaping, TheWallClockDoesNotCount) {
   Acquire("x");
   Pass(1);

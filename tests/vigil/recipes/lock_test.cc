@@ -69,6 +69,24 @@ TEST_F(Locks, AreFreeInTheDataOfVersion02) {
   EXPECT_EQ(Try(), absl::OkStatus());
 }
 
+TEST_F(Locks, OfAnUnknownFormatAreAnErrorAndStayAsTheyAre) {
+  const LockGuard held = Lock(*node_, "y", kLong).Acquire().value();
+  const std::string known =
+      node_->Get("lock:beat:y", {kProtectedDatabase})->data;
+  for (const std::string& value :
+       {"\4" + known.substr(1), known + "more", std::string()}) {
+    ASSERT_TRUE(
+        node_->Set("lock:beat:x", value, {.database = kProtectedDatabase})
+            .ok());
+    const uint64_t index = node_->status().last_index;
+    const absl::Status refused = lock_.Acquire(kForever).status();
+    EXPECT_TRUE(absl::IsUnimplemented(refused)) << refused;
+    EXPECT_NE(refused.message().find("newer version"), std::string::npos);
+    EXPECT_EQ(lock_.status().status(), refused);
+    EXPECT_EQ(node_->status().last_index, index);
+  }
+}
+
 TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
   LockGuard first = lock_.Acquire().value();
   std::vector<int> order;

@@ -13,7 +13,12 @@
 #include <thread>
 #include <vector>
 
+#include "engine/engine.h"
+#include "engine/transaction/transaction.h"
+#include "engine/types/invocation.h"
+#include "tests/support/fakes/manual_clock.h"
 #include "tests/vigil/recipes/waits.h"
+#include "vigil/recipes/queue_commands.h"
 #include "vigil/testing.h"
 #include "vigil/vigil.h"
 
@@ -412,6 +417,129 @@ TEST(QueuesInAGroup, NoJobIsLostWithTheMasterAndItsWorker) {
     open.erase(job.data);
     queue.Done(job).IgnoreError();
   }
+}
+
+// The rules on an engine, in virtual time, beside other versions of Vigil.
+class QueueRules : public ::testing::Test {
+ protected:
+  using Command = internal::Command;
+  using Made = absl::StatusOr<std::shared_ptr<const Command>>;
+
+  QueueRules() { master_->OpenGate({}); }
+
+  absl::Status Run(const Made& command) {
+    return master_->Execute(**command, outcome_).status();
+  }
+  Made Push(const std::string& id, absl::Duration delay = {}) const {
+    return queue_.Push("data", {.id = id, .delay = delay}).command;
+  }
+  // The token is 7, and the attempt is the job's last.
+  Made Pop() const {
+    return queue_.Make({.rule = "queue.pop"}, 7, absl::Hours(1), 1);
+  }
+  Made Status() const { return queue_.Make({.rule = "queue.status"}); }
+  static Job Attempt(const std::string& id) {
+    return {.data = "", .id = id, .token = 7};
+  }
+  void ExpectRefused(const Made& command,
+                     absl::StatusCode code = absl::StatusCode::kUnimplemented) {
+    const uint64_t index = master_->last_index();
+    EXPECT_EQ(Run(command).code(), code);
+    EXPECT_EQ(master_->last_index(), index);
+  }
+
+  // Runs a rule of a later version on the queue.
+  void RunLaterRule(void (*run)(engine::Invocation&)) {
+    const engine::Rule rule{"later", engine::Rule::kWrites, run};
+    const Made command = Status();
+    const auto body = [&](engine::Transaction* transaction) {
+      engine::RuleCall call(**command);
+      EXPECT_TRUE(call.Decode(master_->limits()).ok());
+      call.rule = &rule;
+      engine::OperationTimer timer = call.StartTimer(*stats_, clock_);
+      return engine::Invocation::Run(call, *transaction, timer, outcome_);
+    };
+    ASSERT_TRUE(master_->Transact({.all_keys = true}, body).ok());
+  }
+  static engine::Tree IndexIn(engine::Invocation& op) {
+    return op.Open(ValueType::kHash)->tree(1, engine::TreeOrder::kKey);
+  }
+  static void AddMemberToJobNew(engine::Invocation& op) {
+    engine::Tree index = IndexIn(op);
+    index.Put("jnew", std::string(*index.Find("jnew")) + "more");
+  }
+
+  ManualClock clock_;
+  const std::unique_ptr<engine::Stats> stats_ =
+      std::make_unique<engine::Stats>(absl::InfiniteDuration(), 0);
+  const std::unique_ptr<engine::Engine> master_ =
+      engine::Engine::Open({.background = false}, nullptr, clock_, nullptr)
+          .value();
+  const recipes::QueueCommands queue_{"q", {}};
+  internal::Outcome outcome_;
+};
+
+TEST_F(QueueRules, AJobWithUnknownMembersIsAnErrorAndStaysAsItIs) {
+  ASSERT_TRUE(Run(Push("new")).ok());
+  RunLaterRule(AddMemberToJobNew);
+  ExpectRefused(Pop());
+  ExpectRefused(Push("new"));
+  ExpectRefused(queue_.Make({.rule = "queue.cancel"}, "new"));
+}
+
+TEST_F(QueueRules, AJobInAnUnknownStageIsAnErrorAndIsNotOverlooked) {
+  ASSERT_TRUE(Run(Push("new")).ok());
+  RunLaterRule([](engine::Invocation& op) {
+    engine::Tree index = IndexIn(op);
+    const std::string place(index.At(1).key);
+    index.Erase(place);
+    index.Put('p' + place.substr(1));
+    index.Put("jnew", engine::TupleOf('p'));
+  });
+  ExpectRefused(Push("new"));
+  ExpectRefused(Pop());
+  ExpectRefused(Status());
+}
+
+TEST_F(QueueRules, AQueueWithUnknownMetadataIsAnErrorAndStaysAsItIs) {
+  ASSERT_TRUE(Run(Push("a")).ok());
+  RunLaterRule([](engine::Invocation& op) {
+    op.Open(ValueType::kHash)->set_metadata(engine::TupleOf(1, 1));
+  });
+  ExpectRefused(Push("b"));
+  ExpectRefused(Pop());
+  ExpectRefused(Status());
+}
+
+TEST_F(QueueRules, TheTimerStopsAtAnUnknownJobAndPopSaysSo) {
+  ASSERT_TRUE(Run(Push("old", absl::Seconds(1))).ok());
+  ASSERT_TRUE(Run(Push("new", absl::Seconds(2))).ok());
+  RunLaterRule(AddMemberToJobNew);
+  clock_.Advance(absl::Seconds(3));
+  master_->DeleteExpired();
+  const uint64_t index = master_->last_index();
+  master_->DeleteExpired();
+  EXPECT_EQ(master_->last_index(), index);
+  ASSERT_TRUE(Run(Pop()).ok());
+  EXPECT_EQ(outcome_.As<Job>().id, "old");
+  ExpectRefused(Pop());
+}
+
+TEST_F(QueueRules, AnUnknownJobDoesNotFailTheRenewalOfOtherLeases) {
+  std::string renewals;
+  for (const char* id : {"new", "old"}) {
+    ASSERT_TRUE(Run(Push(id)).ok());
+    ASSERT_TRUE(Run(Pop()).ok());
+    internal::TupleWriter(renewals).Add(**queue_.Extend(Attempt(id)).command);
+  }
+  RunLaterRule(AddMemberToJobNew);
+  ExpectRefused(queue_.Extend(Attempt("new")).command);
+  ExpectRefused(queue_.Done(Attempt("new")).command);
+  ASSERT_TRUE(
+      master_->Execute({.rule = "batch", .value = renewals}, outcome_).ok());
+  internal::TupleReader results(outcome_.tuple.view());
+  EXPECT_FALSE(internal::TupleReader(results.String()).Bool());
+  EXPECT_TRUE(internal::TupleReader(results.String()).Bool());
 }
 
 }  // namespace

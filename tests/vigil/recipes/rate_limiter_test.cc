@@ -8,6 +8,15 @@
 namespace vigil {
 namespace {
 
+TEST(RateLimiter, ACounterOfAnUnknownFormatIsAnErrorAndStaysAsItIs) {
+  const auto node = Node::Open({}).value();
+  const RateLimiter limiter(*node, "r", {.limit = 3, .window = absl::Hours(2)});
+  const std::string key = "rate:2h:1:rann", value = "\2more";
+  ASSERT_TRUE(node->Set(key, value, {.database = kProtectedDatabase}).ok());
+  EXPECT_TRUE(absl::IsUnimplemented(limiter.Take("ann").status()));
+  EXPECT_EQ(node->Get(key, {kProtectedDatabase})->data, value);
+}
+
 TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
   const auto node = Node::Open({}).value();
   const RateLimiter limiter(*node,
