@@ -1,6 +1,7 @@
 #include "tests/simulation/world/recipe_clients.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace vigil::simulation {
@@ -14,7 +15,7 @@ void RecipeClients::Start() {
         const uint64_t kind = world_.random.Uniform(8);
         if (process.alive() && !process.paused())
           kind < 3   ? Contend(process)
-          : kind < 5 ? Produce(process)
+          : kind < 5 ? Push(process, std::to_string(++numbers_))
                      : Work(process);
         Start();
       });
@@ -64,15 +65,15 @@ void RecipeClients::Hold(const std::shared_ptr<Holder>& holder,
       });
 }
 
-void RecipeClients::Produce(Process& process) {
-  const std::string id = std::to_string(++numbers_);
+void RecipeClients::Push(Process& process, const std::string& id) {
+  const int version = ++histories_[id].sent;
   const PushOptions options{id,
                             absl::Milliseconds(world_.random.Uniform(2) * 200),
                             static_cast<int>(world_.random.Uniform(2))};
-  open_.insert(id);
-  Execute(process, **queue_->Push("job", options).command,
-          [this, id](const Answer& answer) {
-            if (answer.ok()) pushed_.insert(id);
+  Execute(process, **queue_->Push(std::to_string(version), options).command,
+          [this, id, version](const Answer& answer) {
+            if (answer.ok() && answer->As<bool>())
+              histories_[id].pushed[version] = world_.scheduler.now();
           });
 }
 
@@ -84,12 +85,28 @@ void RecipeClients::Work(Process& process) {
       [=, this, &process] {
         if (!popper->result.ok()) return;
         const Job& job = *popper->result;
-        if (done_.contains(job.id) && done_.at(job.id) < began)
-          Note("jobs: one came back after Done");
+        CheckAttempt(job, began);
+        // Most of these find the job running.
+        if (std::stoi(job.data) == histories_[job.id].sent &&
+            world_.random.Uniform(3) == 0)
+          Push(process, job.id);
         // Some take longer than their lease.
         process.Post(world_.random.Between({}, absl::Milliseconds(400)),
                      [this, &process, job] { Finish(process, job); });
       });
+}
+
+// `began`: when the worker asked for a job.
+void RecipeClients::CheckAttempt(const Job& job, MonoTime began) {
+  const JobHistory& history = histories_[job.id];
+  const int version = std::stoi(job.data);
+  for (const auto& [done, at] : history.done) {
+    if (at < began && version <= done) Note("jobs: one came back after Done");
+  }
+  for (const auto& [pushed, at] : history.pushed) {
+    if (at < began && version < pushed)
+      Note("jobs: one ran with data that a push had replaced");
+  }
 }
 
 void RecipeClients::Finish(Process& process, const Job& job) {
@@ -100,11 +117,14 @@ void RecipeClients::Finish(Process& process, const Job& job) {
                           : queue_->Retry(job, absl::Milliseconds(50), "no");
     return Execute(process, **call.command, [](auto&) {});
   }
-  open_.erase(job.id);
+  JobHistory& history = histories_[job.id];
+  const int version = std::stoi(job.data);
+  history.finished = std::max(history.finished, version);
   Execute(process, **queue_->Done(job).command,
-          [this, job](const Answer& answer) {
-            if (answer.ok() &&
-                !done_.emplace(job.id, world_.scheduler.now()).second)
+          [this, &history, version](const Answer& answer) {
+            if (!answer.ok()) return;
+            ++jobs_done_;
+            if (!history.done.emplace(version, world_.scheduler.now()).second)
               Note("jobs: one was done twice");
           });
 }
@@ -159,16 +179,21 @@ void RecipeClients::Execute(Process& process, const Command& command,
 }
 
 void RecipeClients::CheckAtEnd(Process& master) {
-  for (const std::string& id : pushed_) {
+  for (const auto& [id, history] : histories_) {
     Outcome found;
     master.engine()
         .Execute(**queue_->Make(
                      {.kind = Command::Kind::kRead, .rule = "hash.get"}, id),
                  found, {.mode = engine::TransactionScope::Mode::kRead})
         .IgnoreError();
-    if (open_.contains(id) && !found.As<bool>())
-      Note("jobs: one was pushed, and is lost");
-    if (done_.contains(id) && found.As<bool>())
+    const int stored =
+        std::stoi(found.As<std::optional<std::string>>().value_or("0"));
+    for (const auto& [pushed, at] : history.pushed) {
+      if (pushed > std::max(history.finished, stored))
+        Note(pushed == 1 ? "jobs: one was pushed, and is lost"
+                         : "jobs: one was pushed again, and did not run again");
+    }
+    if (stored != 0 && history.done.lower_bound(stored) != history.done.end())
       Note("jobs: one is back after Done");
   }
   if (!world_.checks.HasExcusedAny()) world_.checks.Fail(wrong_);

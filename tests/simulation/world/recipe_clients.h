@@ -2,7 +2,11 @@
 // They run the recipes' own step machines. Unless the group has lost writes of a quorum:
 //
 //   - no two hold the lock at once, each by its own clock, and tokens rise;
-//   - no job is lost, and none comes back after Done.
+//   - no job is lost, and none comes back after Done;
+//   - after a push of an id that is running, an attempt gets that data, or newer data.
+//
+// The data of a job is a version. The next one is pushed once, and only after a worker has got this
+// one. So the log has the versions of an id in their order, whatever becomes of the answers.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_RECIPE_CLIENTS_H_
@@ -12,7 +16,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -31,7 +34,7 @@ class RecipeClients {
   void Start();
   void CheckAtEnd(Process& master);
   uint64_t grants() const { return grants_; }
-  uint64_t jobs() const { return done_.size(); }
+  uint64_t jobs() const { return jobs_done_; }
 
  private:
   using Answer = absl::StatusOr<Outcome>;
@@ -41,10 +44,19 @@ class RecipeClients {
     recipes::LockGrant grant;
   };
 
+  // What the clients know of one id. The numbers are versions; 0: none.
+  struct JobHistory {
+    int sent = 0;                    // the last that was given to Push
+    int finished = 0;                // the highest that was given to Done
+    std::map<int, MonoTime> pushed;  // when Push succeeded
+    std::map<int, MonoTime> done;    // when Done succeeded
+  };
+
   void Contend(Process& process);
   void Hold(const std::shared_ptr<Holder>& holder, uint64_t renewals);
-  void Produce(Process& process);
+  void Push(Process& process, const std::string& id);
   void Work(Process& process);
+  void CheckAttempt(const Job& job, MonoTime began);
   void Finish(Process& process, const Job& job);
   // As HookedAsync::Start.
   void Run(Process& process, const std::shared_ptr<StepMachine>& machine,
@@ -69,9 +81,8 @@ class RecipeClients {
   uint64_t numbers_ = 0;
   std::shared_ptr<Holder> holder_;  // the last one
   uint64_t grants_ = 0;
-  std::set<std::string> pushed_;
-  std::set<std::string> open_;  // nobody has called Done
-  std::map<std::string, MonoTime> done_;
+  std::map<std::string, JobHistory> histories_;  // by id
+  uint64_t jobs_done_ = 0;
   std::string wrong_;
 };
 
