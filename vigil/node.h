@@ -118,6 +118,7 @@ class Node : public Store {
 
   // Lets Call() run `procedure` while this node is master (procedure.h), until the
   // subscription ends. kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
+  // In a group, prefer Options::procedures: the node may be master before this call.
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
                                                  Procedure procedure);
 

@@ -388,7 +388,8 @@ struct Options {
   size_t async_operations_max = 100'000;
 
   // The procedures that Call() can run while this node is master, by name (procedure.h). The node
-  // has them before it can become master, and for as long as it is open. None may be empty.
+  // has them before it can become master, and for as long as it is open. So one may run before Open
+  // returns, and what it captures must outlive the node. None may be empty.
   std::map<std::string, Procedure> procedures = {};
 
   // Receives the lines of the node's log, one at a time and in order, on a thread

@@ -22,7 +22,6 @@
 #define VIGIL_TESTING_H_
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,7 +31,6 @@
 #include "vigil/duration.h"
 #include "vigil/node.h"
 #include "vigil/options.h"
-#include "vigil/procedure.h"
 
 #pragma GCC visibility push(default)
 namespace vigil::testing {
@@ -44,8 +42,6 @@ struct GroupOptions {
   // May change the options of each node, except its name and its members. Called
   // once for each, before the first start.
   std::function<void(Options&)> configure = {};
-  // Registered on each node whenever it starts, before others can reach it.
-  std::map<std::string, Procedure> procedures = {};
   // For what else the application does with a new node. Called for each at the end of
   // the constructor, and at the end of Restart.
   std::function<void(int number, Node&)> on_start = {};

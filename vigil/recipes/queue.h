@@ -104,6 +104,8 @@ class Queue {
   KeyName key() const;  // Lifetime: this queue's
 
   // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kJobBytesMax.
+  // kUnavailable: a job with this id is running, and the group has not finished its upgrade from
+  // version 0.3. Nothing was pushed: push again after the attempt, or after Admin::FinishUpgrade.
   absl::Status Push(std::string_view data,
                     const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a

@@ -1,6 +1,7 @@
 // What all recipes have in common. Each is made as Recipe(store, name, options). That reads and
 // writes nothing, and cannot fail: if an option is out of range, the calls are kInvalidArgument.
 // Recipes are cheap to make and to copy, and thread-safe. Their store must outlive them.
+// A call is kUnimplemented, and changes nothing, if it finds data in a newer version's format.
 #ifndef VIGIL_RECIPES_TARGET_H_
 #define VIGIL_RECIPES_TARGET_H_
 
