@@ -8,6 +8,7 @@
 
 #include "engine/base/random.h"
 #include "engine/transaction/running_bodies.h"
+#include "replication/protocol/send_window.h"
 
 namespace vigil::replication {
 namespace {
@@ -19,12 +20,7 @@ constexpr size_t kInboxBytes = 1 << 20;
 size_t DataBytes(const Message& message) {
   if (const auto* hello = std::get_if<Hello>(&message))
     return hello->history.entries().size() * sizeof(History::Entry);
-  return std::visit(
-      [](const auto& held) -> size_t {
-        if constexpr (requires { held.records; }) return held.records.size();
-        return 0;
-      },
-      message);
+  return RecordBytes(message);
 }
 
 // How long the replicator's own thread may hang, at least, before this member

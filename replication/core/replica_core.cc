@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "replication/protocol/send_window.h"
 
 namespace vigil::replication {
 namespace {
@@ -178,6 +179,10 @@ void ReplicaCore::OnMessage(MessageReceived& event,
   upstream_.OnHeard(now);
   Message* const message = &event.message;
   const bool awaits_entries = replacing() && resync_->AwaitsEntries();
+  // A resync has no progress to acknowledge, but the master waits for room in its window.
+  if (replacing() && stream_.bytes_since_ack >= SendWindow::kStepBytes / 2)
+    Acknowledge(progress, now, actions);
+  stream_.bytes_since_ack += RecordBytes(*message);
   if (auto* records = std::get_if<Records>(message)) {
     OnRecords(std::move(*records), event.configurations, progress, now,
               actions);
@@ -451,6 +456,7 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now,
   }
   acked_ = now;
   stream_.owes_ack = false;
+  stream_.bytes_since_ack = 0;
   stream_.acked_durable = progress.durable;
   actions.push_back(SendAck{link(),
                             {.epoch = epoch(),

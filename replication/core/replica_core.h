@@ -173,6 +173,7 @@ class ReplicaCore {
     bool ack_later = false;  // as the last message has said
     bool owes_ack = false;   // it holds more than it has acknowledged
     uint64_t acked_durable = 0;
+    size_t bytes_since_ack = 0;
     bool asked_for_repair = false;  // a master of version 0.3 does not obey
     bool takes_digests = false;     // as in Welcome
     QueueingDelay delay;

@@ -79,8 +79,8 @@ class GrpcTransport final : public Transport {
 
   std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                              LinkHandler& handler) override {
-    // Large frames cost less for bulk data. The window bounds what a master may
-    // have in flight to a replica that does not read.
+    // Large frames cost less for bulk data. The window is only the first one:
+    // gRPC enlarges it as it likes (send_window.h).
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kFrameBytes);
     arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);

@@ -49,7 +49,7 @@ void Feeder::FlushNow() {
 
 bool Feeder::SendWith(std::string attachment, bool acknowledge) {
   bool sent = false;
-  const auto send = [&](Message message) {
+  const auto send = [&](Message message) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     Records& records = std::get<Records>(message);
     records.attachment = std::move(attachment);
     records.ack_later =
@@ -58,7 +58,7 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
   };
   FeedSource::Progress progress = FeedSource::kBehind;
   if (attachment.size() <= kAttachmentBytesMax && turn_.TryLock()) {
-    if (source_.follows_log() && link_->HasRoom())
+    if (source_.follows_log() && HasRoom())
       progress = OrEnded([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
         return source_.SendRecent({.read = read_mark(), .heartbeat = true},
                                   send);
@@ -72,6 +72,7 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
 
 void Feeder::Acknowledged(const ReplicaAck& ack) {
   const bool is_news = messages_.seen.exchange(ack.seen) < ack.seen;
+  if (is_news) seen_or_closed_.Notify();
   if (is_news && ack.seen == messages_.with_records &&
       ack.seen == messages_.sent &&
       clock_.Mono() - sent_at_ >= kLateRecords / 2)
@@ -109,6 +110,7 @@ bool Feeder::Pace(absl::Duration heartbeat, absl::Duration pace) {
 
 void Feeder::Close() {
   closed_ = true;
+  seen_or_closed_.Notify();
   link_->Close();
 }
 
@@ -135,7 +137,7 @@ void Feeder::SendIfDue() {
   while (progress == FeedSource::kLevel && IsDue()) {
     if (!turn_.TryLock()) return;
     progress = OrEnded([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      return source_.follows_log() && link_->HasRoom()
+      return source_.follows_log() && HasRoom()
                  ? source_.SendRecent(TakeWanted(),
                                       std::bind_front(&Feeder::Send, this))
                  : FeedSource::kBehind;
@@ -161,6 +163,7 @@ MonoTime Feeder::CatchUp() try {
     while (progress == FeedSource::kBehind && !closed_) {
       FeedSource::Wanted wanted = TakeWanted();
       wanted.commit = true;  // an earlier message may have taken that wish
+      wanted.heartbeat |= window_.step_is_complete();
       progress = source_.SendNext(wanted, send);
     }
     if (progress == FeedSource::kEnded) Close();
@@ -191,18 +194,28 @@ ReadMark Feeder::read_mark() {
   return read_;
 }
 
+bool Feeder::HasRoom() {
+  return window_.HasRoom(messages_.seen) && link_->HasRoom();
+}
+
 bool Feeder::Send(Message message) {
+  for (uint64_t news = seen_or_closed_.Seen();
+       !window_.HasRoom(messages_.seen) && !closed_;
+       news = seen_or_closed_.Seen())
+    seen_or_closed_.WaitPast(news, MonoTime::InfiniteFuture());
+  uint64_t number = 0;
   if (Records* records = std::get_if<Records>(&message)) {
     const MonoTime now = clock_.Mono();
     records->sent_ns = now.ns;
     if (!records->ack_later) {
-      const uint64_t number = ++messages_.sent;
+      number = ++messages_.sent;
       if (!records->records.empty()) messages_.with_records = number;
       unasked_since_ = MonoTime::InfiniteFuture();
     } else if (!records->records.empty()) {
       unasked_since_ = std::min(unasked_since_.load(), now);
     }
   }
+  window_.OnSent(RecordBytes(message), number);
   if (closed_ || !link_->Send(std::move(message))) return false;
   sent_at_ = clock_.Mono();
   return true;

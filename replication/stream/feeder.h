@@ -19,9 +19,9 @@
 //
 // These threads never wait for the replica or for the disk. They leave that to
 // the feeder's own thread, which exists only while the replica is not level.
-// Nothing is queued for a slow replica: it costs the master only the log that it
-// keeps anyway. If the log no longer holds the replica's next record, the link
-// is closed; the replica dials again and gets a full sync.
+// Nothing is queued for a slow replica, at either end (send_window.h): it costs the
+// master only the log that it keeps anyway. If the log no longer holds the replica's
+// next record, the link is closed; the replica dials again and gets a full sync.
 //
 // Thread-safety: thread-safe. Only the destructor blocks.
 // Invariant: records that are read after Close() are never sent. The core
@@ -40,8 +40,10 @@
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
+#include "engine/concurrency/signal.h"
 #include "engine/concurrency/worker.h"
 #include "engine/engine.h"
+#include "replication/protocol/send_window.h"
 #include "replication/protocol/transport.h"
 #include "replication/stream/feed_source.h"
 
@@ -93,7 +95,9 @@ class Feeder {
   MonoTime CatchUp();
   FeedSource::Wanted TakeWanted();
   ReadMark read_mark();
-  bool Send(Message message);
+  // Whether Send() would not wait.
+  bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  bool Send(Message message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 
   const std::shared_ptr<Link> link_;
   engine::Engine& engine_;
@@ -112,6 +116,7 @@ class Feeder {
     std::atomic<uint64_t> with_records{0};  // the last one that had any
     std::atomic<uint64_t> seen{0};          // by the replica
   } messages_;
+  Signal seen_or_closed_;
   std::atomic<MonoTime> sent_at_;  // a message of any kind
   // When the first records were sent whose acknowledgement has not been asked for.
   std::atomic<MonoTime> unasked_since_{MonoTime::InfiniteFuture()};
@@ -120,6 +125,7 @@ class Feeder {
   // to the holder.
   Mutex turn_;
   FeedSource source_ ABSL_GUARDED_BY(turn_);
+  SendWindow window_ ABSL_GUARDED_BY(turn_);
 
   Mutex mu_;
   ReadMark read_ ABSL_GUARDED_BY(mu_);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "gtest/gtest.h"
+#include "replication/protocol/send_window.h"
 #include "tests/replication/core/core_test_values.h"
 
 namespace vigil::replication {
@@ -342,6 +343,17 @@ TEST_F(DivergedReplica, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
 }
 
 // --- A full sync that goes on
+
+TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
+  Receive(Full());
+  EXPECT_EQ(Find<SendAck>(Receive(Log(31, 33))), nullptr);
+  Receive(Entries{std::string(SendWindow::kStepBytes, 'e'), {}, 33});
+  const SendAck* sent = Find<SendAck>(Receive(Log(34, 35)));
+  ASSERT_NE(sent, nullptr);
+  EXPECT_EQ(sent->ack.seen, 1u);
+  EXPECT_FALSE(sent->ack.formed);
+  EXPECT_EQ(Find<SendAck>(Receive(Log(36, 37))), nullptr);
+}
 
 TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   const engine::SnapshotCursor begin{.shard = 3, .position = 5};

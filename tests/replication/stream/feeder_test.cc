@@ -75,6 +75,10 @@ class Replica final : public Link {
     MutexLock lock(mu_);
     while (last_ < last) came_.Wait(mu_);
   }
+  void AwaitSeen(uint64_t messages) {
+    MutexLock lock(mu_);
+    while (seen_ < messages) came_.Wait(mu_);
+  }
   void AwaitRound(uint64_t round) {
     MutexLock lock(mu_);
     while (marks_.round < round) came_.Wait(mu_);
@@ -284,6 +288,41 @@ TEST_F(FeederTest, OnlyItsOwnThreadWaitsForAReplicaThatDoesNotRead) {
   }
   replica_->SetFull(false);
   replica_->Await(last);
+}
+
+TEST_F(FeederTest, SendsTheLogOnlyAWindowAhead) {
+  uint64_t last = 0;
+  for (size_t i = 0; i < SendWindow::kSteps; ++i) {
+    last = Set(SendWindow::kStepBytes);
+    PaceAfter(kPace);
+    replica_->Await(last);
+  }
+  ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
+  Set();
+  PaceAfter(kPace);  // with room, this thread would send it
+  EXPECT_EQ(replica_->last(), last);
+  feeder_.Acknowledged(replica_->ack());
+  replica_->Await(last + 1);
+}
+
+// The replica counts only messages of the log, and the log is at rest.
+TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
+  for (size_t i = 0; i < SendWindow::kSteps + 2; ++i) {
+    ASSERT_TRUE(engine::SetKey(*engine_, std::to_string(i),
+                               std::string(SendWindow::kStepBytes, 'v'), {},
+                               MonoTime::InfiniteFuture())
+                    .ok());
+  }
+  const auto empty = std::make_shared<Replica>();
+  const Welcome full{
+      .epoch = {1, NodeId{9}}, .full = true, .target = engine_->last_index()};
+  Feeder feeder(empty, {.answer = full}, 64 << 10, *engine_, clock_, marks_);
+  empty->AwaitSeen(SendWindow::kSteps);
+  feeder.Acknowledged({.seen = 1});
+  empty->AwaitSeen(SendWindow::kSteps + 1);
+  feeder.Close();  // releases its thread, which waits for room
+  ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
+  EXPECT_EQ(empty->seen(), SendWindow::kSteps + 1);
 }
 
 // --- Several replicas
