@@ -2,6 +2,7 @@
 // line and files. docs/server.md is its manual.
 #include <malloc.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
@@ -87,6 +88,20 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   return faults.Or(files);
 }
 
+// glibc gives each thread an arena, which keeps what the thread has freed: about 12 MiB if it
+// has read a master's stream. A slow disk makes one thread after the other do that (grpc_loop.h).
+// REQUIRES: no other thread has begun.
+void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
+#ifdef __GLIBC__
+  // Together they keep about a tenth of the limit.
+  constexpr size_t kBytesPerArena = 128 << 20;
+  constexpr size_t kMost = 1024;  // more than there are threads
+  if (max_memory == 0) return;
+  mallopt(M_ARENA_MAX, static_cast<int>(std::clamp<size_t>(
+                           max_memory / kBytesPerArena, 1, kMost)));
+#endif
+}
+
 int Refuse(const absl::Status& why) {
   std::cerr << "vigil-server: " << why.message() << "\n";
   return 1;
@@ -116,6 +131,7 @@ int Main(const std::string& program,
     return Refuse(absl::InvalidArgumentError(
         "a sentinel has no metrics-port; only servers have"));
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
+  LimitMallocArenas(host.config.NodeOptions().max_memory);
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());
   Process& process = **started;
