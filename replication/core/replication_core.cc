@@ -531,9 +531,9 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   }
   using enum Feed::Holding;
   const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
-  actions_.push_back(Feed{link, std::move(answer),
-                          hello.staged.value_or(StagedSync{}), hello.nonce,
-                          master_ ? holding : kUntold});
+  actions_.push_back(Feed{
+      link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
+      master_ ? holding : kUntold, hello.protocol >= kProtocolWithSendWindow});
 }
 
 // Whether the sender may lose its log without taking a quorum's write along.

@@ -18,6 +18,10 @@ inline constexpr uint32_t kProtocolWithLimits = 7;
 // The first protocol in which a queue's job may have a rerun, which an older master would forget.
 inline constexpr uint32_t kProtocolWithReruns = 7;
 
+// The first protocol whose replicas make room in their master's SendWindow during a full sync. An
+// older one would get one window for each heartbeat, and under writes never catch up.
+inline constexpr uint32_t kProtocolWithSendWindow = 7;
+
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();
 

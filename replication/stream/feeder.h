@@ -120,6 +120,7 @@ class Feeder {
   std::atomic<MonoTime> sent_at_;  // a message of any kind
   // When the first records were sent whose acknowledgement has not been asked for.
   std::atomic<MonoTime> unasked_since_{MonoTime::InfiniteFuture()};
+  const bool has_window_;
 
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.
