@@ -12,7 +12,7 @@ namespace vigil::replication {
 namespace {
 
 // The configuration that a promotion appends after its epoch record, if any. A new
-// group has the protocol and the policy of its first master. Otherwise only this node knows
+// group has the protocol and the policy of its first master, which may ask for an older protocol. Otherwise only this node knows
 // what its log has of them. `is_unchanged`: its data are those with which it was opened.
 std::optional<Configuration> ToRecord(NodeId id, const Options& options,
                                       const Configuration& recorded,
@@ -24,7 +24,8 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   };
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
-  next.protocol = is_new ? options.protocol : recorded.protocol;
+  next.protocol = is_new ? std::min(options.protocol, recorded.protocol)
+                         : recorded.protocol;
   next.policy = recorded.policy.value_or(options.PolicyIn(next.protocol));
   // The only node of a group may have a new name, address or policy. No quorum
   // changes with them, so the version stays.

@@ -202,6 +202,9 @@ class SharedPort {
   virtual std::vector<int> Accept() = 0;
   // This node will not call Accept again.
   virtual void Leave() = 0;
+  // For a node that founds a group with the data of another one: the protocol of that, whose nodes
+  // will follow. nullopt: the newest.
+  virtual std::optional<uint32_t> founding_protocol() const { return {}; }
 };
 
 // Whether a node would start with these certificates. Reads the files.

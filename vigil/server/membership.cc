@@ -100,6 +100,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
       const auto master = Look(initial))
     initial = master->address;
   const std::optional<Move> move = std::exchange(move_, std::nullopt);
+  port_->set_founding_protocol(move ? move->protocol : std::nullopt);
   if (move) {
     const auto aside = folder_.Replace(placement_state, options, move->old);
     if (!aside.ok()) return aside.status();
@@ -305,6 +306,8 @@ absl::Status Membership::Advance(Service& service, const NodeStatus& status,
 
 absl::Status Membership::Fork(Node& node) {
   Move move{OldData::kTakeAlong};
+  if (const uint64_t protocol = node.status().protocol; protocol != 0)
+    move.protocol = static_cast<uint32_t>(protocol);
   if (folder_.data_dir().empty()) {
     absl::StatusOr<Descriptor> snapshot = WriteSnapshotToMemory(node);
     if (!snapshot.ok()) return snapshot.status();

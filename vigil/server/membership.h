@@ -63,6 +63,8 @@ class Membership {
         {};                     // it stays, with this, if it has keys
     Descriptor snapshot{-1};    // what a server that stores nothing takes along
     LimitsInForce limits = {};  // within which the snapshot lies
+    std::optional<uint32_t> protocol =
+        {};  // of the group whose data it takes along
   };
 
   bool is_private() const { return files_.addresses().port() == 0; }

@@ -262,6 +262,20 @@ TEST(Bootstrap, TheChosenOneCreatesTheLineageAndRecordsTheMembers) {
   EXPECT_EQ(open->configuration_record, EncodeConfiguration(Group(3)));
 }
 
+// As a vigil-server does that gets REPLICAOF NO ONE during an upgrade.
+TEST(Bootstrap, AFounderMayAskForThePreviousProtocol) {
+  MemberState state = Fresh("a");
+  Configuration first = state.configurations.newest();
+  first.protocol = kProtocol - 1;
+  state.configurations = first;
+  TestMember core(state, 0);
+  ASSERT_TRUE(core.Fence(E(1)));
+  PromoteRequest request = core.RequestFor(E(1));
+  request.all_members = true;
+  EXPECT_EQ(core.Promote(request), "");
+  EXPECT_EQ(core.on_disk.configurations.newest().protocol, kProtocol - 1);
+}
+
 TEST(Bootstrap, ARecordedConfigurationIsNotReplacedByTheLeaders) {
   TestMember core("a");
   ASSERT_TRUE(core.Fence(E(2)));

@@ -349,6 +349,9 @@ absl::Status NodeParts::OpenNetwork() {
 }
 
 absl::Status NodeParts::OpenReplicator() {
+  replication::Configuration first = ToConfiguration(options);
+  if (shared_port)
+    first.protocol = shared_port->founding_protocol().value_or(first.protocol);
   auto state = replication::OpenMemberState(
       *engine, {.group = options.group,
                 .name = options.node_id,
@@ -356,7 +359,7 @@ absl::Status NodeParts::OpenReplicator() {
                 .moved_from = options.moved_from,
                 .may_move = options.autopilot.has_value(),
                 .data_dir = options.data_dir,
-                .members = ToConfiguration(options),
+                .members = first,
                 .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity(),
                 .now = clock.Wall()});
   if (!state.ok()) return state.status();

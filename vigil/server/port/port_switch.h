@@ -17,6 +17,7 @@
 #include <atomic>
 #include <list>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,13 @@ class PortSwitch final : public SharedPort {
   absl::StatusOr<int> Listen() override;  // opens all the sockets, once
   std::vector<int> Accept() override;
   void Leave() override;
+  std::optional<uint32_t> founding_protocol() const override {
+    return founding_protocol_;
+  }
+  // Call it while no node is open.
+  void set_founding_protocol(std::optional<uint32_t> protocol) {
+    founding_protocol_ = protocol;
+  }
 
   // For Serve(). Call it once, after Listen.
   std::shared_ptr<const PortSockets> TakeRedisSockets() {
@@ -72,6 +80,7 @@ class PortSwitch final : public SharedPort {
       in_use_;  // the same, also when they are taken
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1}, to_redis_tls_{-1};
   std::list<Undecided> undecided_;  // the oldest first
+  std::optional<uint32_t> founding_protocol_;
   std::atomic<Hosts> admitted_ = Hosts::kNone;
   std::atomic<bool> refuses_clients_ = false;
 };
