@@ -187,7 +187,8 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir,
   const auto record = [&engine, now = parts_.clock.Wall()](const Limit&) {
     return engine.WriteMeta(kLastBackupMeta, std::to_string(now.ms));
   };
-  parts_.backups.Do(limit, record).IgnoreError();
+  parts_.backups.Do(Limit::In(absl::Seconds(1), options.cancel), record)
+      .IgnoreError();
   return made;
 }
 
