@@ -9,6 +9,7 @@
 #include <iostream>
 #include <string>
 #include <system_error>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -95,10 +96,11 @@ void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #ifdef __GLIBC__
   // Together they keep about a tenth of the limit.
   constexpr size_t kBytesPerArena = 128 << 20;
-  constexpr size_t kMost = 1024;  // more than there are threads
-  if (max_memory == 0) return;
+  const size_t most =
+      8 * std::max(1u, std::thread::hardware_concurrency());  // glibc's default
+  if (max_memory == 0 || std::getenv("MALLOC_ARENA_MAX") != nullptr) return;
   mallopt(M_ARENA_MAX, static_cast<int>(std::clamp<size_t>(
-                           max_memory / kBytesPerArena, 1, kMost)));
+                           max_memory / kBytesPerArena, 1, most)));
 #endif
 }
 
