@@ -28,6 +28,12 @@ ROUNDS = 20  # without an error, on each connection in each stage: a few seconds
 COUNTER = "counter"
 
 
+def remove_directories(server):
+    for entry in server.folder.iterdir():
+        if entry.is_dir():
+            shutil.rmtree(entry)
+
+
 class Writer:
     """One connection, which sends no write twice. A write that gets an error, or no reply, may or
     may not be applied. Other threads may read the numbers of rounds; the rest only after `run`."""
@@ -100,7 +106,7 @@ class Servers(WithFiles):
 
         self.upgrade(last)
         self.stage("all are new", self.others(last))
-        self.assertRegex(cli(first, "status").stdout, "protocol 6, so nodes can be rolled back")
+        self.assertRegex(cli(first, "status").stdout, "protocol 6, and admits the previous version")
 
         for server in self.servers:
             self.roll_back(server)
@@ -151,9 +157,7 @@ class Servers(WithFiles):
 
     def roll_back(self, server):
         server.stop(signal.SIGTERM)
-        for entry in server.folder.iterdir():
-            if entry.is_dir():
-                shutil.rmtree(entry)
+        remove_directories(server)
         server.command[0] = OLD
         server.start().ready()
 
@@ -213,6 +217,63 @@ class Servers(WithFiles):
 
     def none(self, fault, found):
         self.assertFalse(found[:10], f"{len(found)} {fault}")
+
+
+class ServersWithoutSentinels(WithFiles):
+    """In the default mode, with failovers by hand."""
+
+    def test_with_a_disk(self):
+        self.upgrade_and_roll_back("--appendonly", "yes")
+
+    def test_without_a_disk(self):
+        self.upgrade_and_roll_back("--save", "", "--appendonly", "no")
+
+    def upgrade_and_roll_back(self, *arguments):
+        self.deployment.program = OLD
+        self.servers = first, second, third = self.hosts(3, *arguments)
+        for server in self.servers:
+            server.start().ready()
+        # More than the master's send window.
+        self.data = {f"key{i}": f"{i:1000}" for i in range(10000)}
+        first.redis.mset(self.data)
+        self.master = first
+        self.all_have_the_data()
+
+        self.replace(second, NEW)
+        self.promote(second)
+        self.replace(third, NEW)
+        self.replace(first, NEW)
+        self.assertIn("protocol 6,", cli(second, "status").stdout)
+        self.replace(first, OLD)
+        self.replace(third, OLD)
+        self.promote(first)
+        self.replace(second, OLD)
+
+    def replace(self, server, program):
+        server.stop(signal.SIGTERM)
+        if program == OLD:
+            remove_directories(server)
+        (server.folder / "redis.conf").write_text(
+            f"port {server.port}\nreplicaof 127.0.0.1 {self.master.port}\n")
+        server.command[0] = program
+        server.start().ready()
+        self.all_have_the_data()
+
+    def promote(self, master):
+        self.master = master
+        master.redis.execute_command("REPLICAOF", "NO", "ONE")
+        until(lambda: master.redis.role()[0] == "master")
+        for server in self.servers:
+            if server is not master:
+                server.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
+        self.all_have_the_data()
+
+    def all_have_the_data(self):
+        key = f"step{len(self.data)}"
+        self.data[key] = "done"
+        until(lambda: self.master.redis.set(key, "done"))
+        for server in self.servers:
+            until(lambda: server.redis.mget(list(self.data)) == list(self.data.values()))
 
 
 class Application(Test):

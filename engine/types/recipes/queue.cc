@@ -286,7 +286,8 @@ void QueuePush(Invocation& op, Jobs& jobs) {
     return op.Fail(absl::UnavailableError(
         "a job with this id is running, and version 0.3 would forget to run it "
         "again; nothing was pushed. Push it when the attempt has ended, or end "
-        "the group's upgrade with `vigil-cli upgrade finish`"));
+        "the group's upgrade with `vigil-cli upgrade finish`, FinishUpgrade or "
+        "rollback_window 0"));
   }
   if (!job) job = JobState{std::string(id)};
   jobs.Add(*job, op.value(), op.in.Read<Rerun>());

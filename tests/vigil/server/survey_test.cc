@@ -42,10 +42,11 @@ TEST(Survey, SaysWhoHoldsBackAnUpgrade) {
   a.newest_protocol = 7;
   a.upgrade_holds = {{"b", UpgradeHold::Cause::kRollbackWindow, absl::Hours(1)},
                      {"c", UpgradeHold::Cause::kNotConnected}};
-  EXPECT_EQ(survey.Protocol(),
-            "The group uses protocol 6, so nodes can be rolled back. Protocol "
-            "7 waits because: 'b' allows a roll-back for another 1h; 'c' is "
-            "not connected to the master");
+  EXPECT_EQ(
+      survey.Protocol(),
+      "The group uses protocol 6, and admits the previous version. Protocol "
+      "7 waits because: 'b' allows a roll-back for another 1h; 'c' is "
+      "not connected to the master");
 }
 
 TEST(Survey, AGroupWhoseMasterHasAFullDiskTakesNoWrites) {

@@ -27,8 +27,12 @@ Survey::Survey(const Client& client) {
   std::erase_if(nodes, [&](const auto& each) {
     return topology.Find(each.first) == nullptr;
   });
-  // It may have handed over since it was asked.
-  for (const std::string& name : Rivals()) nodes.at(name) = client.status(name);
+  // One may have handed over to another since it was asked.
+  std::vector<std::string> masters = Rivals();
+  if (masters.empty()) return;
+  masters.push_back(topology.master);
+  for (const std::string& name : masters)
+    nodes.insert_or_assign(name, client.status(name));
 }
 
 Survey::Survey(const NodeStatus& own)
@@ -190,7 +194,7 @@ std::string Survey::Protocol() const {
   for (const UpgradeHold& hold : master->upgrade_holds)
     holds.push_back(ToString(hold));
   return absl::StrCat(
-      in_use, ", so nodes can be rolled back. Protocol ", newest,
+      in_use, ", and admits the previous version. Protocol ", newest,
       holds.empty() ? " is about to begin." : " waits because: ",
       absl::StrJoin(holds, "; "));
 }
