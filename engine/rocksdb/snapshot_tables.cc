@@ -78,10 +78,11 @@ SnapshotWriter::~SnapshotWriter() {
 
 rocksdb::Status SnapshotWriter::Add(std::string_view blob) {
   if (!table_) {
-    rocksdb::EnvOptions writing(options_);
-    writing.use_direct_writes = true;  // it is not read before a restart
-    table_.emplace(writing, options_, /*column_family=*/nullptr,
-                   /*invalidate_page_cache=*/false);
+    // Through the system's cache, so that the disk works while the caller loads the next blobs
+    // of a full sync. The pages are dropped once written: nothing reads them before a restart.
+    table_.emplace(rocksdb::EnvOptions(options_), options_,
+                   /*column_family=*/nullptr,
+                   /*invalidate_page_cache=*/true);
     paths_.push_back(absl::StrCat(dir_, "/", schema::kStagedPrefix, generation_,
                                   "-", paths_.size(), ".sst"));
     if (rocksdb::Status s = table_->Open(paths_.back()); !s.ok()) return s;
