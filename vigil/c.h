@@ -54,7 +54,7 @@ typedef struct vigil_node vigil_node;
 typedef struct vigil_options vigil_options;
 typedef struct vigil_error vigil_error;
 
-/* Such as "0.3.0". The text is static. */
+/* Such as "0.4.0". The text is static. */
 const char* vigil_version(void);
 
 /* Frees a value, a receipt or a text that the library has returned. NULL is allowed. */
