@@ -17,6 +17,7 @@ import ssl
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import unittest.mock
 import urllib.request
@@ -1060,10 +1061,19 @@ class Tls(Test):
             self.assertEqual(cipher(each), suite)
             self.assertRaises(OSError, cipher, each, ssl.TLSVersion.TLSv1_2)
         self.issue()
-        self.assertRaises(ssl.SSLCertVerificationError, cipher, "redis")
         master.redis.config_set("tls-cert-file", str(root / "crt"))
         self.assertRaises(redis.ResponseError, master.redis.config_set, "tls-key-file", "none")
         self.assertEqual(cipher("redis"), suite)
+
+        def is_renewed():
+            try:
+                return cipher("redis")
+            except ssl.SSLCertVerificationError:
+                time.sleep(0.1)
+                return False
+
+        self.issue("-days", "60")  # and nobody tells the server
+        until(is_renewed)
 
     def test_replicaof_keeps_the_connection(self):
         root = self.issue()

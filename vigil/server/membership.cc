@@ -201,7 +201,9 @@ std::optional<Placement::Lead> Membership::TakeLead() {
 
 void Membership::Attach(Service& service) {
   const MutexLock lock(mutex_);
-  Show(service, service.node()->status());
+  const NodeStatus status = service.node()->status();
+  Show(service, status);
+  certificate_ = {service.options()->tls, status.certificate_expiry};
 }
 
 void Membership::Show(Service& service, const NodeStatus& status) {
@@ -224,7 +226,20 @@ void Membership::Show(Service& service, const NodeStatus& status) {
 void Membership::Tick(Service& service) {
   if (is_private()) return;
   const std::optional<NodeStatus> status = Review(service);
-  if (status && access_.Tick(*service.node(), *status)) wants_reopen_ = true;
+  if (!status) return;
+  FollowRenewal(service, *status);
+  if (access_.Tick(*service.node(), *status)) wants_reopen_ = true;
+}
+
+// The node reads renewed certificates by itself, and the metrics show when its own end. So the
+// Redis port must not keep older ones. The options count, too: a CONFIG SET may be under way.
+void Membership::FollowRenewal(Service& service, const NodeStatus& status) {
+  const Certificate present{service.options()->tls, status.certificate_expiry};
+  if (!service.load_tls || present == certificate_) return;
+  const absl::Status loaded = service.load_tls(present.first);
+  if (loaded.ok()) certificate_ = present;
+  const MutexLock lock(mutex_);
+  WarnOnce("Redis clients still get the old certificate", loaded);
 }
 
 std::optional<NodeStatus> Membership::Review(Service& service) {

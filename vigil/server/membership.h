@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -67,6 +68,9 @@ class Membership {
         {};  // of the group whose data it takes along
   };
 
+  using Certificate =
+      std::pair<TlsOptions, std::optional<absl::Time>>;  // and its end
+
   bool is_private() const { return files_.addresses().port() == 0; }
   absl::Status Place(const Config& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -86,6 +90,7 @@ class Membership {
   // The placement's part of Tick. Returns the status that it has used, which is
   // costly; nullopt if the node is about to be opened again.
   std::optional<NodeStatus> Review(Service& service);
+  void FollowRenewal(Service& service, const NodeStatus& status);
   // Decides and acts. If the action fails, the placement is `fallback` again.
   absl::Status Advance(Service& service, const NodeStatus& status,
                        const std::optional<Placement::Lead>& lead,
@@ -105,6 +110,7 @@ class Membership {
   const std::shared_ptr<PortSwitch> port_;
   NodeAccess access_;
   std::atomic<bool> wants_reopen_ = false;
+  Certificate certificate_;  // that the Redis port has read
 
   Mutex mutex_;
   std::optional<Placement> placement_ ABSL_GUARDED_BY(mutex_);
