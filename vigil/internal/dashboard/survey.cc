@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <set>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -20,9 +21,15 @@ bool IsVoter(const TopologyNode& node) {
 }  // namespace
 
 Survey::Survey(const Client& client) {
-  for (const TopologyNode& node : client.topology().nodes)
-    nodes.emplace(node.name, client.status(node.name));
-  topology = client.topology();  // by now every node has been heard
+  // The first to answer may not know all nodes, so the answers of others can name more.
+  for (bool has_asked = true; std::exchange(has_asked, false);) {
+    topology = client.topology();
+    for (const TopologyNode& node : topology.nodes) {
+      if (nodes.contains(node.name)) continue;
+      nodes.emplace(node.name, client.status(node.name));
+      has_asked = true;
+    }
+  }
   // The first to answer may have named nodes that the group no longer has.
   std::erase_if(nodes, [&](const auto& each) {
     return topology.Find(each.first) == nullptr;
