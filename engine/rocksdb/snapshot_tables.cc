@@ -78,11 +78,10 @@ SnapshotWriter::~SnapshotWriter() {
 
 rocksdb::Status SnapshotWriter::Add(std::string_view blob) {
   if (!table_) {
-    // Through the system's cache, so that the disk works while the caller loads the next blobs
-    // of a full sync. The pages are dropped once written: nothing reads them before a restart.
-    table_.emplace(rocksdb::EnvOptions(options_), options_,
-                   /*column_family=*/nullptr,
-                   /*invalidate_page_cache=*/true);
+    rocksdb::EnvOptions writing(options_);
+    writing.use_direct_writes = true;  // it is not read before a restart
+    table_.emplace(writing, options_, /*column_family=*/nullptr,
+                   /*invalidate_page_cache=*/false);
     paths_.push_back(absl::StrCat(dir_, "/", schema::kStagedPrefix, generation_,
                                   "-", paths_.size(), ".sst"));
     if (rocksdb::Status s = table_->Open(paths_.back()); !s.ok()) return s;

@@ -6,7 +6,8 @@
 // takes twice the CPU time, most of it for getting and copying pages, and evicts
 // what the application wants there.
 //
-// Where the file system refuses O_DIRECT, files are written as usual.
+// Where the file system refuses O_DIRECT, files are written as usual, also those
+// for which the caller has asked for direct writes.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_DIRECT_TABLES_H_
@@ -43,7 +44,7 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
       std::unique_ptr<rocksdb::FSWritableFile>* file,
       rocksdb::IODebugContext* debug) override {
     rocksdb::FileOptions how = options;
-    how.use_direct_writes = log_tables_->Has(path);
+    how.use_direct_writes = options.use_direct_writes || log_tables_->Has(path);
     rocksdb::IOStatus s = target()->NewWritableFile(path, how, file, debug);
     if (s.ok() || !how.use_direct_writes) return s;
     how.use_direct_writes = false;
