@@ -9,11 +9,11 @@
 #include <iostream>
 #include <string>
 #include <system_error>
-#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "engine/concurrency/thread.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
@@ -96,8 +96,7 @@ void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #ifdef __GLIBC__
   // Together they keep about a tenth of the limit.
   constexpr size_t kBytesPerArena = 128 << 20;
-  const size_t most =
-      8 * std::max(1u, std::thread::hardware_concurrency());  // glibc's default
+  const size_t most = 8 * Thread::Cores();  // glibc's default
   if (max_memory == 0 || std::getenv("MALLOC_ARENA_MAX") != nullptr) return;
   mallopt(M_ARENA_MAX, static_cast<int>(std::clamp<size_t>(
                            max_memory / kBytesPerArena, 1, most)));
