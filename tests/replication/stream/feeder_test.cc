@@ -31,6 +31,10 @@ class Replica final : public Link {
     while (full_ && !closed_) came_.Wait(mu_);
     if (closed_) return false;
     sender_ = std::this_thread::get_id();
+    if (std::holds_alternative<EntriesEnd>(message)) {
+      has_snapshot_ = true;
+      came_.NotifyAll();
+    }
     if (!std::holds_alternative<Records>(message)) return true;
     const auto& records = std::get<Records>(message);
     seen_ += !records.ack_later;
@@ -79,6 +83,10 @@ class Replica final : public Link {
     MutexLock lock(mu_);
     while (seen_ < messages) came_.Wait(mu_);
   }
+  void AwaitSnapshot() {
+    MutexLock lock(mu_);
+    while (!has_snapshot_) came_.Wait(mu_);
+  }
   void AwaitRound(uint64_t round) {
     MutexLock lock(mu_);
     while (marks_.round < round) came_.Wait(mu_);
@@ -109,6 +117,7 @@ class Replica final : public Link {
   CondVar came_;
   uint64_t last_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t seen_ ABSL_GUARDED_BY(mu_) = 0;
+  bool has_snapshot_ ABSL_GUARDED_BY(mu_) = false;
   int with_records_ ABSL_GUARDED_BY(mu_) = 0;
   bool in_order_ ABSL_GUARDED_BY(mu_) = true;
   Records marks_ ABSL_GUARDED_BY(mu_);
@@ -327,7 +336,7 @@ TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
   const auto older = std::make_shared<Replica>();
   const Feeder without(older, {.answer = full, .has_window = false}, 64 << 10,
                        *engine_, clock_, marks_);
-  older->AwaitSeen(1);  // which follows the whole snapshot
+  older->AwaitSnapshot();  // without any acknowledgement
 }
 
 // --- Several replicas
