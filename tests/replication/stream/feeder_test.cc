@@ -316,11 +316,14 @@ TEST_F(FeederTest, SendsTheLogOnlyAWindowAhead) {
 
 // The replica counts only messages of the log, and the log is at rest.
 TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
-  for (size_t i = 0; i < SendWindow::kSteps + 2; ++i) {
-    ASSERT_TRUE(engine::SetKey(*engine_, std::to_string(i),
-                               std::string(SendWindow::kStepBytes, 'v'), {},
-                               MonoTime::InfiniteFuture())
-                    .ok());
+  // Many keys for a step: the random hash decides which of them share a message.
+  constexpr size_t kKeysInStep = 128;
+  for (size_t i = 0; i < 2 * SendWindow::kSteps * kKeysInStep; ++i) {
+    ASSERT_TRUE(
+        engine::SetKey(*engine_, std::to_string(i),
+                       std::string(SendWindow::kStepBytes / kKeysInStep, 'v'),
+                       {}, MonoTime::InfiniteFuture())
+            .ok());
   }
   const auto empty = std::make_shared<Replica>();
   const Welcome full{
