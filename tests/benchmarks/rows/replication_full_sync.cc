@@ -1,8 +1,10 @@
-// Rows about full syncs: how long they take, and how much they slow down the
-// master.
+// Rows about full syncs: how long they take, how much they slow down the master, and
+// how much memory they need.
 #include <algorithm>
 #include <atomic>
+#include <csignal>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -212,29 +214,6 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
               .note = absl::StrCat("each: ", absl::StrJoin(worst, ", "))});
 }
 
-// Samples the resident memory of this process, and keeps the highest.
-class PeakMemory {
- public:
-  PeakMemory() : thread_([this] { Run(); }) {}
-  double StopMib() {
-    stopped_ = true;
-    thread_.join();
-    return peak_ / (1 << 20);
-  }
-
- private:
-  void Run() {
-    while (!stopped_) {
-      peak_ = std::max(peak_, ResidentBytes());
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-  }
-
-  double peak_ = 0;
-  std::atomic<bool> stopped_{false};
-  std::thread thread_;
-};
-
 void ExtraMemory(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(500'000, 100'000);
   SyncedGroup group(settings, keys, /*on_disk=*/true);
@@ -273,6 +252,74 @@ void ExtraMemory(const Settings& settings, Report& report) {
                   without, with, seconds)});
 }
 
+struct LimitRow {
+  const char* name;
+  uint64_t limit_mib;
+  bool on_disk;
+};
+constexpr LimitRow kLimitRows[] = {
+    {"memory_per_limit_128mib", 128, false},
+    {"memory_per_limit_128mib_on_disk", 128, true},
+    {"memory_per_limit_256mib_on_disk", 256, true}};
+
+// The members are programs that leave malloc as it is.
+void MemoryPerLimit(const LimitRow& row, const Settings& settings,
+                    Report& report) {
+  const uint64_t limit_mib = settings.Choose(row.limit_mib, row.limit_mib / 16);
+  const uint64_t keys = (limit_mib << 20) / kBytes;  // more than fit
+  Replicated group(2, settings.dir, row.on_disk, [&](member::MemberOptions& o) {
+    o.max_memory_mib = limit_mib;
+  });
+  const auto peak_of = [](pid_t pid) {
+    return PeakMemory([pid] { return AnonymousBytes(pid); });
+  };
+  MemberProcess& away = group.replica(0);
+  PeakMemory master = peak_of(getpid());
+  PeakMemory replica = peak_of(group.replica(1).pid());
+  PeakMemory synced = peak_of(away.pid());
+  // One replica stays within the log. The last other holder of a quorum's writes would keep two
+  // data sets, unless it has a disk (Options::serve_during_full_sync).
+  uint64_t next = 0;
+  const auto write = [&](uint64_t count) {
+    Fill(group.master(), next, next + count);
+    next += count;
+    Must(group.master()
+             .Set("paced", "",
+                  {.ack = Ack::kQuorum, .timeout = absl::Seconds(60)})
+             .status());
+  };
+  while (next < keys) write(2048);
+  group.AwaitInSync();
+  const uint64_t syncs = away.GetState().full_syncs;
+  kill(away.pid(), SIGSTOP);
+  while (next < 5 * keys) write(2048);
+  kill(away.pid(), SIGCONT);
+  // Slowly, or the writes would overtake the sync.
+  while (next < 6 * keys) {
+    write(64);
+    std::this_thread::sleep_for(std::chrono::milliseconds(3));
+  }
+  group.AwaitInSync();
+  const double mib[] = {master.StopMib(), replica.StopMib(), synced.StopMib()};
+  report.Add(
+      row.name,
+      {.ours = std::ranges::max(mib) / static_cast<double>(limit_mib),
+       .note = absl::StrFormat(
+           "master %.0f MiB, replica %.0f, replica with %d full syncs %.0f",
+           mib[0], mib[1], away.GetState().full_syncs - syncs, mib[2])});
+}
+
+Measurement MemoryPerLimitOf(const LimitRow& row) {
+  return {.rows = {{.name = row.name,
+                    .unit = "times",
+                    .what = "highest anonymous memory of a member's process, "
+                            "divided by max_memory: "
+                            "a full cache under full write load, then a full "
+                            "sync under writes",
+                    .target = {Bound::kOursAtMost, 1.4}}},
+          .measure = std::bind_front(MemoryPerLimit, row)};
+}
+
 Measurement TimeOf(const TimeRows& rows, const std::string& where,
                    const Target& target) {
   return {.rows = {{.name = rows.time,
@@ -304,7 +351,10 @@ std::vector<Measurement> FullSyncRows() {
       .target = {Bound::kOursAtMost, 64}};
   return {TimeOf(kInMemory, "in memory", {Bound::kRatioAtMost, 1}),
           TimeOf(kOnDisk, "which the replica writes to its disk", {}),
-          {.rows = {memory}, .measure = ExtraMemory}};
+          {.rows = {memory}, .measure = ExtraMemory},
+          MemoryPerLimitOf(kLimitRows[0]),
+          MemoryPerLimitOf(kLimitRows[1]),
+          MemoryPerLimitOf(kLimitRows[2])};
 }
 
 }  // namespace vigil::bench
