@@ -111,7 +111,9 @@ void GrpcLoop::RunPosted() {
 
 void GrpcLoop::Run(bool polls) {
   // Without memory one event is lost, and its call ends by a time-out. The others go on.
-  while (polls || RunWatchdog()) polls = !HadMemory([this] { Poll(); });
+  for (bool has_polled = polls; polls || RunWatchdog(has_polled);
+       has_polled = true)
+    polls = !HadMemory([this] { Poll(); });
 }
 
 // Returns when another thread has taken over, or when the queue has ended.
@@ -135,21 +137,25 @@ void GrpcLoop::Poll() {
 
 // Returns true when the caller has become the poller, and false when there is
 // nothing left to do.
-bool GrpcLoop::RunWatchdog() {
+//
+// A thread that was held up replaces the watchdog that was started meanwhile. So the same
+// two threads take turns: malloc keeps the buffers of each thread that has ever polled.
+bool GrpcLoop::RunWatchdog(bool has_polled) {
   const SystemClock clock;
+  const std::thread::id self = std::this_thread::get_id();
   MutexLock lock(mu_);
-  if (has_watchdog_) {
-    Retire();
-    return false;
+  if (has_polled || watchdog_ == std::thread::id()) {
+    watchdog_ = self;
+    changed_.NotifyAll();
   }
-  has_watchdog_ = true;
   uint64_t seen = 0;
   absl::Duration pause = LoopHandoff::kPauseMin;
-  while (!ended_) {
+  while (!ended_ && watchdog_ == self) {
     // Either the poller sees this flag, or this thread sees its work.
     watchdog_sleeps_ = pause == absl::InfiniteDuration();
     if (!watchdog_sleeps_ || !handoff_.HasWorkedSince(seen))
       changed_.WaitUntil(mu_, clock.Mono() + pause);
+    if (watchdog_ != self) break;
     watchdog_sleeps_ = false;
     const uint64_t before = seen;
     if (!handoff_.TakeIfStuck(seen)) {
@@ -157,7 +163,7 @@ bool GrpcLoop::RunWatchdog() {
       continue;
     }
     // Another thread must be the watchdog now.
-    has_watchdog_ = false;
+    watchdog_ = {};
     // If the system refuses one, that which was held up will be, when it returns.
     if (auto next =
             Thread::Start("vigil-net", [this] { Run(/*polls=*/false); });
@@ -165,6 +171,7 @@ bool GrpcLoop::RunWatchdog() {
       threads_.push_back(*std::move(next));
     return true;
   }
+  if (!ended_) Retire();
   return false;
 }
 

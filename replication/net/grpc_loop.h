@@ -84,7 +84,7 @@ class GrpcLoop {
   void Count(int calls);
   void Run(bool polls);  // the body of a thread
   void Poll();
-  bool RunWatchdog();
+  bool RunWatchdog(bool has_polled);
   void Retire() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RunPosted();
 
@@ -104,7 +104,8 @@ class GrpcLoop {
   int server_calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<std::function<void()>> posted_ ABSL_GUARDED_BY(mu_);
   GrpcEvent posted_event_;
-  bool has_watchdog_ ABSL_GUARDED_BY(mu_) = false;
+  std::thread::id watchdog_
+      ABSL_GUARDED_BY(mu_);  // of no thread: there is none
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);
 

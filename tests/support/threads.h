@@ -10,14 +10,19 @@
 
 namespace vigil::test {
 
-inline bool HasThread(const std::string& name) {
+inline int CountThreads(const std::string& name) {
+  int count = 0;
   for (const auto& task :
        std::filesystem::directory_iterator("/proc/self/task")) {
     std::string found;
     std::ifstream(task.path() / "comm") >> found;
-    if (found == name) return true;
+    count += found == name;
   }
-  return false;
+  return count;
+}
+
+inline bool HasThread(const std::string& name) {
+  return CountThreads(name) > 0;
 }
 
 // Waits until the Workers of this name have had no work for so long that their threads ended.

@@ -89,8 +89,8 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   return faults.Or(files);
 }
 
-// glibc gives each thread an arena, which keeps what the thread has freed: about 12 MiB if it
-// has read a master's stream. A slow disk makes one thread after the other do that (grpc_loop.h).
+// glibc gives each thread an arena, which keeps what the thread has freed: about 10 MiB if it
+// has written to RocksDB. Only the owner of a process may change that, so the library does not.
 // REQUIRES: no other thread has begun.
 void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #ifdef __GLIBC__

@@ -1,10 +1,14 @@
 #include "replication/net/grpc_loop.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <set>
+
+#include "tests/support/threads.h"
 
 namespace vigil::replication {
 namespace {
@@ -48,6 +52,29 @@ TEST(GrpcLoop, BlockedHandlersHoldUpNobodyElse) {
   loop.Post([&] { after.set_value(); });
   EXPECT_EQ(after.get_future().wait_for(kLoopPatience),
             std::future_status::ready);
+}
+
+// Otherwise each slow write of a disk would leave buffers in another arena of malloc.
+TEST(GrpcLoop, TwoThreadsTakeTurnsIfOneHandlerAtATimeIsBlocked) {
+  const auto has_threads = [](int count) {
+    return test::Eventually(
+        [=] { return test::CountThreads("vigil-net") == count; });
+  };
+  std::set<pid_t> pollers;
+  GrpcLoop loop;
+  for (int i = 0; i < 4; ++i) {
+    std::promise<pid_t> blocked;
+    std::promise<void> release;
+    loop.Post([&blocked, released = release.get_future().share()] {
+      blocked.set_value(gettid());
+      released.wait();
+    });
+    pollers.insert(blocked.get_future().get());
+    EXPECT_TRUE(has_threads(3));
+    release.set_value();
+    ASSERT_TRUE(has_threads(2));
+  }
+  EXPECT_EQ(pollers.size(), 2u);
 }
 
 }  // namespace
