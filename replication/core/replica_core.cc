@@ -180,7 +180,8 @@ void ReplicaCore::OnMessage(MessageReceived& event,
   Message* const message = &event.message;
   const bool awaits_entries = replacing() && resync_->AwaitsEntries();
   // A resync has no progress to acknowledge, but the master waits for room in its window.
-  if (replacing() && stream_.bytes_since_ack >= SendWindow::kStepBytes / 2)
+  constexpr size_t kHalfStep = SendWindow::kBytesMin / SendWindow::kSteps / 2;
+  if (replacing() && stream_.bytes_since_ack >= kHalfStep)
     Acknowledge(progress, now, actions);
   stream_.bytes_since_ack += RecordBytes(*message);
   if (auto* records = std::get_if<Records>(message)) {

@@ -532,9 +532,12 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   }
   using enum Feed::Holding;
   const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
-  actions_.push_back(Feed{
-      link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
-      master_ ? holding : kUntold, hello.protocol >= kProtocolWithSendWindow});
+  const size_t window_bytes = hello.protocol >= kProtocolWithSendWindow
+                                  ? options_.send_window_bytes
+                                  : SendWindow::kUnbounded;
+  actions_.push_back(Feed{link, std::move(answer),
+                          hello.staged.value_or(StagedSync{}), hello.nonce,
+                          master_ ? holding : kUntold, window_bytes});
 }
 
 // Whether the sender may lose its log without taking a quorum's write along.

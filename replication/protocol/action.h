@@ -221,7 +221,7 @@ struct Feed {
   StagedSync staged;   // where a resumed full sync continues
   uint64_t nonce = 0;  // the Hello's
   Holding holding = Holding::kUntold;
-  bool has_window = true;  // see kProtocolWithSendWindow
+  size_t window_bytes = SendWindow::kBytesMax;
 };
 // Keys that the replica on this link asks for. Its feeder answers.
 struct FeedKeys {

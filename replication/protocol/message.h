@@ -159,6 +159,16 @@ using Message =
     std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused, Entries,
                  EntriesEnd, Records, Arriving, DigestReport>;
 
+// The size of the log records, entries or keys in `message`.
+inline size_t RecordBytes(const Message& message) {
+  return std::visit(
+      [](const auto& held) -> size_t {
+        if constexpr (requires { held.records; }) return held.records.size();
+        return 0;
+      },
+      message);
+}
+
 }  // namespace vigil::replication
 
 #endif  // VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration.h"
+#include "replication/protocol/send_window.h"
 #include "vigil/policies.h"
 
 namespace vigil::replication {
@@ -104,6 +105,8 @@ struct Options {
   // of a message does not matter, small enough that a heartbeat does not wait
   // for it.
   size_t message_bytes = 256 << 10;
+  // What a stream may carry in a round trip. gRPC's buffers for it take a replica three times as much.
+  size_t send_window_bytes = SendWindow::kBytesMax;
   uint32_t protocol = OwnProtocol();  // the newest that this node knows
   // Until then this node keeps its group at the previous protocol.
   MonoTime rollback_until = {};

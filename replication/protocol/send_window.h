@@ -16,27 +16,20 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <variant>
-
-#include "replication/protocol/message.h"
 
 namespace vigil::replication {
 
-// The size of the log records, entries or keys in `message`.
-inline size_t RecordBytes(const Message& message) {
-  return std::visit(
-      [](const auto& held) -> size_t {
-        if constexpr (requires { held.records; }) return held.records.size();
-        return 0;
-      },
-      message);
-}
-
 class SendWindow {
  public:
-  // Together 4 MiB, which is also Linux' default limit for what TCP has in flight.
   static constexpr size_t kSteps = 4;
-  static constexpr size_t kStepBytes = 1 << 20;
+  // The largest window is also Linux' default limit for what TCP has in flight. A replica
+  // acknowledges often enough for the smallest.
+  static constexpr size_t kBytesMax = 4 << 20;
+  static constexpr size_t kBytesMin = 512 << 10;
+  static constexpr size_t kUnbounded = SIZE_MAX;
+
+  // REQUIRES: bytes >= kBytesMin
+  explicit SendWindow(size_t bytes) : step_bytes_max_(bytes / kSteps) {}
 
   // `number`: what ReplicaAck::seen is after this message; 0: the message does not count for it.
   void OnSent(size_t bytes, uint64_t number) {
@@ -46,10 +39,11 @@ class SendWindow {
     step_bytes_ = 0;
   }
   // Then the next Records message ends the step. Send one, even if there are no records.
-  bool step_is_complete() const { return step_bytes_ >= kStepBytes; }
+  bool step_is_complete() const { return step_bytes_ >= step_bytes_max_; }
   bool HasRoom(uint64_t seen) const { return seen >= ends_[steps_ % kSteps]; }
 
  private:
+  size_t step_bytes_max_;
   std::array<uint64_t, kSteps> ends_{};  // of the last steps, in a ring
   size_t steps_ = 0;
   size_t step_bytes_ = 0;

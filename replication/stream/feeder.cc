@@ -34,7 +34,7 @@ Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes,
       engine_(engine),
       clock_(clock),
       sent_at_(clock.Mono()),
-      has_window_(feed.has_window),
+      window_(feed.window_bytes),
       source_(std::move(feed), message_bytes, engine, marks) {
   worker_.Wake();
 }
@@ -216,7 +216,7 @@ bool Feeder::Send(Message message) {
       unasked_since_ = std::min(unasked_since_.load(), now);
     }
   }
-  if (has_window_) window_.OnSent(RecordBytes(message), number);
+  window_.OnSent(RecordBytes(message), number);
   if (closed_ || !link_->Send(std::move(message))) return false;
   sent_at_ = clock_.Mono();
   return true;

@@ -120,13 +120,12 @@ class Feeder {
   std::atomic<MonoTime> sent_at_;  // a message of any kind
   // When the first records were sent whose acknowledgement has not been asked for.
   std::atomic<MonoTime> unasked_since_{MonoTime::InfiniteFuture()};
-  const bool has_window_;
 
   // Held by the thread that sends. A thread that finds it taken leaves its work
   // to the holder.
   Mutex turn_;
-  FeedSource source_ ABSL_GUARDED_BY(turn_);
   SendWindow window_ ABSL_GUARDED_BY(turn_);
+  FeedSource source_ ABSL_GUARDED_BY(turn_);
 
   Mutex mu_;
   ReadMark read_ ABSL_GUARDED_BY(mu_);

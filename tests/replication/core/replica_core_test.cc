@@ -347,7 +347,8 @@ TEST_F(DivergedReplica, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
 TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
   Receive(Full());
   EXPECT_EQ(Find<SendAck>(Receive(Log(31, 33))), nullptr);
-  Receive(Entries{std::string(SendWindow::kStepBytes, 'e'), {}, 33});
+  Receive(Entries{
+      std::string(SendWindow::kBytesMin / SendWindow::kSteps, 'e'), {}, 33});
   const SendAck* sent = Find<SendAck>(Receive(Log(34, 35)));
   ASSERT_NE(sent, nullptr);
   EXPECT_EQ(sent->ack.seen, 1u);

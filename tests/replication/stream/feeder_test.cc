@@ -299,10 +299,12 @@ TEST_F(FeederTest, OnlyItsOwnThreadWaitsForAReplicaThatDoesNotRead) {
   replica_->Await(last);
 }
 
+constexpr size_t kStepBytes = SendWindow::kBytesMax / SendWindow::kSteps;
+
 TEST_F(FeederTest, SendsTheLogOnlyAWindowAhead) {
   uint64_t last = 0;
   for (size_t i = 0; i < SendWindow::kSteps; ++i) {
-    last = Set(SendWindow::kStepBytes);
+    last = Set(kStepBytes);
     PaceAfter(kPace);
     replica_->Await(last);
   }
@@ -319,11 +321,10 @@ TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
   // Many keys for a step: the random hash decides which of them share a message.
   constexpr size_t kKeysInStep = 128;
   for (size_t i = 0; i < 2 * SendWindow::kSteps * kKeysInStep; ++i) {
-    ASSERT_TRUE(
-        engine::SetKey(*engine_, std::to_string(i),
-                       std::string(SendWindow::kStepBytes / kKeysInStep, 'v'),
-                       {}, MonoTime::InfiniteFuture())
-            .ok());
+    ASSERT_TRUE(engine::SetKey(*engine_, std::to_string(i),
+                               std::string(kStepBytes / kKeysInStep, 'v'), {},
+                               MonoTime::InfiniteFuture())
+                    .ok());
   }
   const auto empty = std::make_shared<Replica>();
   const Welcome full{
@@ -337,8 +338,9 @@ TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
   EXPECT_EQ(empty->seen(), SendWindow::kSteps + 1);
 
   const auto older = std::make_shared<Replica>();
-  const Feeder without(older, {.answer = full, .has_window = false}, 64 << 10,
-                       *engine_, clock_, marks_);
+  const Feeder without(older,
+                       {.answer = full, .window_bytes = SendWindow::kUnbounded},
+                       64 << 10, *engine_, clock_, marks_);
   older->AwaitSnapshot();  // without any acknowledgement
 }
 

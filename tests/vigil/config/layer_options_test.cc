@@ -18,6 +18,18 @@ TEST(MakeReplicationOptions, PassesOnWhatLimitsTheWritesOfAMaster) {
   EXPECT_EQ(made.isolation_timeout, absl::Milliseconds(70));
 }
 
+TEST(MakeReplicationOptions, ASmallMemoryLimitMakesTheSendWindowSmall) {
+  const auto window_for = [](size_t max_memory) {
+    Options options;
+    options.max_memory = max_memory;
+    return MakeReplicationOptions(options).send_window_bytes;
+  };
+  EXPECT_EQ(window_for(1 << 20), 512u << 10);
+  EXPECT_EQ(window_for(256 << 20), 1u << 20);
+  EXPECT_EQ(window_for(size_t{8} << 30), 4u << 20);
+  EXPECT_EQ(window_for(0), 4u << 20);
+}
+
 TEST(MakeReplicationOptions, AMasterIsIsolatedAfterHalfOfDownAfterByDefault) {
   Options options;
   options.sentinel.down_after = absl::Seconds(4);

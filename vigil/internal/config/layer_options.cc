@@ -38,6 +38,14 @@ size_t LogMemoryBytes(const Options& options) {
   return std::clamp<size_t>(options.max_memory / 16, 4 << 20, most);
 }
 
+// For the replicas' sake, which have the same limit.
+size_t SendWindowBytes(const Options& options) {
+  using replication::SendWindow;
+  if (options.max_memory == 0) return SendWindow::kBytesMax;
+  return std::clamp(options.max_memory / 256, SendWindow::kBytesMin,
+                    SendWindow::kBytesMax);
+}
+
 // Writes beyond it are refused, so a small log must not make it small.
 size_t ForwardedBytesMax(const Options& options) {
   return std::max(LogMemoryBytes(options), 2 * options.value_bytes_max);
@@ -74,6 +82,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.listed = ToConfiguration(options).members;
   to.autopilot = options.autopilot;
   if (options.labels.contains("zone")) to.zone = options.labels.at("zone");
+  to.send_window_bytes = SendWindowBytes(options);
   to.check_period = options.check_period;
   to.auto_repair = options.auto_repair;
   to.min_replicas_to_write = options.min_replicas_to_write;
