@@ -20,8 +20,9 @@ namespace vigil::engine {
 class BlobWriter {
  public:
   // RocksDB writes blobs of 256 KiB and more at disk speed. Larger blobs would
-  // only delay those who wait for their first record.
-  static constexpr size_t kBlobBytesMax = 1 << 20;
+  // only delay those who wait for their first record, and take memory: each thread
+  // that writes, flushes or reads a blob has several copies of it.
+  static constexpr size_t kBlobBytesMax = 256 << 10;
 
   BlobWriter(Log& log, Storage& storage) : log_(log), storage_(storage) {}
 

@@ -22,7 +22,9 @@
 
 namespace vigil::engine {
 
-inline constexpr size_t kPartBytes = 4 << 20;
+// A larger blob is stored in parts. RocksDB copies a row several times, in several threads, and
+// malloc keeps those buffers. Twice an ordinary blob. Parts of any other size can be read, too.
+inline constexpr size_t kPartBytes = 512 << 10;
 
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 

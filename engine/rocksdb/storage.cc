@@ -335,7 +335,7 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
   if (max_memory != 0) {
     // The log has up to two write buffers. Below the minimum, RocksDB
     // would spend its time on small tables.
-    constexpr size_t kWriteBufferBytesMin = 8 << 20;
+    constexpr size_t kWriteBufferBytesMin = 4 << 20;
     options.write_buffer_bytes =
         std::min(options.write_buffer_bytes,
                  std::max(max_memory / 64, kWriteBufferBytesMin));
