@@ -330,7 +330,7 @@ absl::Status Faults::KilledInFullSync() {
       group_.Await("end of a flood", kOpportunityTimeout,
                    [&] { return !group_.peer(master).flooding; });
   if (!flooded.ok() && !TimedOut(flooded)) return flooded;
-  // Wait for a checkpoint, after which the log is cut.
+  // Wait until the log is cut.
   if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
   if (network_.has_faults()) {
     absl::Status s = network_.Slow(master, 10'000);

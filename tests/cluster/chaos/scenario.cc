@@ -65,14 +65,19 @@ absl::Status Scenario::Run() {
     return absl::Now() - begin >= options_.time ||
            results_.failovers() >= options_.failovers;
   };
-  const auto kind_missing = [&](size_t played) {
-    return !wanted.empty() && played < kChances * kinds_.size() &&
-           std::any_of(kinds_.begin(), kinds_.end(), [&](const auto& kind) {
-             return !results_.faults.contains(kind);
-           });
-  };
-  for (size_t played = 0; !is_over() || kind_missing(played); ++played) {
-    const std::string kind = NextKind();
+  for (size_t overtime = 0;;) {
+    std::string kind;
+    if (!is_over()) {
+      kind = NextKind();
+    } else {
+      const auto missing = std::ranges::find_if(kinds_, [&](const auto& each) {
+        return !results_.faults.contains(each);
+      });
+      if (wanted.empty() || missing == kinds_.end() ||
+          ++overtime > kChances * kinds_.size())
+        break;
+      kind = *missing;
+    }
     PrintEvent(absl::StrCat(kind, ": ", group_.Describe()));
     if (absl::Status s = faults_.Inject(kind); !s.ok()) return s;
     // Sometimes the next fault follows at once.

@@ -165,8 +165,10 @@ int RunNodeProcess(const process::NodeConfig& config,
   o.value_bytes_max = 1 << 20;
   o.log_memory_bytes = kLogBytes;
   o.log_disk_bytes = kLogBytes;
-  // The log on disk is only cut after a checkpoint.
-  o.checkpoint_period = absl::Milliseconds(500);
+  // One node is often killed in a checkpoint. The others can still rewind after a cut, which
+  // a node cannot if its snapshot has the writes that are to be dropped.
+  o.checkpoint_period =
+      config.index == 0 ? absl::Milliseconds(500) : absl::Seconds(10);
   o.check_period = absl::Seconds(1);
   o.on_event = [](const Event& event) {
     if (event.name == "+copies-differ")
@@ -267,6 +269,8 @@ void Writers::WriteFlood(const std::stop_token& stop, uint64_t writes) {
         WriteHot(prefix.c_str(), Promise::kQuorum, i % kSlots, flood_);
     if (outcome != Outcome::kAcknowledged && !Pause(stop, kErrorPause)) break;
   }
+  // The log on disk is only cut after a checkpoint. Without one, there is just no full sync.
+  node_.admin().Checkpoint().IgnoreError();
   process::SendReport(Flooded{});
 }
 
