@@ -39,7 +39,7 @@ target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
 foreach(label IN ITEMS unit crash model simulation counts tidy cluster integration install server
-    upgrade seeded demo package smoke slow)
+    upgrade seeded demo package smoke slow exhaustive)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -66,14 +66,15 @@ set(tests_without_threads
   "/tests/sentinel/(detection|failover|protocol|witness)/"
   "/tests/vigil/(config|metrics)/")
 
-# vigil_test(NAME LABELS SOURCES... LINK targets... [SLOW|CRASH|MODEL|SIMULATION patterns...])
+# vigil_test(NAME LABELS SOURCES... LINK targets...
+#   [SLOW|EXHAUSTIVE|CRASH|MODEL|SIMULATION patterns...])
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
 # patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
 # ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither, because it has
 # only private stores, or a testing::Group without directories.
 function(vigil_test name labels)
-  set(kinds SLOW CRASH MODEL SIMULATION)
+  set(kinds SLOW EXHAUSTIVE CRASH MODEL SIMULATION)
   cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
@@ -103,7 +104,7 @@ function(vigil_test name labels)
   endforeach()
   vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
   if(labels MATCHES "cluster|integration")
-    # The slow cases would run beside long searches, which take all cores.
+    # The slow cases fill disks and memory, and measure them.
     set_tests_properties(${entries} PROPERTIES RUN_SERIAL TRUE)
     set_tests_properties(${name} PROPERTIES RUN_SERIAL FALSE RESOURCE_GROUPS ports:1)
   endif()

@@ -22,7 +22,8 @@ vigil_test(engine_test unit
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
   TOGETHER keyspace+base+concurrency+memory+record+stats log+storage+snapshot+draft+tree+types
   LINK vigil_engine_model vigil_memory_storage
-  MODEL EngineModel.* ExternalReplicaModel.* CollectionModel.* CRASH ${all_seeds} SLOW ${long_cases})
+  MODEL EngineModel.* ExternalReplicaModel.* CollectionModel.* CRASH ${all_seeds}
+  EXHAUSTIVE ${long_cases})
 if(VIGIL_SANITIZE)
   set_property(TEST engine_test.model APPEND PROPERTY ENVIRONMENT VIGIL_SEEDS=8)
 endif()
@@ -31,7 +32,7 @@ vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
   LINK vigil_engine_rocksdb vigil_collection_checks vigil_memory_storage vigil_process
   CRASH *Crash* *Kill* RocksDbDamage.*
-  SLOW ${second_seed} */RocksDbCrash.*/2 */RocksDbCrash.*/3)
+  EXHAUSTIVE ${second_seed} */RocksDbCrash.*/2 */RocksDbCrash.*/3)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)
   vigil_program(engine_writer SOURCES rocksdb/engine_writer_main.cc

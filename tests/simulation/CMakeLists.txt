@@ -14,14 +14,18 @@ endif()
 vigil_test(simulation_test simulation
   SOURCES simulation_test.cc checks/*_test.cc
   LINK vigil_simulation
-  SLOW Simulation.KeepsTheInvariantsWithMoreSeeds)
+  EXHAUSTIVE Simulation.KeepsTheInvariantsWithMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
+set_tests_properties(simulation_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
 
 if(TARGET vigil-server)
   vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores
-    SLOW Restarts.AllEndWithOneMasterOrAnExplanation)
-  set_tests_properties(deployment_test.slow PROPERTIES TIMEOUT 14400 RUN_SERIAL TRUE)
+    EXHAUSTIVE Restarts.AllEndWithOneMasterOrAnExplanation)
+  set_tests_properties(deployment_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
+  if(VIGIL_SANITIZE)  # all would take hours: a second sample
+    set_property(TEST deployment_test.exhaustive APPEND PROPERTY ENVIRONMENT "VIGIL_PART=1 307")
+  endif()
 endif()
 
 # What follows runs without sanitizers only: simulation_test has the same code under them.
