@@ -282,6 +282,8 @@ class Switch(WithRedis):
             self.assertIn("is no vigil-server", self.migrate(sentinels[0], "s6l").stderr)
             for replica in replicas:
                 catch_up(self.replace(replica), old)
+                # An operator is slower than that, and the next replica then finds a group with data.
+                until(lambda: replica.redis.info()["keys_history"] != "empty")
             ran = self.migrate(sentinels[0], "s6l")
             self.assertEqual((ran.returncode, ran.stderr), (0, ""))
             report(ran.stdout.splitlines()[-1])  # the pause, which depends on the machine's load

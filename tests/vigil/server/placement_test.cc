@@ -224,6 +224,25 @@ TEST(Placement, AReplicaWithABackupFollowsOnlyAMasterThatHasKeys) {
   EXPECT_EQ(b.Decide(kEmpty, {}, Among({WithKeys(kOther)}), {}).kind, kReplace);
 }
 
+// Redis leaves a dump.rdb when it ends, and its sentinel.conf names the other replicas.
+TEST(Placement, TheSecondReplicaOfARedisDoesNotJoinTheFirst) {
+  const ServerFacts redis{.name = "a", .address = "a", .is_redis = true};
+  ServerFacts first = WithKeys(kOther);
+  first.source = "a";
+  first.standing = {.history = History::kYoung, .hints = {"a", "b", "c"}};
+  for (const History files : {History::kEmpty, History::kRestored}) {
+    Placement b({"b", "b"},
+                {.replicaof = "a", .hints = {"a", "b", "c"}, .files = files});
+    b.Begin(Among({redis, first}));
+    b.OnOpened(/*has_keys=*/false, {});
+    EXPECT_EQ(b.Decide(kEmpty, {}, Among({first}), {}).kind, kStay)
+        << "Redis is slow";
+    EXPECT_EQ(b.state().master, "a");
+    b.Decide(kEmpty, {}, Among({redis, first}), {});
+    EXPECT_TRUE(b.state().is_for_redis());
+  }
+}
+
 TEST(Placement, AServerThatWasRemovedIsNoRivalButOneThatATakeoverDroppedIs) {
   for (const bool is_removed : {true, false}) {
     Placement b({"b", "b"}, {.hints = {"b", "c"}});

@@ -357,6 +357,8 @@ std::optional<std::string> Placement::HintedGroup(const ServerFacts& own,
     if (!other || other->lineage.empty() ||
         (would_load && other->standing.history == History::kEmpty))
       continue;
+    // Each replica of a Redis follows it in a group of its own, so that Redis' Sentinels see it.
+    if (!other->source.empty() && !state_.master.empty()) continue;
     if (hint == hints.front() || AreRelated(own, *other) ||
         std::ranges::count_if(other->members, is_hinted) > 1)
       return hint;

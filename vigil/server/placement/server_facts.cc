@@ -114,7 +114,8 @@ ServerFacts ServerInfo::Facts() const {
       .epoch = static_cast<uint64_t>(Number("epoch")),
       .pending = Number("replicaof_pending") != 0,
       .strict = Text("failover_mode") == "strict"};
-  if (is_master() || !Text("redis_source").empty()) {
+  facts.source = Text("redis_source");
+  if (is_master() || !facts.source.empty()) {
     facts.master = facts.name;
     facts.master_address = facts.address;
   } else if (const auto at =

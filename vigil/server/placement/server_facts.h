@@ -64,8 +64,8 @@ struct ServerFacts {
   bool has_keys = false;
   bool strict = false;  // the mode of its group
   Standing standing = {};
-  // Known only of this server: the real Redis that its group follows, and more.
-  std::string source = {};
+  std::string source = {};  // the real Redis that its group follows
+  // The rest is known only of this server.
   bool source_lost = false;  // its link to that Redis is down
   bool stores = true;
   bool retired = false;  // see NodeStatus
