@@ -216,7 +216,8 @@ class ActionExecutor {
 
   MemberView view() const {
     MemberView view = core_.ViewAt(engine_.last_index());
-    view.application_healthy &= publisher_.snapshot().application_healthy();
+    view.application_healthy &=
+        publisher_.snapshot().application_healthy() && engine_.shortage().ok();
     return view;
   }
 

@@ -124,6 +124,10 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
       .upgrade_holds = core.upgrade_holds()};
   // To the sentinels its disk has failed, so they promote another member.
   if (core.is_master() && disk_hangs_) status.view.healthy = false;
+  // A member with a full disk is the last choice, and hands over if it has been promoted for its
+  // data. Otherwise it would stay, because its disk has been full since the promotion.
+  if (!core.is_master() || core.is_interim())
+    status.view.application_healthy &= engine_.shortage().ok();
   reported_settled_ = status.settled_master;
   const StatusSnapshot::Changes changes = snapshot_.SetStatus(
       std::move(status), role_reason_, core.state().history);

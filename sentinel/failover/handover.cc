@@ -109,7 +109,7 @@ void Handover::ShedRole(MonoTime now) {
   Request({term_.epoch, ""},
           reluctance == Reluctance::kPriorityZero ? "it has priority 0"
           : own().damaged ? "its data differ from the majority's"
-                          : "its application is unhealthy",
+                          : "its application is unhealthy, or its disk full",
           now);
 }
 

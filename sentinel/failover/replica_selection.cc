@@ -93,11 +93,13 @@ bool Better(const MemberView& a, const MemberView& b) {
 
 std::string DescribeCandidate(const MemberView& view) {
   const std::string unfit = Unfit(view);
-  return absl::StrCat(
-      view.name, " accepts the new epoch at position ", ToString(view.position),
-      ", priority ", view.priority, Formed(view) ? "" : ", has not caught up",
-      view.application_healthy ? "" : ", has an unhealthy application",
-      unfit.empty() ? "" : ", ", unfit);
+  return absl::StrCat(view.name, " accepts the new epoch at position ",
+                      ToString(view.position), ", priority ", view.priority,
+                      Formed(view) ? "" : ", has not caught up",
+                      view.application_healthy
+                          ? ""
+                          : ", has an unhealthy application or a full disk",
+                      unfit.empty() ? "" : ", ", unfit);
 }
 
 std::vector<Candidate> CandidatesIn(const Topology& topology) {
@@ -116,7 +118,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
       return "has lost its data_dir, and has not rejoined yet";
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
     if (node.view->priority == 0) return "has priority 0";
-    if (!node.view->application_healthy) return "has an unhealthy application";
+    if (!node.view->application_healthy)
+      return "has an unhealthy application or a full disk";
     // An unformed member can be promoted when no quorum of formed ones is left.
     return Formed(*node.view) || master == nullptr
                ? ""

@@ -55,7 +55,7 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
   if (view.priority == 0) return unfit("has priority 0");
   // An unhealthy master is better than one that takes no writes.
   if (!view.application_healthy && !(master.interim && master.priority == 0))
-    return unfit("has an unhealthy application");
+    return unfit("has an unhealthy application or a full disk");
   if (!topology.Counts(candidate)) {
     return unavailable("is not a member again yet",
                        IsRejoining(topology, candidate, now));

@@ -121,8 +121,10 @@ uint64_t WriteUntilRefused(Node& node, const std::string& because) {
 }
 
 void RequireWritable(Node& node, const Ack& ack) {
-  Require(Eventually([&] { return node.Set("k", "v", {.ack = ack}).ok(); }),
-          "writes resume");
+  absl::Status last;
+  const bool resumed = Eventually(
+      [&] { return (last = node.Set("k", "v", {.ack = ack}).status()).ok(); });
+  Require(resumed, "writes resume; the last one: " + last.ToString());
   Require(Eventually([&] { return node.status().health.ok(); }), "health");
 }
 
@@ -262,13 +264,15 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
 }
 
 // It has not run out of blocks, only of its reserve.
-TEST(GuestDiskSlow, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
+TEST(GuestDisk, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
   InSandbox([](const std::string& folder) {
     std::vector<Options> group = test::OptionsOfGroup(3, folder);
     for (Options& options : group) {
       options.checkpoint_period = absl::Milliseconds(100);
       MountVolume(options.data_dir, 32);
     }
+    group[0].priority =
+        1;  // it would be elected again, if its disk did not count
     Nodes nodes = OpenAll(group);
     const auto old = static_cast<size_t>(test::AwaitMaster(nodes));
     Node& other = **nodes[(old + 1) % 3];
