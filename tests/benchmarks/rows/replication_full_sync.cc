@@ -283,10 +283,13 @@ void MemoryPerLimit(const LimitRow& row, const Settings& settings,
   const auto write = [&](uint64_t count) {
     Fill(group.master(), next, next + count);
     next += count;
-    Must(group.master()
-             .Set("paced", "",
-                  {.ack = Ack::kQuorum, .timeout = absl::Seconds(60)})
-             .status());
+    // With one replica stopped, a stall of the other leaves no quorum for a moment.
+    for (const Stopwatch watch;
+         !group.master().Set("paced", "", {.ack = Ack::kQuorum}).ok();) {
+      if (watch.seconds() > 60)
+        Must(absl::DeadlineExceededError("the group has no quorum"));
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    }
   };
   while (next < keys) write(2048);
   group.AwaitInSync();
