@@ -142,7 +142,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
       return group[i].status().refusal.find("recovered without this node") !=
              std::string::npos;
     })) << group.log(i);
-    EXPECT_EQ(group[i].role().role, NodeRole::kReplica);
+    EXPECT_EQ(group[i].status().role.role, NodeRole::kReplica);
   }
   Node& master = group[left];
   EXPECT_EQ(master.Get("k")->data, "new");
