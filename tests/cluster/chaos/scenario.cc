@@ -156,13 +156,11 @@ absl::Status Scenario::AwaitInSync() {
 absl::Status Scenario::Check() {
   if (absl::Status s = AwaitInSync(); !s.ok()) return s;
   if (absl::Status s = group_.SetRunning(false); !s.ok()) return s;
-  absl::Status converged = group_.Await("convergence", kConvergence,
-                                        [&] { return group_.Converged(); });
-  if (!converged.ok()) return converged;
-  const auto dropped = AwaitDropped();
-  if (!dropped.ok()) return dropped.status();
+  if (absl::Status s = AwaitConvergence(); !s.ok()) return s;
   const auto data = CompareData();
   if (!data.ok()) return data.status();
+  const auto dropped = AwaitDropped();
+  if (!dropped.ok()) return dropped.status();
 
   results_.verdict = group_.checker().Check(*data, *dropped, group_.crashes());
   ++results_.checks;
@@ -202,19 +200,42 @@ absl::StatusOr<std::vector<Dropped>> Scenario::AwaitDropped() {
   return dropped;
 }
 
-absl::StatusOr<std::vector<StoredEntry>> Scenario::CompareData() {
+absl::Status Scenario::AwaitConvergence() {
+  return group_.Await("convergence", kConvergence,
+                      [&] { return group_.Converged(); });
+}
+
+absl::StatusOr<std::vector<std::string>> Scenario::DumpAndDiff() {
   if (absl::Status s = group_.DumpAll(kRecovery); !s.ok()) return s;
-  const std::string first = group_.at(0).dump_path();
+  std::vector<std::string> differences;
   for (int node = 1; node < group_.size(); ++node) {
-    const auto difference =
-        process::FirstDifference(first, group_.at(node).dump_path());
+    const auto difference = process::FirstDifference(
+        group_.at(0).dump_path(), group_.at(node).dump_path());
     if (!difference.ok()) return difference.status();
     if (difference->empty()) continue;
-    results_.equal = false;
-    results_.wrong.push_back(absl::StrCat(group_.at(0).name, " and ",
-                                          group_.at(node).name,
-                                          " differ: ", *difference));
+    differences.push_back(absl::StrCat(group_.at(0).name, " and ",
+                                       group_.at(node).name,
+                                       " differ: ", *difference));
   }
+  return differences;
+}
+
+absl::StatusOr<std::vector<StoredEntry>> Scenario::CompareData() {
+  const uint64_t index = group_.at(0).state.last_index;
+  auto differences = DumpAndDiff();
+  // A write that has timed out may reach the master after its caller has ended. Then the dumps are
+  // of different positions. Copies that really differ still do so in the next ones.
+  const bool grew = std::ranges::any_of(group_.nodes(), [&](const auto& node) {
+    return node.state.last_index > index;
+  });
+  if (differences.ok() && !differences->empty() && grew) {
+    if (absl::Status s = AwaitConvergence(); !s.ok()) return s;
+    differences = DumpAndDiff();
+  }
+  if (!differences.ok()) return differences.status();
+  results_.equal &= differences->empty();
+  std::ranges::move(*differences, std::back_inserter(results_.wrong));
+  const std::string first = group_.at(0).dump_path();
   std::vector<StoredEntry> data;
   const absl::Status read =
       process::ReadDataSet(first, [&](const process::DataSetEntry& entry) {

@@ -57,7 +57,10 @@ class Scenario {
   // Reads the dropped writes of all nodes, once their files are final and were
   // reported to the application.
   absl::StatusOr<std::vector<Dropped>> AwaitDropped();
-  // Compares the data of all nodes, and returns that of the first.
+  absl::Status AwaitConvergence();
+  // Has all nodes dump their data. Returns where each first differs from the first node's.
+  absl::StatusOr<std::vector<std::string>> DumpAndDiff();
+  // Compares the data of all nodes, and returns that of the first. REQUIRES: they have converged.
   absl::StatusOr<std::vector<StoredEntry>> CompareData();
   // Returns the next kind of fault: all kinds in random order, then again.
   std::string NextKind();

@@ -105,6 +105,7 @@ int RunNode(const Options& options, absl::Duration state_period,
         },
         [&](const Dump& dump) {
           status = DumpDataSet(node, dump.path);
+          send_state();  // shows whether the log has grown meanwhile
           if (status.ok()) SendReport(Dumped{});
         },
         [&](const Quit&) { quit = true; });
