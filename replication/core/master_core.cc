@@ -67,6 +67,8 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
     replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
   if (!ack.formed) return false;
+  replica.kept = ack.held;
+  replica.resync_since.reset();
   reads_.OnEcho(from, ack.round);
   if (ack.held > replica.held && Votes(from) &&
       Holders(ack.held) < configuration_.commit_quorum() - 1) {
@@ -78,11 +80,14 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   return Recompute();
 }
 
-void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
+void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues,
+                          uint64_t kept) {
   if (id == self_) return;
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
   replica.formed = replica.formed && continues;
+  replica.kept = kept;
+  if (!continues && !replica.resync_since) replica.resync_since = now;
   replica.heard = now;
 }
 
@@ -90,6 +95,8 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   const auto it = replicas_.find(id);
   if (it == replicas_.end()) return;
   it->second.linked = false;
+  // It may have died. One that waits for a full sync closes its links by itself.
+  if (!it->second.resync_since) it->second.kept = 0;
   if (!silent) it->second.formed = false;
   if (!Votes(id)) replicas_.erase(it);
 }
@@ -111,12 +118,24 @@ uint64_t MasterCore::HeldBy(NodeId id) const {
   return it == replicas_.end() ? 0 : it->second.held;
 }
 
-bool MasterCore::IsHeldWithout(NodeId id, uint64_t index) const {
+bool MasterCore::IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
+                               absl::Duration timeout) const {
   return configuration_.IsCommitQuorum([&](const Member& member) {
     if (member.id == self_) return local_held_ >= index;
     const ReplicaProgress& other = replicas_.at(member.id);
-    return member.id != id && other.linked && other.formed &&
-           other.held >= std::max(index, first_index_);
+    return member.id != id && other.kept >= index &&
+           now - other.heard <= timeout;
+  });
+}
+
+bool MasterCore::IsReplaceable(NodeId id, MonoTime now,
+                               absl::Duration timeout) const {
+  if (id == self_ || !Votes(id)) return false;
+  const MonoTime returned = replicas_.at(id).resync_since.value_or(now);
+  return configuration_.IsCommitQuorum([&](const Member& member) {
+    if (member.id == self_) return true;
+    return member.id != id &&
+           now - std::max(replicas_.at(member.id).heard, returned) <= timeout;
   });
 }
 

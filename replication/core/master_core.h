@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -43,6 +44,10 @@ struct ReplicaProgress {
   // The newest index that it was among the first to hold (QuickReplicas).
   uint64_t first_at = 0;
   MonoTime heard;  // its last sign of life
+  // How much of the log it has. Unlike `held` this may come from its Hello, and is 0 while it may
+  // have lost or discarded its data.
+  uint64_t kept = 0;
+  std::optional<MonoTime> resync_since = {};  // until it is formed again
 };
 
 class MasterCore {
@@ -66,7 +71,9 @@ class MasterCore {
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
   // `continues`: it needs no resync, so a replica that was formed still
   // is. Otherwise it is not formed until it says so on this link.
-  void OnLinked(NodeId id, MonoTime now, bool continues = false);
+  // `kept`: as in ReplicaProgress.
+  void OnLinked(NodeId id, MonoTime now, bool continues = false,
+                uint64_t kept = 0);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.
@@ -94,8 +101,13 @@ class MasterCore {
 
   // What that replica has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
-  // Whether a commit quorum holds the log up to `index` without that replica.
-  bool IsHeldWithout(NodeId id, uint64_t index) const;
+  // Whether a commit quorum without that replica has the log up to `index`, and gave a sign of
+  // life within `timeout`.
+  bool IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
+                     absl::Duration timeout) const;
+  // Whether there is a commit quorum without that replica, which only has to catch up. Members that
+  // were cut off together with it have `timeout` from its return. False unless it votes.
+  bool IsReplaceable(NodeId id, MonoTime now, absl::Duration timeout) const;
   bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   uint64_t local_durable() const { return local_durable_; }
 

@@ -97,7 +97,9 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
                   hello.protocol,
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
-  core_.OnLinked(hello.id, now, continues);
+  // The `from` of a resumed sync is of the staged data.
+  const bool keeps = hello.formed && !welcome.dispensable && !welcome.resumed;
+  core_.OnLinked(hello.id, now, continues, keeps ? welcome.from : 0);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }
 

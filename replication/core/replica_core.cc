@@ -250,6 +250,13 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
   // staged ones, Abort() has them loaded again.
   if (progress.loading && !welcome.full)
     return Abort("this node is still loading its own data", now, actions);
+  if (lacks_room && welcome.dispensable_soon && !welcome.resumed) {
+    return Abort(
+        "this node has no room for two data sets, and keeps its old one until "
+        "another "
+        "member has caught up",
+        now, actions);
+  }
   if (!welcome.resumed) DropResync(actions);
   if (!welcome.full && !welcome.rewind) return BeginStreaming(welcome, actions);
 
@@ -293,8 +300,15 @@ void ReplicaCore::BeginResync(const Welcome& welcome, bool lacks_room,
   // Without a disk, that is the only way not to serve damaged data.
   const bool would_discard = lacks_room || (repairs && options_.memory_only);
   // The master does not know what an observer has acknowledged.
-  if (would_discard && welcome.dispensable && !observer() && last > 0)
+  if (would_discard && welcome.dispensable && !observer() && last > 0) {
     Discard(last, actions);
+  } else if (lacks_room && welcome.full && last > 0) {
+    actions.push_back(
+        Report{.warning = true,
+               .line = "this node needs memory for two data sets until the "
+                       "full sync ends, because "
+                       "acknowledged writes may depend on its old one"});
+  }
   resync_->Begin(repairs, actions);
 }
 

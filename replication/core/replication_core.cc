@@ -519,7 +519,8 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
        .options = options_.shared_options,
        .may_move = master_ && master_->MayHaveMoved(hello),
        .refuses_newcomers = master_ && master_->witnessed() && commit() == 0,
-       .dispensable = IsDispensable(hello)});
+       .dispensable = IsDispensable(hello, now),
+       .replaceable = IsReplaceable(hello, now)});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,
@@ -540,12 +541,24 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
                           master_ ? holding : kUntold, window_bytes});
 }
 
-// Whether the sender may lose its log without taking a quorum's write along.
-bool ReplicationCore::IsDispensable(const Hello& hello) const {
-  if (configuration().Find(hello.id) == nullptr || !is_strict()) return true;
-  return master_ && commit() > 0 &&
-         master_->core().IsHeldWithout(
-             hello.id, std::min(hello.position.index, log_.last));
+// Whether the sender may lose its log: it takes no quorum's write along, or the group has accepted
+// that risk and has no other member to wait for.
+bool ReplicationCore::IsDispensable(const Hello& hello, MonoTime now) const {
+  if (configuration().Find(hello.id) == nullptr || !hello.formed ||
+      !is_strict())
+    return true;
+  if (!master_) return false;
+  if (options_.unclean_elections && !IsReplaceable(hello, now)) return true;
+  // What the master lacks is not committed.
+  const uint64_t common = CommonIndex(hello.history, hello.position.index,
+                                      state_.history, log_.last);
+  return master_->core().IsKeptWithout(hello.id, common, now,
+                                       options_.redial_timeout());
+}
+
+bool ReplicationCore::IsReplaceable(const Hello& hello, MonoTime now) const {
+  return master_ && master_->core().IsReplaceable(hello.id, now,
+                                                  options_.redial_timeout());
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {

@@ -137,7 +137,8 @@ class ReplicationCore {
   void OnDigestReport(LinkId link, DigestReport report);
   void AdvanceCheck(MonoTime now);
   void NoteIfVerified();
-  bool IsDispensable(const Hello& hello) const;
+  bool IsDispensable(const Hello& hello, MonoTime now) const;
+  bool IsReplaceable(const Hello& hello, MonoTime now) const;
 
   void RaisePromise(const Epoch& epoch, std::string_view why);
   void StepDown(std::string_view why);

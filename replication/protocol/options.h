@@ -98,6 +98,8 @@ struct Options {
   absl::Duration min_replicas_max_lag = absl::Seconds(10);
   absl::Duration check_period = absl::Minutes(10);
   bool auto_repair = true;
+  // The application prefers a group that goes on to one that keeps every quorum write.
+  bool unclean_elections = false;
   // First and longest pause of a replica before it dials its master again.
   absl::Duration redial_min = absl::Milliseconds(20);
   absl::Duration redial_max = absl::Milliseconds(500);
@@ -125,6 +127,8 @@ struct Options {
   absl::Duration first_message_timeout() const {
     return std::max(dial_timeout, link_timeout);
   }
+  // A replica in reach is heard within this time, also if it is between two streams.
+  absl::Duration redial_timeout() const { return link_timeout + redial_max; }
   // How often the core is told that time has passed.
   absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };

@@ -553,6 +553,104 @@ TEST(Following, ABrokenDiskEndsTheStream) {
   EXPECT_FALSE(core->replica().following());
 }
 
+// --- A full sync of a replica that has no room for two data sets
+
+// "a" has committed its log, which ends at 30, and can replay none of it.
+struct OutrunningMaster : TestMaster {
+  explicit OutrunningMaster(int64_t ms, const Options& options = {})
+      : TestMaster(options) {
+    Progress(30);
+    now = At(ms);
+  }
+  // "now", "soon" or "never": when a replica whose log ends at `index` may discard it. The replica
+  // then closes the link.
+  std::string Ask(const std::string& name, uint64_t index, bool formed = true) {
+    Hello hello = HelloOf(name);
+    hello.history = H({{1, 1}, {2, 11}});
+    hello.position = {E(2), index};
+    hello.formed = formed;
+    Step(MessageReceived{++link, hello});
+    const Welcome welcome = std::get<Welcome>(Find<Feed>(actions)->answer);
+    EXPECT_TRUE(welcome.full);
+    Step(LinkClosed{link, "it waits"});
+    return welcome.dispensable        ? "now"
+           : welcome.dispensable_soon ? "soon"
+                                      : "never";
+  }
+  void CatchUp(const std::string& name) {
+    Receive(++link, HelloOf(name));
+    Acked(link, 30);
+  }
+  LinkId link = 100;
+};
+
+TEST(Discarding, IsAllowedIfAnotherMemberHasCaughtUp) {
+  OutrunningMaster master(0);
+  master.CatchUp("c");
+  EXPECT_EQ(master.Ask("b", 20), "now");
+}
+
+TEST(Discarding, AMemberThatHasClosedItsStreamMayHaveDied) {
+  OutrunningMaster master(0);
+  master.CatchUp("c");
+  master.Step(LinkClosed{master.link, "reset"});
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+}
+
+TEST(Discarding, TwoThatWereCutOffTogetherTakeTurnsAndTheShorterLogGoesFirst) {
+  OutrunningMaster master(60'000);
+  EXPECT_EQ(master.Ask("c", 15), "soon");
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+  EXPECT_EQ(master.Ask("c", 15), "now");
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+  master.CatchUp("c");
+  EXPECT_EQ(master.Ask("b", 20), "now");
+}
+
+TEST(Discarding, OfTwoEqualLogsOnlyOneGoes) {
+  OutrunningMaster master(0);
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+  EXPECT_EQ(master.Ask("c", 20), "now");
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+}
+
+TEST(Discarding, AnUnformedMemberKeepsNothingForOthersAndWaitsForNobody) {
+  OutrunningMaster master(0);
+  EXPECT_EQ(master.Ask("c", 25, /*formed=*/false), "now");
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+}
+
+TEST(Discarding, NobodyWaitsForAMemberThatIsDown) {
+  OutrunningMaster master(0);
+  EXPECT_EQ(master.Ask("c", 25), "soon");
+  master.now = At(60'000);
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+  master.now = master.now + Options{}.redial_timeout() + absl::Milliseconds(1);
+  EXPECT_EQ(master.Ask("b", 20), "never");
+}
+
+TEST(Discarding, WithUncleanElectionsTheLastOtherCopyGoesAfterTheWait) {
+  OutrunningMaster master(60'000, {.unclean_elections = true});
+  EXPECT_EQ(master.Ask("b", 20), "soon");
+  master.now = At(70'000);
+  EXPECT_EQ(master.Ask("b", 20), "now");
+}
+
+TEST(Discarding, OnlyAReplicaWithoutRoomWaitsAndItStaysFormed) {
+  for (const bool lacks_room : {false, true}) {
+    TestMember core("a");
+    ASSERT_TRUE(core.ReplicaOf(E(2), "b"));
+    Welcome welcome = WelcomeOf(H({{1, 1}, {2, 11}}), 10, 30, /*full=*/true);
+    welcome.dispensable_soon = true;
+    core.Step(MessageReceived{
+        .link = core.upstream(), .message = welcome, .lacks_room = lacks_room});
+    EXPECT_EQ(Find<BeginStaging>(core.actions) == nullptr, lacks_room);
+    EXPECT_EQ(Find<CloseLink>(core.actions) != nullptr, lacks_room);
+    EXPECT_EQ(Find<DiscardData>(core.actions), nullptr);
+    EXPECT_TRUE(core.view().formed);
+  }
+}
+
 // Regression test: "a" has just become a member, but the master died before "a"
 // got the record of that. The leader decides who counts, by the newest
 // configuration; that of "a" may be older.

@@ -177,7 +177,7 @@ void MemberProbe::Before(const replication::AppendVerdict& action) {
 void MemberProbe::Before(const replication::DiscardData&) {
   host_.Observe();
   world_.Fault("discard", host_.name());
-  world_.checks.OnPowerCut(host_.machine());
+  world_.checks.OnDiscarded(host_.machine());
   world_.checks.writes.OnWiped(host_.machine());
 }
 
