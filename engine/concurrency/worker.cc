@@ -38,14 +38,17 @@ bool Worker::IsCurrent() const { return current_worker == this; }
 bool Worker::Start() {
   MutexLock lock(mu_);
   if (running_ || stopped_) return true;
-  running_ = thread_.TryStart(name_, [this] { Run(); });
+  const bool recurs =
+      retired_at_ && SystemClock().Mono() - *retired_at_ < kLingerIfRecurring;
+  running_ = thread_.TryStart(
+      name_, [this, recurs] { Run(recurs ? kLingerIfRecurring : kLinger); });
   refused_ = !running_;
   return running_;
 }
 
-void Worker::Run() {
+void Worker::Run(absl::Duration linger) {
   current_worker = this;
-  for (;;) {
+  for (absl::Duration idle;;) {
     const uint64_t seen = wakeup_.Seen();
     if (stopped_) break;
     MonoTime next;
@@ -53,7 +56,9 @@ void Worker::Run() {
       next = SystemClock().Mono() + kRetryWithoutMemory;
     // Not beyond kLinger: what `next` was for may end without a Wake().
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
-    if (!wakeup_.WaitPast(seen, until) && next == kIdle && Retire(seen)) break;
+    const bool has_work = wakeup_.WaitPast(seen, until) || next != kIdle;
+    idle = has_work ? absl::ZeroDuration() : idle + kLinger;
+    if (idle >= linger && Retire(seen)) break;
   }
   current_worker = nullptr;
 }
@@ -72,6 +77,7 @@ bool Worker::Retire(uint64_t seen) {
   // Not left to the next Start() to join: the application's thread_local objects
   // are still to be destroyed, and its caller must not wait for that.
   thread_.Detach();
+  retired_at_ = SystemClock().Mono();
   return true;
 }
 

@@ -23,6 +23,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -42,6 +43,9 @@ class Worker {
   static constexpr MonoTime kIdle = MonoTime::InfiniteFuture();
   // Some thousand times as long as it takes to start a thread.
   static constexpr absl::Duration kLinger = absl::Milliseconds(250);
+  // Instead, for work that has returned within this time, such as a sync each second. Threads that
+  // come and go swap their arenas of malloc, until each arena is as large as the largest work needs.
+  static constexpr absl::Duration kLingerIfRecurring = absl::Seconds(2);
 
   Worker(const char* name, Step step) : name_(name), step_(std::move(step)) {}
   ~Worker() { Stop(); }
@@ -69,7 +73,7 @@ class Worker {
 
  private:
   bool Start();
-  void Run();
+  void Run(absl::Duration linger);
   bool Retire(uint64_t seen);
 
   const char* const name_;
@@ -82,6 +86,7 @@ class Worker {
   std::atomic<bool> refused_{false};  // the last start has failed
   std::atomic<bool> stopped_{false};
   Thread thread_ ABSL_GUARDED_BY(mu_);
+  std::optional<MonoTime> retired_at_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace vigil

@@ -53,6 +53,19 @@ TEST_F(WorkerTest, ItsThreadEndsWhenIdleAndAnotherBeginsWhenItIsWoken) {
   EXPECT_FALSE(worker_.IsCurrent());
 }
 
+TEST_F(WorkerTest, WorkThatRecursKeepsItsThread) {
+  ended_.SkipAll();
+  const MonoTime begun = SystemClock().Mono();
+  ASSERT_TRUE(worker_.Wake());
+  ended_.AwaitNext();
+  stepped_.SkipAll();
+  ASSERT_TRUE(worker_.Wake());
+  if (SystemClock().Mono() - begun >= Worker::kLingerIfRecurring)
+    GTEST_SKIP() << "the machine has stalled";
+  stepped_.AwaitNext();
+  stepped_.AwaitNext();  // after kLinger, when the first thread had ended
+}
+
 TEST_F(WorkerTest, ARefusedThreadIsReportedAndStartedByALaterRetry) {
   {
     const NoNewThreads limit;
