@@ -17,7 +17,7 @@ constexpr unsigned kSparseCellsPercent = 80;
 // The same for large cells; some holes between blocks of many sizes are normal.
 constexpr double kFragmentationMax = 0.125;
 // Cells overflow while a slab has so many empty bytes (4 MiB in 64 shards), and
-// such a share: more than the eighth that the largest slots leave of a page.
+// such a share.
 constexpr size_t kEmptyPageBytesMax = 4 * PageSource::kPageBytes;
 constexpr size_t kEmptyPageShare = 7;
 

@@ -25,7 +25,8 @@
 namespace vigil::engine {
 
 // The sizes of small cells: in steps of 2 bytes, then 4, 8 and 64. On average a
-// key wastes half a step.
+// key wastes half a step. The largest slots would leave up to an eighth of a page empty. They share
+// that rest, so that max_memory counts it.
 struct CellSizes {
   struct Steps {
     size_t upto;
@@ -51,7 +52,11 @@ struct CellSizes {
     size_t below = 0;
     for (const auto& [upto, step] : kSteps) {
       const size_t classes = (upto - below) / step;
-      if (size_class < classes) return below + (size_class + 1) * step;
+      if (size_class < classes) {
+        constexpr size_t kRoom = PageSource::kPageBytes - SlabPages::kHeadBytes;
+        const size_t bytes = below + (size_class + 1) * step;
+        return upto == kBytesMax ? kRoom / (kRoom / bytes) : bytes;
+      }
       size_class -= classes;
       below = upto;
     }

@@ -39,9 +39,10 @@ class SlabPages {
   // slot.
   bool SparseAt(const void* slot, unsigned percent) const;
 
- protected:
   // The head of a page. The slots follow it, on a cache line of their own.
   static constexpr size_t kHeadBytes = 64;
+
+ protected:
   using Page = SlabPage;
 
   // `partial`: for each size class, the first page with a free slot.

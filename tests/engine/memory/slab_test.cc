@@ -15,14 +15,21 @@ namespace vigil::engine {
 namespace {
 
 TEST(Slab, ASlotIsNoLargerThanItMustBe) {
-  for (size_t bytes = 1; bytes <= Slab<CellSizes>::kBytesMax; ++bytes) {
+  for (size_t bytes = 1; bytes <= 512; ++bytes) {
     const size_t slot = Slab<CellSizes>::SlotBytes(bytes);
     ASSERT_GE(slot, bytes);
-    const size_t step = bytes > 4 && bytes <= 160 ? 2
-                        : bytes <= 256            ? 4
-                        : bytes <= 512            ? 8
-                                                  : 64;
+    const size_t step = bytes > 4 && bytes <= 160 ? 2 : bytes <= 256 ? 4 : 8;
     ASSERT_LT(slot - bytes, step);
+  }
+}
+
+TEST(Slab, LargerSlotsFillTheirPage) {
+  constexpr size_t kRoom = PagePool::kPageBytes - SlabPages::kHeadBytes;
+  for (size_t bytes = 513; bytes <= CellSizes::kBytesMax; ++bytes) {
+    const size_t slot = Slab<CellSizes>::SlotBytes(bytes);
+    ASSERT_GE(slot, bytes);
+    ASSERT_EQ(kRoom / slot, kRoom / ((bytes + 63) / 64 * 64));
+    ASSERT_LT(kRoom % slot, kRoom / slot);
   }
 }
 
