@@ -297,8 +297,8 @@ struct Options {
   // sync has ended (NodeStatus::loading). They stay on disk in either case. If
   // a failover interrupts the sync, they are loaded again, and this node cannot
   // become the master before that is done. A node without a data_dir frees them if they take more
-  // than a quarter of max_memory, but not while a quorum write depends on them. (In Redis, "on" is
-  // called repl-diskless-load swapdb.) Default: on.
+  // than a quarter of max_memory, once no quorum write depends on them (see "Memory" in
+  // docs/operations.md). (In Redis, "on" is called repl-diskless-load swapdb.) Default: on.
   bool serve_during_full_sync = true;
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
@@ -323,7 +323,8 @@ struct Options {
   // they need a full sync. Range: 0, or 1 MiB to 64 GiB.
   //
   // Zero: it follows the data. It is twice their size, between 16 and 64 MiB (or two
-  // of the longest values); with a max_memory at most a sixteenth of that, but 4 MiB at least.
+  // of the longest values); with a max_memory at most a sixteenth of that, and half as much
+  // with a data_dir, but 4 MiB at least.
   // And two seconds after most of the data are gone, as after FlushAll, the log
   // up to there leaves memory, too, if it is larger than what is left of them. With a data_dir, so
   // does all of it after five seconds without a write.

@@ -18,7 +18,7 @@ constexpr size_t kIdleBytesMin = 1 << 20;
 size_t IdleBytesMax(size_t max_memory) {
   constexpr size_t kMost = 64 << 20;
   if (max_memory == 0) return kMost;
-  return std::clamp(max_memory / 32, 2 * kIdleBytesMin, kMost);
+  return std::clamp(max_memory / 64, 2 * kIdleBytesMin, kMost);
 }
 
 }  // namespace

@@ -135,6 +135,9 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
   // Also bounds the time of opening, which reads it again.
   how.max_total_wal_size = unit + unit / 2;
   how.max_manifest_file_size = unit / 4;
+  // Each thread that writes a file has such a buffer, and malloc keeps it for that thread.
+  how.writable_file_max_buffer_size =
+      std::clamp<size_t>(options.write_buffer_bytes / 16, 256 << 10, 1 << 20);
   how.allow_fallocate = false;  // a whole write buffer for each log
   const auto families = Families(options, unit);
 

@@ -341,7 +341,7 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
                  std::max(max_memory / 64, kWriteBufferBytesMin));
     // A piece holds at least one record, however large.
     if (options.write_buffer_bytes == kWriteBufferBytesMin)
-      options.log_pieces_max = 4;
+      options.log_pieces_max = 3;
   }
   return OpenRocksDbStorage(dir, options);
 }

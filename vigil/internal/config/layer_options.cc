@@ -35,7 +35,10 @@ size_t LogMemoryBytes(const Options& options) {
   const size_t most = std::max<size_t>(64 << 20, 2 * options.value_bytes_max);
   if (options.max_memory == 0) return most;
   // The process may exceed max_memory by a quarter; most of that is for holes.
-  return std::clamp<size_t>(options.max_memory / 16, 4 << 20, most);
+  // With a disk, RocksDB's buffers take their share, and a replica that is further behind is served
+  // from there.
+  const size_t share = options.data_dir.empty() ? 16 : 32;
+  return std::clamp<size_t>(options.max_memory / share, 4 << 20, most);
 }
 
 // For the replicas' sake, which have the same limit.
