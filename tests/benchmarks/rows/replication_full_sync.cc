@@ -277,39 +277,26 @@ void MemoryPerLimit(const LimitRow& row, const Settings& settings,
   PeakMemory master = peak_of(getpid());
   PeakMemory replica = peak_of(group.replica(1).pid());
   PeakMemory synced = peak_of(away.pid());
-  // One replica stays within the log. The last other holder of a quorum's writes would keep two
-  // data sets, unless it has a disk (Options::serve_during_full_sync).
-  uint64_t next = 0;
-  const auto write = [&](uint64_t count) {
-    Fill(group.master(), next, next + count);
-    next += count;
-    // With one replica stopped, a stall of the other leaves no quorum for a moment.
-    for (const Stopwatch watch;
-         !group.master().Set("paced", "", {.ack = Ack::kQuorum}).ok();) {
-      if (watch.seconds() > 60)
-        Must(absl::DeadlineExceededError("the group has no quorum"));
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
-  };
-  while (next < keys) write(2048);
+  // Without a disk these writes outrun both replicas.
+  Fill(group.master(), 0, keys);
   group.AwaitInSync();
-  const uint64_t syncs = away.GetState().full_syncs;
   kill(away.pid(), SIGSTOP);
-  while (next < 5 * keys) write(2048);
+  Fill(group.master(), keys, 5 * keys);
   kill(away.pid(), SIGCONT);
   // Slowly, or the writes would overtake the sync.
-  while (next < 6 * keys) {
-    write(64);
+  for (uint64_t next = 5 * keys; next < 6 * keys; next += 64) {
+    Fill(group.master(), next, next + 64);
     std::this_thread::sleep_for(std::chrono::milliseconds(3));
   }
   group.AwaitInSync();
   const double mib[] = {master.StopMib(), replica.StopMib(), synced.StopMib()};
-  report.Add(
-      row.name,
-      {.ours = std::ranges::max(mib) / static_cast<double>(limit_mib),
-       .note = absl::StrFormat(
-           "master %.0f MiB, replica %.0f, replica with %d full syncs %.0f",
-           mib[0], mib[1], away.GetState().full_syncs - syncs, mib[2])});
+  report.Add(row.name,
+             {.ours = std::ranges::max(mib) / static_cast<double>(limit_mib),
+              .note = absl::StrFormat("master %.0f MiB; replicas %.0f and "
+                                      "%.0f, after %d and %d full syncs",
+                                      mib[0], mib[1], mib[2],
+                                      group.replica(1).GetState().full_syncs,
+                                      away.GetState().full_syncs)});
 }
 
 Measurement MemoryPerLimitOf(const LimitRow& row) {
