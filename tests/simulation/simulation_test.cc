@@ -293,6 +293,10 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
   PlayScript("long_copy");
 }
 
+TEST(Simulation, ReplicasWithoutRoomDiscardTheirDataInTurn) {
+  PlayScript("discards_in_turn");
+}
+
 TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {
   PlayScript("external_replica");
 }

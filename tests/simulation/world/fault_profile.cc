@@ -131,6 +131,13 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .message_bytes = kSmallMessage,
                         .memory_only = true};
   }
+  if (name == "discards_in_turn") {
+    return FaultProfile{.script = Script::kDiscardsInTurn,
+                        .log_memory_bytes = 4 * kSmallLogMemory,
+                        .message_bytes = drawn.message_bytes,
+                        .one_data_set = true,
+                        .memory_only = true};
+  }
   if (name == "damage") {
     return FaultProfile{.script = Script::kDamage,
                         .members = drawn.members == 5 ? 5 : 3,

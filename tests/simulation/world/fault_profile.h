@@ -34,6 +34,7 @@ enum class Script {
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
+  kDiscardsInTurn,
   kExternalReplica,
   kRollingUpgrade,
   kFailedPromotion,
@@ -150,7 +151,8 @@ struct FaultProfile {
   //   tiny_logs, little_memory, much_loss, slow_network, syncs (full ones, many
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
-  //   missed_changes, missed_epochs, lonely_change, long_copy, failed_promotion
+  //   missed_changes, missed_epochs, lonely_change, long_copy, discards_in_turn,
+  //   failed_promotion
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

@@ -46,6 +46,8 @@ void Scripts::Play() {
       return ChangeAlone(*master);
     case Script::kLongCopy:
       return CopyLong(*master);
+    case Script::kDiscardsInTurn:
+      return DiscardInTurn(*master);
     case Script::kExternalReplica:
       return FollowOverFailovers(*master);
     case Script::kRollingUpgrade:
@@ -314,6 +316,36 @@ void Scripts::CopyLong(Process& master) {
   });
   if (healed && taken - begun < 2 * kPauseMax)
     world_.checks.Fail("script: the copy was too short to show anything");
+}
+
+// Both replicas fall out of the log, and have no room for two data sets. Only one has the last quorum
+// write. Each must discard its data, but so that this write outlives the master after either discard.
+void Scripts::DiscardInTurn(Process& master) {
+  Process& ahead = After(master, 1);
+  Process& behind = After(master, 2);
+  const auto cut = [&](const Process& a, const Process& b) {
+    world_.network.Cut(a.machine(), b.machine());
+    world_.network.Cut(b.machine(), a.machine());
+  };
+  Isolate({&behind});
+  if (AwaitWrite({&master}) == nullptr) return;
+  cut(master, ahead);
+  RunFor(4 * world_.profile.down_after);
+  for (int i = 0; i < 200; ++i) {
+    clients_.Fill(master, 20);
+    RunFor(absl::Milliseconds(2));
+  }
+  Isolate({});
+  cut(ahead, behind);  // or they might replace the master
+  const uint64_t discards = 1 + world_.random.Uniform(2);
+  if (!Await(
+          "5: a replica keeps two data sets",
+          [&] { return world_.faults["discard"] >= discards; },
+          absl::Milliseconds(1)))
+    return;
+  Wipe({&master});
+  Isolate({});
+  AwaitWrite(All());
 }
 
 // All lose power, and with it writes of a quorum. The promotion that says so is

@@ -49,6 +49,7 @@ class Scripts {
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
+  void DiscardInTurn(Process& master);
   void UpgradeInTurn(Process& master);
   bool ChangeLimitsInTurn();
   void FollowOverFailovers(Process& first);
