@@ -203,7 +203,9 @@ TEST(GuestDiskSlow, SpaceComesBackAfterFlushAll) {
     const std::string& volume = group[0].data_dir;
     MountVolume(volume, 64);
     const Nodes nodes = OpenAll(group);
-    Require(Overwrite(**nodes[0], 22 << 10, 22, volume) > 20 * kMiB, "data");
+    Overwrite(**nodes[0], 22 << 10, 22, volume);
+    Require((*nodes[0])->PersistLog());
+    Require(BytesOn(volume) > 20 * kMiB, "data");
     Require((*nodes[0])->FlushAll().status());
     Require(Eventually([&] { return BytesOn(volume) < 10 * kMiB; }), "space");
   });
@@ -333,18 +335,23 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
     const absl::Time end = absl::Now() + at_least;
     const std::string value(64 << 10, 'v');
     std::vector<std::string> kept;
-    const auto noticed = [](const auto& live) {
+    const auto lacks_one = [](const auto& live) {
       return absl::IsResourceExhausted((*live)->status().health);
     };
-    for (int i = 0; absl::Now() < end || !std::ranges::any_of(nodes, noticed);
-         ++i) {
+    bool noticed = false;
+    for (int i = 0; absl::Now() < end || !noticed; ++i) {
       for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
       const std::string key = absl::StrCat("new", i);
       const SetOptions how{.ack = Ack::kQuorum,
                            .timeout = absl::Milliseconds(100)};
       const absl::Status s = node.Set(key, value, how).status();
       Require(!absl::IsInternal(s), s.ToString());
+      if (absl::Now() > end + absl::Minutes(1)) {
+        for (const auto& live : nodes) std::cerr << live->LogText();
+        Require(false, "a node notices; the last write: " + s.ToString());
+      }
       if (s.ok()) kept.push_back(key);
+      noticed = noticed || std::ranges::any_of(nodes, lacks_one);
     }
     hoard.clear();
     for (const auto& live : nodes) RequireWritable(**live, Ack::kQuorumDurable);
