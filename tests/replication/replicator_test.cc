@@ -57,8 +57,9 @@ void Reopen(EngineGroup& group, EngineGroup::Node& node) {
 bool ReopenAndHangInSync(EngineGroup& group, EngineGroup::Node& node) {
   const auto hung = std::make_shared<std::atomic<bool>>(false);
   node.on_role = [&node, hung] {
-    if (!node.replicator->status().syncing || hung->exchange(true)) return;
+    if (!node.replicator->status().syncing || *hung) return;
     node.disk->Hang(true);
+    *hung = true;  // only now, or the caller's Hang(false) could come first
   };
   Reopen(group, node);
   return group.Eventually([&] { return hung->load(); });
