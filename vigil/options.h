@@ -65,8 +65,7 @@ struct SentinelOptions {
   // unmounted. By default the group then waits (NodeStatus::unavailable_reason). With this
   // option it waits only so long, and then a majority goes on with the newest data
   // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
-  // a majority keeps its directories. A replica without a data_dir may also free the last
-  // other copy for a full sync (serve_during_full_sync). Give all members the same. Range: 0 to 24 h.
+  // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
   std::optional<Duration> unclean_election_after = {};
 
   // Asks for the available mode, in which the group has a master as long as one node lives, as

@@ -541,14 +541,12 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
                           master_ ? holding : kUntold, window_bytes});
 }
 
-// Whether the sender may lose its log: it takes no quorum's write along, or the group has accepted
-// that risk and has no other member to wait for.
+// Whether the sender may lose its log without taking a quorum's write along.
 bool ReplicationCore::IsDispensable(const Hello& hello, MonoTime now) const {
   if (configuration().Find(hello.id) == nullptr || !hello.formed ||
       !is_strict())
     return true;
   if (!master_) return false;
-  if (options_.unclean_elections && !IsReplaceable(hello, now)) return true;
   // What the master lacks is not committed.
   const uint64_t common = CommonIndex(hello.history, hello.position.index,
                                       state_.history, log_.last);

@@ -98,8 +98,6 @@ struct Options {
   absl::Duration min_replicas_max_lag = absl::Seconds(10);
   absl::Duration check_period = absl::Minutes(10);
   bool auto_repair = true;
-  // The application prefers a group that goes on to one that keeps every quorum write.
-  bool unclean_elections = false;
   // First and longest pause of a replica before it dials its master again.
   absl::Duration redial_min = absl::Milliseconds(20);
   absl::Duration redial_max = absl::Milliseconds(500);

@@ -22,7 +22,7 @@ namespace vigil::bench::member {
 struct MemberOptions : process::NodeConfig {
   int priority = 100;
   uint64_t unreplicated_mib = 0;
-  uint64_t max_memory_mib = 0;  // makes it a cache, and limits the log on disk
+  uint64_t max_memory_mib = 0;  // also limits the log on disk
   bool refuses_when_isolated = false;
   bool forwards_writes = true;
   // If set, the node is no member: it listens here, and joins at `addresses`.
@@ -45,11 +45,8 @@ inline Options ToOptions(const MemberOptions& o) {
   options.priority = o.priority;
   if (o.unreplicated_mib > 0)
     options.max_unreplicated_bytes = o.unreplicated_mib << 20;
-  if (o.max_memory_mib > 0) {
+  if (o.max_memory_mib > 0)
     options.max_memory = options.log_disk_bytes = o.max_memory_mib << 20;
-    options.sentinel.unclean_election_after =
-        Options::ForCache(options.max_memory).sentinel.unclean_election_after;
-  }
   options.refuse_writes_when_isolated = o.refuses_when_isolated;
   options.forward_writes = o.forwards_writes;
   if (!o.own_address.empty()) {

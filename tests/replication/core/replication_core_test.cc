@@ -557,8 +557,7 @@ TEST(Following, ABrokenDiskEndsTheStream) {
 
 // "a" has committed its log, which ends at 30, and can replay none of it.
 struct OutrunningMaster : TestMaster {
-  explicit OutrunningMaster(int64_t ms, const Options& options = {})
-      : TestMaster(options) {
+  explicit OutrunningMaster(int64_t ms) {
     Progress(30);
     now = At(ms);
   }
@@ -627,13 +626,6 @@ TEST(Discarding, NobodyWaitsForAMemberThatIsDown) {
   EXPECT_EQ(master.Ask("b", 20), "soon");
   master.now = master.now + Options{}.redial_timeout() + absl::Milliseconds(1);
   EXPECT_EQ(master.Ask("b", 20), "never");
-}
-
-TEST(Discarding, WithUncleanElectionsTheLastOtherCopyGoesAfterTheWait) {
-  OutrunningMaster master(60'000, {.unclean_elections = true});
-  EXPECT_EQ(master.Ask("b", 20), "soon");
-  master.now = At(70'000);
-  EXPECT_EQ(master.Ask("b", 20), "now");
 }
 
 TEST(Discarding, OnlyAReplicaWithoutRoomWaitsAndItStaysFormed) {

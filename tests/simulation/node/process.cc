@@ -299,7 +299,6 @@ replication::Options Process::MemberOptions() const {
   if (profile.takeovers() && reader()) to.priority = 0;
   to.all_synced = profile.fsync == Fsync::kAlways;
   to.memory_only = profile.memory_only;
-  to.unclean_elections = profile.unclean_elections;
   if (profile.autopilot && !reader()) {
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
                     /*min_members=*/3};

@@ -88,7 +88,6 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.send_window_bytes = SendWindowBytes(options);
   to.check_period = options.check_period;
   to.auto_repair = options.auto_repair;
-  to.unclean_elections = options.sentinel.unclean_election_after.has_value();
   to.min_replicas_to_write = options.min_replicas_to_write;
   to.min_replicas_max_lag = options.min_replicas_max_lag;
   const absl::Duration down_after = options.sentinel.down_after;
