@@ -270,6 +270,10 @@ uint64_t Engine::AppendMarker(const Marker& marker) {
 uint64_t Engine::CloseGate() { return parts_->log.CloseGate(); }
 uint64_t Engine::gate() const { return parts_->log.gate(); }
 
+void Engine::PinLogAbove(std::optional<uint64_t> index) {
+  parts_->log.PinAbove(index);
+}
+
 // --- The replica's side
 
 absl::Status Engine::Apply(std::string_view records) {
@@ -283,6 +287,10 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
 
 absl::Status Engine::SetDamagedAside() {
   return parts_->resyncer.SetDamagedAside();
+}
+
+bool Engine::MayLackRoomForFullSync() const {
+  return parts_->resyncer.MayLackRoomForFullSync();
 }
 
 bool Engine::LacksRoomForFullSync() const {

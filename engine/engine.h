@@ -203,12 +203,15 @@ class Engine {
   uint64_t CloseGate();
   // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const;
+  // See Log::PinAbove.
+  void PinLogAbove(std::optional<uint64_t> index);
 
   // --- The replica's side (applier.h, resyncer.h).
   absl::Status Apply(std::string_view records);
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);  // a full sync
   absl::Status SetDamagedAside();
+  bool MayLackRoomForFullSync() const;
   bool LacksRoomForFullSync() const;
   // Replaces the data set and the log by empty ones, and sets `meta`. Keys count as absent() until
   // OnCaughtUp().

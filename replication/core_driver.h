@@ -12,6 +12,7 @@
 #define VIGIL_REPLICATION_CORE_DRIVER_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
@@ -52,6 +53,7 @@ class CoreDriver {
   void WatchDisk(MonoTime now, bool stalled);
   void ProbeFreshness(MonoTime now);
   void Step(Event event);
+  void PinLog(MonoTime now);
   void AwaitDisk(const CommitPoint& commit);
 
   const ActionPorts ports_;
@@ -60,7 +62,8 @@ class CoreDriver {
   ReplicationCore core_;
   DroppedFiles dropped_;
   LogRateLimiter log_limiter_;
-  LogProgressed log_;  // as last reported to the core
+  LogProgressed log_;                     // as last reported to the core
+  std::optional<uint64_t> pinned_above_;  // as last told to the engine
   DiskWatchdog disk_watchdog_;
   bool had_room_as_master_ = false;
   bool storage_failed_ = false;  // and that was logged

@@ -296,9 +296,8 @@ struct Options {
   // are freed, and reads return kUnavailable until the
   // sync has ended (NodeStatus::loading). They stay on disk in either case. If
   // a failover interrupts the sync, they are loaded again, and this node cannot
-  // become the master before that is done. A node without a data_dir frees them if they take more
-  // than a quarter of max_memory, once no quorum write depends on them (see "Memory" in
-  // docs/operations.md). (In Redis, "on" is called repl-diskless-load swapdb.) Default: on.
+  // become the master before that is done. A node without a data_dir first waits until no quorum write
+  // depends on them (see "Memory" in docs/operations.md). (In Redis, "on" is called repl-diskless-load swapdb.) Default: on.
   bool serve_during_full_sync = true;
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
@@ -328,6 +327,9 @@ struct Options {
   // And two seconds after most of the data are gone, as after FlushAll, the log
   // up to there leaves memory, too, if it is larger than what is left of them. With a data_dir, so
   // does all of it after five seconds without a write.
+  //
+  // With a max_memory and no data_dir, writes wait while a quorum that is in reach lacks half of
+  // this log, except in the available mode (see "Memory" in docs/operations.md).
   size_t log_memory_bytes = 0;
 
   // Size of the part of the log that is kept on disk, so that a replica that

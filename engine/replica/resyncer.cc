@@ -56,12 +56,19 @@ absl::Status Resyncer::SetDamagedAside() {
   return storage->KeepAsDamaged();
 }
 
-// The master's data may be as large as the limit.
-bool Resyncer::LacksRoomForFullSync() const {
-  const size_t limit = memory_.max_memory();
+bool Resyncer::MayLackRoomForFullSync() const {
   return persistence_.storage() == nullptr &&
-         (!options_.serve_during_full_sync ||
-          (limit != 0 && data_.used_bytes() > limit / 4));
+         (!options_.serve_during_full_sync || memory_.max_memory() != 0);
+}
+
+bool Resyncer::LacksRoomForFullSync() const {
+  if (!MayLackRoomForFullSync()) return false;
+  if (!options_.serve_during_full_sync) return true;
+  const size_t limit = memory_.max_memory();
+  const size_t used = data_.used_bytes();
+  // The master's data may fill the limit, and a few old keys must not keep them out.
+  return used > limit / 32 &&
+         used + std::max(used, full_sync_bytes_.load()) > limit;
 }
 
 // A rewind is applied in one go, while readers wait. So it is limited; if it
@@ -129,6 +136,7 @@ absl::Status Resyncer::AddLog(std::string_view records) {
 // storage has failed.
 absl::Status Resyncer::AfterAdding(const absl::Status& added) {
   bytes_ = resync_->bytes();
+  if (full_sync_ && bytes_ > full_sync_bytes_) full_sync_bytes_ = bytes_.load();
   const size_t limit = memory_.max_memory();
   if (added.ok() && full_sync_ && limit != 0 &&
       data_.used_bytes() + bytes_ > limit)
@@ -150,6 +158,7 @@ absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
   snapshots_.BeginDataSet();
   log_.MarkVisible(resync_->last_index());
   log_.Replace(resync_->CommitToMemory(data_));
+  full_sync_bytes_ = 0;
   Reset();
   return absl::OkStatus();
 }

@@ -66,7 +66,11 @@ class Resyncer {
   // Call it after that if the present data set is damaged. With a storage it is unloaded, and its
   // files are kept (Storage::KeepAsDamaged). The sync may go on after an error.
   absl::Status SetDamagedAside();
-  // Whether there is no storage to unload the data set to, and a full sync may not fit beside it.
+  // Whether there is no storage to unload the data set to, and the options limit
+  // a second one. Thread-safe.
+  bool MayLackRoomForFullSync() const;
+  // The same, and a full sync does not fit beside the present data set. It is
+  // expected to be as large as that, or as an unfinished sync has become.
   bool LacksRoomForFullSync() const;
   // Begins a rewind (rewind.h), which replaces only what the records above
   // `common` have changed, and the log from there on. Returns the keys whose
@@ -122,6 +126,8 @@ class Resyncer {
   bool full_sync_ = false;
   std::optional<TaskRegistry::Task> task_;
   std::atomic<size_t> bytes_{0};
+  // The most that a full sync has staged since the last Commit().
+  std::atomic<size_t> full_sync_bytes_{0};
   std::stop_source stop_load_;
   Thread loader_;
 };

@@ -118,20 +118,18 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
   const bool rewind =
       held && !continues && !resumed && common > 0 && !hello.no_rewind;
   const bool full = !continues && !rewind;
-  return Welcome{
-      .epoch = facts.epoch,
-      .lineage = mine.lineage,
-      .history = mine.history,
-      .configurations = mine.configurations,
-      .full = full,
-      .resumed = resumed,
-      .rewind = rewind,
-      .from = resumed ? hello.staged->last : common,
-      .target = facts.last_index,
-      .nonce = hello.nonce,
-      .dispensable = full && facts.dispensable,
-      .dispensable_soon = full && !facts.dispensable && facts.replaceable,
-      .takes_digests = true};
+  return Welcome{.epoch = facts.epoch,
+                 .lineage = mine.lineage,
+                 .history = mine.history,
+                 .configurations = mine.configurations,
+                 .full = full,
+                 .resumed = resumed,
+                 .rewind = rewind,
+                 .from = resumed ? hello.staged->last : common,
+                 .target = facts.last_index,
+                 .nonce = hello.nonce,
+                 .dispensable = full && facts.dispensable,
+                 .takes_digests = true};
 }
 
 }  // namespace vigil::replication

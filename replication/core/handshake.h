@@ -58,7 +58,6 @@ struct HandshakeFacts {
   // epoch, and with it the greatest position, whatever the group commits later.
   bool refuses_newcomers = false;
   bool dispensable = false;  // as in Welcome
-  bool replaceable = false;  // see MasterCore::IsReplaceable
 };
 
 // Whether the replica's epochs mean anything to this node. Otherwise a

@@ -68,7 +68,7 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   replica.formed = ack.formed;
   if (!ack.formed) return false;
   replica.kept = ack.held;
-  replica.resync_since.reset();
+  replica.needs_full_sync = false;
   reads_.OnEcho(from, ack.round);
   if (ack.held > replica.held && Votes(from) &&
       Holders(ack.held) < configuration_.commit_quorum() - 1) {
@@ -80,15 +80,22 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   return Recompute();
 }
 
-void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues,
-                          uint64_t kept) {
+void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   if (id == self_) return;
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
   replica.formed = replica.formed && continues;
-  replica.kept = kept;
-  if (!continues && !replica.resync_since) replica.resync_since = now;
   replica.heard = now;
+}
+
+void MasterCore::OnWelcomed(const Hello& hello, const Welcome& welcome) {
+  if (hello.id == self_) return;
+  ReplicaProgress& replica = replicas_.at(hello.id);
+  // The `from` of a resumed sync is of the staged data.
+  const bool keeps = hello.formed && !welcome.dispensable && !welcome.resumed;
+  replica.kept = keeps ? welcome.from : 0;
+  replica.needs_full_sync = welcome.full;
+  replica.name = hello.name;
 }
 
 void MasterCore::OnUnlinked(NodeId id, bool silent) {
@@ -96,7 +103,7 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   if (it == replicas_.end()) return;
   it->second.linked = false;
   // It may have died. One that waits for a full sync closes its links by itself.
-  if (!it->second.resync_since) it->second.kept = 0;
+  if (!it->second.needs_full_sync) it->second.kept = 0;
   if (!silent) it->second.formed = false;
   if (!Votes(id)) replicas_.erase(it);
 }
@@ -122,21 +129,25 @@ bool MasterCore::IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
                                absl::Duration timeout) const {
   return configuration_.IsCommitQuorum([&](const Member& member) {
     if (member.id == self_) return local_held_ >= index;
-    const ReplicaProgress& other = replicas_.at(member.id);
-    return member.id != id && other.kept >= index &&
-           now - other.heard <= timeout;
+    return member.id != id &&
+           std::ranges::any_of(replicas_, [&](const auto& each) {
+             const ReplicaProgress& other = each.second;
+             return each.first != id && other.name == member.name &&
+                    other.kept >= index && now - other.heard <= timeout;
+           });
   });
 }
 
-bool MasterCore::IsReplaceable(NodeId id, MonoTime now,
+bool MasterCore::ExpectsQuorum(MonoTime now, absl::Duration max_lag,
                                absl::Duration timeout) const {
-  if (id == self_ || !Votes(id)) return false;
-  const MonoTime returned = replicas_.at(id).resync_since.value_or(now);
-  return configuration_.IsCommitQuorum([&](const Member& member) {
-    if (member.id == self_) return true;
-    return member.id != id &&
-           now - std::max(replicas_.at(member.id).heard, returned) <= timeout;
-  });
+  const auto is_self = [&](const Member& member) { return member.id == self_; };
+  return !configuration_.IsCommitQuorum(is_self) &&
+         configuration_.IsCommitQuorum([&](const Member& member) {
+           if (is_self(member)) return true;
+           const ReplicaProgress& replica = replicas_.at(member.id);
+           return !replica.needs_full_sync &&
+                  now - replica.heard <= (replica.formed ? max_lag : timeout);
+         });
 }
 
 int MasterCore::Holders(uint64_t index) const {

@@ -20,7 +20,7 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -47,7 +47,8 @@ struct ReplicaProgress {
   // How much of the log it has. Unlike `held` this may come from its Hello, and is 0 while it may
   // have lost or discarded its data.
   uint64_t kept = 0;
-  std::optional<MonoTime> resync_since = {};  // until it is formed again
+  bool needs_full_sync = false;  // until it is formed again
+  std::string name = {};         // as in its last Hello
 };
 
 class MasterCore {
@@ -71,9 +72,9 @@ class MasterCore {
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
   // `continues`: it needs no resync, so a replica that was formed still
   // is. Otherwise it is not formed until it says so on this link.
-  // `kept`: as in ReplicaProgress.
-  void OnLinked(NodeId id, MonoTime now, bool continues = false,
-                uint64_t kept = 0);
+  void OnLinked(NodeId id, MonoTime now, bool continues = false);
+  // What the handshake has shown besides. REQUIRES: OnLinked() was called.
+  void OnWelcomed(const Hello& hello, const Welcome& welcome);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.
@@ -102,12 +103,13 @@ class MasterCore {
   // What that replica has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
   // Whether a commit quorum without that replica has the log up to `index`, and gave a sign of
-  // life within `timeout`.
+  // life within `timeout`. A wiped member counts under its new identity: the group can elect it.
   bool IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
                      absl::Duration timeout) const;
-  // Whether there is a commit quorum without that replica, which only has to catch up. Members that
-  // were cut off together with it have `timeout` from its return. False unless it votes.
-  bool IsReplaceable(NodeId id, MonoTime now, absl::Duration timeout) const;
+  // Whether a commit needs replicas, and enough of them can be expected to go on from the log. A
+  // formed replica may be silent for `max_lag`, any other for `timeout`.
+  bool ExpectsQuorum(MonoTime now, absl::Duration max_lag,
+                     absl::Duration timeout) const;
   bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   uint64_t local_durable() const { return local_durable_; }
 

@@ -97,9 +97,8 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
                   hello.protocol,
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
-  // The `from` of a resumed sync is of the staged data.
-  const bool keeps = hello.formed && !welcome.dispensable && !welcome.resumed;
-  core_.OnLinked(hello.id, now, continues, keeps ? welcome.from : 0);
+  core_.OnLinked(hello.id, now, continues);
+  core_.OnWelcomed(hello, welcome);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }
 

@@ -15,6 +15,13 @@ namespace {
 // is half the heartbeat of a master with the default options.
 constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
 
+constexpr std::string_view kNoRoom =
+    "this node needs a full sync, but has no room for two data sets, and "
+    "quorum writes may depend on "
+    "its old one. It waits until another member has caught up. If none can, "
+    "raise its max_memory to "
+    "twice the data, or restart it";
+
 // Before the first change of members, other members in the options are a
 // mistake. Returns its description, or nothing.
 std::string MembersMismatch(const Configuration& mine,
@@ -36,6 +43,8 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
       state_(state),
       upstream_(options_, nonce),
       refusal_(state.expelled ? OldCopyAdvice(true) : "") {}
+
+bool ReplicaCore::waits_for_room() const { return refusal_ == kNoRoom; }
 
 // --- The connection
 
@@ -195,6 +204,10 @@ void ReplicaCore::OnMessage(MessageReceived& event,
     refusal_ = std::move(refused->why);
   } else if (auto* entries = std::get_if<Entries>(message)) {
     if (!awaits_entries) return Abort("entries out of order", now, actions);
+    if (!resync_->is_rewind() &&
+        MustKeepOneDataSet(event.lacks_room, progress.last))
+      return Abort("the full sync does not fit beside the old data", now,
+                   actions);
     resync_->OnEntries(std::move(*entries), actions);
   } else if (const auto* end = std::get_if<EntriesEnd>(message)) {
     if (!awaits_entries || end->last == 0)
@@ -236,12 +249,23 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
              CommonIndex(state_.history, last, welcome.history, welcome.target);
 }
 
+// A master of version 0.3 calls no data dispensable, so a wait for that would stop an upgrade.
+bool ReplicaCore::MustKeepOneDataSet(bool lacks_room, uint64_t last) const {
+  return lacks_room && last > 0 && stream_.takes_digests;
+}
+
+// The master does not know what an observer has acknowledged.
+bool ReplicaCore::MayDiscard(const Welcome& welcome) const {
+  return welcome.dispensable && !observer();
+}
+
 void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
                             const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
   stream_.takes_digests = welcome.takes_digests;
   if (!Fits(welcome, progress.last))
     return Abort("a welcome that does not fit", now, actions);
+  const bool was_waiting = waits_for_room();
   refusal_ = MembersMismatch(state_.configurations.At(progress.last),
                              welcome.configurations.newest());
   if (options_.autopilot) refusal_.clear();  // addresses are only hints then
@@ -250,12 +274,12 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
   // staged ones, Abort() has them loaded again.
   if (progress.loading && !welcome.full)
     return Abort("this node is still loading its own data", now, actions);
-  if (lacks_room && welcome.dispensable_soon && !welcome.resumed) {
-    return Abort(
-        "this node has no room for two data sets, and keeps its old one until "
-        "another "
-        "member has caught up",
-        now, actions);
+  if (welcome.full && !MayDiscard(welcome) &&
+      MustKeepOneDataSet(lacks_room, progress.last)) {
+    refusal_ = kNoRoom;
+    if (!was_waiting)
+      actions.push_back(Report{.warning = true, .line = refusal_});
+    return Abort("no room for two data sets", now, actions);
   }
   if (!welcome.resumed) DropResync(actions);
   if (!welcome.full && !welcome.rewind) return BeginStreaming(welcome, actions);
@@ -299,16 +323,7 @@ void ReplicaCore::BeginResync(const Welcome& welcome, bool lacks_room,
   const bool repairs = welcome.full && needs_repair();
   // Without a disk, that is the only way not to serve damaged data.
   const bool would_discard = lacks_room || (repairs && options_.memory_only);
-  // The master does not know what an observer has acknowledged.
-  if (would_discard && welcome.dispensable && !observer() && last > 0) {
-    Discard(last, actions);
-  } else if (lacks_room && welcome.full && last > 0) {
-    actions.push_back(
-        Report{.warning = true,
-               .line = "this node needs memory for two data sets until the "
-                       "full sync ends, because "
-                       "acknowledged writes may depend on its old one"});
-  }
+  if (would_discard && MayDiscard(welcome) && last > 0) Discard(last, actions);
   resync_->Begin(repairs, actions);
 }
 

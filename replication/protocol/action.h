@@ -140,7 +140,8 @@ struct MessageReceived {
   bool log_follows_staged = false;
   // With Records only: the configurations among them.
   std::vector<ConfigurationLog::Entry> configurations = {};
-  bool lacks_room = false;  // with a Welcome only: Engine::LacksRoomForFullSync
+  // With a Welcome or Entries only: Engine::LacksRoomForFullSync.
+  bool lacks_room = false;
 };
 // The outcome of an AppendConfiguration action.
 struct ConfigurationAppended {

@@ -97,8 +97,6 @@ struct Welcome {
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
   // Full sync: no quorum write depends on the replica's old data, so it may discard them.
   bool dispensable = false;
-  // Full sync: one may, but only until other members, which are in reach, have caught up.
-  bool dispensable_soon = false;
   bool takes_digests = false;  // version 0.3 ends a stream that brings one
 };
 

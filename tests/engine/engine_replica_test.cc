@@ -199,6 +199,27 @@ TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
 
 // --- Staging without memory for two data sets
 
+TEST_F(EngineReplica, WithoutADiskLacksRoomOnceBothDataSetsExceedTheLimit) {
+  const std::string tenth(100'000, 'v');
+  const auto key = [](uint64_t i) { return "k" + std::to_string(i); };
+  options_.max_memory = 10 * tenth.size();
+  OpenInMemory();
+  for (uint64_t i = 1; i <= 3; ++i)
+    ASSERT_TRUE(engine_->Apply(SetRecord(i, key(i), tenth)).ok());
+  ASSERT_TRUE(engine_->BeginStaging(1000).ok());
+  for (uint64_t i = 1; i <= 8; ++i) {
+    if (i <= 4) {
+      EXPECT_FALSE(engine_->LacksRoomForFullSync()) << i;
+    }
+    ASSERT_TRUE(engine_->StageEntries(SetRecord(i, key(i), tenth)).ok());
+  }
+  EXPECT_TRUE(engine_->LacksRoomForFullSync());
+  engine_->DropStaging();
+  EXPECT_TRUE(engine_->LacksRoomForFullSync()) << "the next would be as large";
+  ASSERT_TRUE(engine_->Discard({}).ok());
+  EXPECT_FALSE(engine_->LacksRoomForFullSync());
+}
+
 class EngineReplicaOfLittleMemory : public EngineTest {
  protected:
   void SetUp() override {

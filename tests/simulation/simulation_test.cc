@@ -297,6 +297,10 @@ TEST(Simulation, ReplicasWithoutRoomDiscardTheirDataInTurn) {
   PlayScript("discards_in_turn");
 }
 
+TEST(Simulation, TheLastReplicaIsNotOutrunAndNeverHoldsTwoDataSets) {
+  PlayScript("last_replica");
+}
+
 TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {
   PlayScript("external_replica");
 }

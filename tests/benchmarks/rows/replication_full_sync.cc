@@ -277,7 +277,7 @@ void MemoryPerLimit(const LimitRow& row, const Settings& settings,
   PeakMemory master = peak_of(getpid());
   PeakMemory replica = peak_of(group.replica(1).pid());
   PeakMemory synced = peak_of(away.pid());
-  // Without a disk these writes outrun both replicas.
+  // Without a disk these writes outrun the slower replica.
   Fill(group.master(), 0, keys);
   group.AwaitInSync();
   kill(away.pid(), SIGSTOP);

@@ -555,15 +555,11 @@ TEST(Following, ABrokenDiskEndsTheStream) {
 
 // --- A full sync of a replica that has no room for two data sets
 
-// "a" has committed its log, which ends at 30, and can replay none of it.
+// The log of "a" ends at 30. It can replay none of that, and has committed none.
 struct OutrunningMaster : TestMaster {
-  explicit OutrunningMaster(int64_t ms) {
-    Progress(30);
-    now = At(ms);
-  }
-  // "now", "soon" or "never": when a replica whose log ends at `index` may discard it. The replica
-  // then closes the link.
-  std::string Ask(const std::string& name, uint64_t index, bool formed = true) {
+  OutrunningMaster() { Progress(30); }
+  // Whether a replica whose log ends at `index` may discard it. The replica then closes the link.
+  bool MayDiscard(const std::string& name, uint64_t index, bool formed = true) {
     Hello hello = HelloOf(name);
     hello.history = H({{1, 1}, {2, 11}});
     hello.position = {E(2), index};
@@ -572,75 +568,135 @@ struct OutrunningMaster : TestMaster {
     const Welcome welcome = std::get<Welcome>(Find<Feed>(actions)->answer);
     EXPECT_TRUE(welcome.full);
     Step(LinkClosed{link, "it waits"});
-    return welcome.dispensable        ? "now"
-           : welcome.dispensable_soon ? "soon"
-                                      : "never";
+    return welcome.dispensable;
   }
-  void CatchUp(const std::string& name) {
-    Receive(++link, HelloOf(name));
-    Acked(link, 30);
+  void CatchUp(const Hello& hello, uint64_t index) {
+    Receive(++link, hello);
+    Acked(link, index);
   }
   LinkId link = 100;
 };
 
-TEST(Discarding, IsAllowedIfAnotherMemberHasCaughtUp) {
-  OutrunningMaster master(0);
-  master.CatchUp("c");
-  EXPECT_EQ(master.Ask("b", 20), "now");
+TEST(Discarding, IsAllowedIfAnotherMemberHasAsMuch) {
+  OutrunningMaster master;
+  master.CatchUp(HelloOf("c"), 20);
+  EXPECT_FALSE(master.MayDiscard("b", 21));
+  EXPECT_TRUE(master.MayDiscard("b", 20));
 }
 
-TEST(Discarding, AMemberThatHasClosedItsStreamMayHaveDied) {
-  OutrunningMaster master(0);
-  master.CatchUp("c");
+TEST(Discarding, AMemberThatMayHaveDiedRelievesOnlyThoseThatLackACommit) {
+  OutrunningMaster master;
+  master.CatchUp(HelloOf("c"), 20);
   master.Step(LinkClosed{master.link, "reset"});
-  EXPECT_EQ(master.Ask("b", 20), "soon");
+  EXPECT_FALSE(master.MayDiscard("b", 20));
+  EXPECT_TRUE(master.MayDiscard("b", 19));
+}
+
+TEST(Discarding, ANewMasterRemembersTheCommitOfTheOldOne) {
+  for (const uint64_t commit : {9, 10}) {
+    TestMember core("a");
+    core.Follow("b", WelcomeOf(H({{1, 1}, {2, 11}}), 10, 12));
+    core.FromUpstream(Records{.epoch = E(2), .commit = commit});
+    ASSERT_TRUE(core.Fence(E(3)));
+    ASSERT_EQ(core.Promote(core.RequestFor(E(3))), "");
+    Hello hello = HelloOf("c", E(3));
+    hello.position.index = 9;
+    hello.formed = true;
+    core.Step(MessageReceived{100, hello});
+    EXPECT_EQ(std::get<Welcome>(Find<Feed>(core.actions)->answer).dispensable,
+              commit > 9);
+  }
+}
+
+// Otherwise each would wait for the other: the new identity needs a commit to get its vote.
+TEST(Discarding, AWipedMemberThatHasCaughtUpRelievesAnother) {
+  for (const std::string name : {"c", "stranger"}) {
+    OutrunningMaster master;
+    Hello newcomer = HelloOf(name);
+    newcomer.id = NodeId{99};
+    master.CatchUp(newcomer, 30);
+    EXPECT_EQ(master.MayDiscard("b", 20), name == "c");
+  }
 }
 
 TEST(Discarding, TwoThatWereCutOffTogetherTakeTurnsAndTheShorterLogGoesFirst) {
-  OutrunningMaster master(60'000);
-  EXPECT_EQ(master.Ask("c", 15), "soon");
-  EXPECT_EQ(master.Ask("b", 20), "soon");
-  EXPECT_EQ(master.Ask("c", 15), "now");
-  EXPECT_EQ(master.Ask("b", 20), "soon");
-  master.CatchUp("c");
-  EXPECT_EQ(master.Ask("b", 20), "now");
+  OutrunningMaster master;
+  EXPECT_FALSE(master.MayDiscard("c", 15));
+  EXPECT_FALSE(master.MayDiscard("b", 20));
+  EXPECT_TRUE(master.MayDiscard("c", 15));
+  EXPECT_FALSE(master.MayDiscard("b", 20));
+  master.CatchUp(HelloOf("c"), 30);
+  EXPECT_TRUE(master.MayDiscard("b", 20));
 }
 
 TEST(Discarding, OfTwoEqualLogsOnlyOneGoes) {
-  OutrunningMaster master(0);
-  EXPECT_EQ(master.Ask("b", 20), "soon");
-  EXPECT_EQ(master.Ask("c", 20), "now");
-  EXPECT_EQ(master.Ask("b", 20), "soon");
+  OutrunningMaster master;
+  EXPECT_FALSE(master.MayDiscard("b", 20));
+  EXPECT_TRUE(master.MayDiscard("c", 20));
+  EXPECT_FALSE(master.MayDiscard("b", 20));
 }
 
 TEST(Discarding, AnUnformedMemberKeepsNothingForOthersAndWaitsForNobody) {
-  OutrunningMaster master(0);
-  EXPECT_EQ(master.Ask("c", 25, /*formed=*/false), "now");
-  EXPECT_EQ(master.Ask("b", 20), "soon");
+  OutrunningMaster master;
+  EXPECT_TRUE(master.MayDiscard("c", 25, /*formed=*/false));
+  EXPECT_FALSE(master.MayDiscard("b", 20));
 }
 
-TEST(Discarding, NobodyWaitsForAMemberThatIsDown) {
-  OutrunningMaster master(0);
-  EXPECT_EQ(master.Ask("c", 25), "soon");
-  master.now = At(60'000);
-  EXPECT_EQ(master.Ask("b", 20), "soon");
-  master.now = master.now + Options{}.redial_timeout() + absl::Milliseconds(1);
-  EXPECT_EQ(master.Ask("b", 20), "never");
-}
+// "a" is told to take a full sync, and that its data are not dispensable.
+struct NeededReplica : TestMember {
+  explicit NeededReplica(bool lacks_room, bool is_from_0_3 = false)
+      : TestMember("a") {
+    EXPECT_TRUE(ReplicaOf(E(2), "b"));
+    Welcome welcome = WelcomeOf(H({{1, 1}, {2, 11}}), 10, 30, /*full=*/true);
+    welcome.takes_digests = !is_from_0_3;
+    Step(MessageReceived{
+        .link = upstream(), .message = welcome, .lacks_room = lacks_room});
+  }
+};
 
 TEST(Discarding, OnlyAReplicaWithoutRoomWaitsAndItStaysFormed) {
   for (const bool lacks_room : {false, true}) {
-    TestMember core("a");
-    ASSERT_TRUE(core.ReplicaOf(E(2), "b"));
-    Welcome welcome = WelcomeOf(H({{1, 1}, {2, 11}}), 10, 30, /*full=*/true);
-    welcome.dispensable_soon = true;
-    core.Step(MessageReceived{
-        .link = core.upstream(), .message = welcome, .lacks_room = lacks_room});
+    NeededReplica core(lacks_room);
     EXPECT_EQ(Find<BeginStaging>(core.actions) == nullptr, lacks_room);
     EXPECT_EQ(Find<CloseLink>(core.actions) != nullptr, lacks_room);
+    EXPECT_EQ(core->replica().waits_for_room(), lacks_room);
     EXPECT_EQ(Find<DiscardData>(core.actions), nullptr);
     EXPECT_TRUE(core.view().formed);
   }
+}
+
+TEST(Discarding, AFullSyncThatOutgrowsTheRoomIsDropped) {
+  NeededReplica core(/*lacks_room=*/false);
+  core.Step(MessageReceived{
+      .link = core.upstream(), .message = Entries{}, .lacks_room = true});
+  EXPECT_NE(Find<DropStaging>(core.actions), nullptr);
+}
+
+TEST(Discarding, NobodyWaitsForTheWordOfAMasterOfVersion03) {
+  NeededReplica core(/*lacks_room=*/true, /*is_from_0_3=*/true);
+  EXPECT_NE(Find<BeginStaging>(core.actions), nullptr);
+}
+
+TEST(PinnedLog, BeginsAtTheCommitWhileAQuorumIsExpected) {
+  const Options options;
+  const absl::Duration moment = absl::Milliseconds(1);
+  OutrunningMaster master;
+  master.CatchUp(HelloOf("c"), 20);
+  const MonoTime silent = master.now + options.min_replicas_max_lag;
+  EXPECT_EQ(master->LogNeededAbove(silent), 20u);
+  EXPECT_EQ(master->LogNeededAbove(silent + moment), std::nullopt);
+  master.Step(LinkClosed{master.link, "reset"});
+  const MonoTime dead = master.now + options.redial_timeout();
+  EXPECT_EQ(master->LogNeededAbove(dead), 20u);
+  EXPECT_EQ(master->LogNeededAbove(dead + moment), std::nullopt);
+}
+
+TEST(PinnedLog, IsOfNoUseToReplicasThatNeedAFullSync) {
+  OutrunningMaster master;
+  master.MayDiscard("b", 20);
+  EXPECT_NE(master->LogNeededAbove(master.now), std::nullopt);
+  master.MayDiscard("c", 20);
+  EXPECT_EQ(master->LogNeededAbove(master.now), std::nullopt);
 }
 
 // Regression test: "a" has just become a member, but the master died before "a"

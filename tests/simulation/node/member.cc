@@ -120,7 +120,10 @@ void Member::OnMessage(LinkId link, Message message) {
   }
   if (Entries* data = std::get_if<Entries>(&message))
     MaybeDamage(data->records);
-  Put(ToEvent(link, std::move(message), engine_, publisher_.snapshot()));
+  replication::MessageReceived event =
+      ToEvent(link, std::move(message), engine_, publisher_.snapshot());
+  event.lacks_room &= !was_given_room_;
+  Put(std::move(event));
 }
 
 void Member::OnClosed(LinkId link, const std::string& why) {

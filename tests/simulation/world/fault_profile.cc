@@ -138,6 +138,12 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .one_data_set = true,
                         .memory_only = true};
   }
+  if (name == "last_replica") {
+    FaultProfile pair = *Scripted("discards_in_turn", drawn);
+    pair.script = Script::kLastReplica;
+    pair.members = 2;
+    return pair;
+  }
   if (name == "damage") {
     return FaultProfile{.script = Script::kDamage,
                         .members = drawn.members == 5 ? 5 : 3,

@@ -35,6 +35,7 @@ enum class Script {
   kLonelyChange,
   kLongCopy,
   kDiscardsInTurn,
+  kLastReplica,
   kExternalReplica,
   kRollingUpgrade,
   kFailedPromotion,
@@ -152,7 +153,7 @@ struct FaultProfile {
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
   //   missed_changes, missed_epochs, lonely_change, long_copy, discards_in_turn,
-  //   failed_promotion
+  //   last_replica, failed_promotion
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

@@ -42,6 +42,7 @@ class Healing {
   bool Recover();
   void BringBackTheLost();
   void Operate();
+  void GiveRoomToTheLastReplica();
 
   void KeepDown(int members);
   void StartTheOthers();

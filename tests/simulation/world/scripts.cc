@@ -48,6 +48,8 @@ void Scripts::Play() {
       return CopyLong(*master);
     case Script::kDiscardsInTurn:
       return DiscardInTurn(*master);
+    case Script::kLastReplica:
+      return OutrunTheLastReplica(*master);
     case Script::kExternalReplica:
       return FollowOverFailovers(*master);
     case Script::kRollingUpgrade:
@@ -331,10 +333,7 @@ void Scripts::DiscardInTurn(Process& master) {
   if (AwaitWrite({&master}) == nullptr) return;
   cut(master, ahead);
   RunFor(4 * world_.profile.down_after);
-  for (int i = 0; i < 200; ++i) {
-    clients_.Fill(master, 20);
-    RunFor(absl::Milliseconds(2));
-  }
+  OverfillLog(master);
   Isolate({});
   cut(ahead, behind);  // or they might replace the master
   const uint64_t discards = 1 + world_.random.Uniform(2);
@@ -346,6 +345,44 @@ void Scripts::DiscardInTurn(Process& master) {
   Wipe({&master});
   Isolate({});
   AwaitWrite(All());
+}
+
+// The only replica has no room for two data sets. Fast writes must not leave it behind. After a long
+// partition it is behind all the same, and must neither copy the master's data nor give up its own.
+void Scripts::OutrunTheLastReplica(Process& master) {
+  Process& replica = After(master, 1);
+  const auto waits = [&] {
+    return replica.member().core().replica().waits_for_room();
+  };
+  const auto syncs = [&] {
+    return replica.member().core().replica().counters().full_syncs;
+  };
+  if (AwaitWrite({&master}) == nullptr) return;
+  const uint64_t syncs_before = syncs();
+  for (int i = 0; i < 400; ++i) clients_.Fill(master, 20);
+  if (AwaitWrite({&master}) == nullptr) return;
+  Isolate({&replica});
+  RunFor(4 * world_.profile.down_after);
+  OverfillLog(master);
+  Isolate({});
+  if (!Await("script: the replica does not wait", waits)) return;
+  AwaitWeakWrite(master);
+  RunFor(4 * world_.profile.down_after);
+  if (syncs() != syncs_before)
+    return world_.checks.Fail("a replica without room has begun a full sync");
+  if (world_.random.Uniform(2) == 0) {
+    replica.member().GiveRoom();
+  } else {
+    Wipe({&master});
+  }
+  AwaitWrite(All());
+}
+
+void Scripts::OverfillLog(Process& master) {
+  for (int i = 0; i < 200; ++i) {
+    clients_.Fill(master, 20);
+    RunFor(absl::Milliseconds(2));
+  }
 }
 
 // All lose power, and with it writes of a quorum. The promotion that says so is

@@ -50,6 +50,9 @@ class Scripts {
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
   void DiscardInTurn(Process& master);
+  void OutrunTheLastReplica(Process& master);
+  // Writes several times as much as a log holds, unless the master refuses.
+  void OverfillLog(Process& master);
   void UpgradeInTurn(Process& master);
   bool ChangeLimitsInTurn();
   void FollowOverFailovers(Process& first);
