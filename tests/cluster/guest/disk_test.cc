@@ -105,12 +105,13 @@ uint64_t Overwrite(Node& node, uint64_t keys, uint64_t mib,
 }
 
 // Sets new keys until a write is refused. Returns how many were not.
-uint64_t WriteUntilRefused(Node& node, const std::string& because) {
+uint64_t WriteUntilRefused(Node& node, const std::string& because,
+                           Duration timeout = absl::Milliseconds(20)) {
   const std::string value(16 << 10, 'v');
   for (uint64_t keys = 0;;) {
-    const absl::Status s = node.Set(absl::StrCat("new", keys), value,
-                                    {.timeout = absl::Milliseconds(20)})
-                               .status();
+    const absl::Status s =
+        node.Set(absl::StrCat("new", keys), value, {.timeout = timeout})
+            .status();
     if (s.ok()) {
       ++keys;
       continue;
@@ -179,7 +180,10 @@ TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
     const std::vector<Options> group = test::OptionsOfGroup(1, folder);
     const std::string& volume = group[0].data_dir;
     MountVolume(volume, 32);
-    const uint64_t keys = WriteUntilRefused(**OpenAll(group)[0], "is full");
+    // Before the data fill the volume, writes may have to wait until the node has dropped old
+    // files and looked again, which it does four times a second.
+    const uint64_t keys =
+        WriteUntilRefused(**OpenAll(group)[0], "is full", absl::Seconds(1));
     Require(keys * (16 << 10) > 32 * kMiB / 3,
             absl::StrCat("only ", keys, " keys"));
     const Nodes nodes = OpenAll(group);
