@@ -11,11 +11,12 @@
 
 #include "gtest/gtest.h"
 #include "tests/sentinel/sim_cluster.h"
+#include "tests/simulation/seeds.h"
 
 namespace vigil::sentinel {
 namespace {
 
-constexpr uint64_t kSeeds = 300;
+constexpr uint64_t kSeeds = simulation::kSlow ? 50 : 300;
 constexpr absl::Duration kFaults = absl::Seconds(20);
 // The limit after the last fault: a back-off of up to failover_timeout (2 s)
 // and half as much again, down_after for an unused promise, and a second

@@ -17,6 +17,9 @@ vigil_test(simulation_test simulation
   EXHAUSTIVE Simulation.KeepsTheInvariantsWithMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
+if(VIGIL_SANITIZE)
+  set_tests_properties(simulation_test PROPERTIES TIMEOUT 2400)
+endif()
 set_tests_properties(simulation_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
 
 if(TARGET vigil-server)

@@ -72,7 +72,8 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
   RunSeeds(
-      3 * kSeeds, {}, [](const Outcome&) {}, /*first=*/kSeeds + 1);
+      kSlow ? kSeeds : 3 * kSeeds, {}, [](const Outcome&) {},
+      /*first=*/kSeeds + 1);
 }
 
 // Resumed full syncs are rare with other fault profiles.
@@ -113,7 +114,7 @@ TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
 }
 
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
-  constexpr uint64_t kRuns = kSlow ? 10 : 30;
+  constexpr uint64_t kRuns = 30;  // the bounds below are averages
   uint64_t jobs = 0, recipe_jobs = 0, grants = 0;
   uint64_t rewinds = 0;
   RunSeeds(kRuns,
