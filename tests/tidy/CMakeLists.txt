@@ -52,7 +52,7 @@ function(tidy_alone target)
   target_include_directories(${target} SYSTEM PRIVATE ${VIGIL_ASIO_INCLUDE})
   tidy_test(${target} ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target ${target})
   # Two Ninjas in one tree would trip over each other.
-  set_tests_properties(tidy.${target} PROPERTIES LABELS exhaustive TIMEOUT 3600 RUN_SERIAL TRUE)
+  set_tests_properties(tidy.${target} PROPERTIES LABELS standalone TIMEOUT 3600 RUN_SERIAL TRUE)
 endfunction()
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
