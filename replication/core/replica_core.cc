@@ -19,7 +19,7 @@ constexpr std::string_view kNoRoom =
     "this node needs a full sync, but has no room for two data sets, and "
     "quorum writes may depend on its old one. It waits until another member "
     "has caught up. If none can, raise its max_memory to three times the "
-    "data, or restart it";
+    "data; or, in a group of two, restart it";
 
 // Before the first change of members, other members in the options are a
 // mistake. Returns its description, or nothing.
