@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "engine/concurrency/mutex.h"
@@ -28,26 +29,28 @@ class BigKeyScanner {
   };
 
   // Looks at the next few thousand keys, unless a whole round has seen this version.
+  // If an allocation fails, the next call begins a new round.
   void Step(Version version) {
-    const bool between_rounds = shard_id_ == 0 && position_ == 0;
-    if (between_rounds && std::exchange(began_at_, version) == version) return;
+    if (!under_way_ && scanned_ == version) return;
+    Round round =
+        std::exchange(under_way_, std::nullopt).value_or(Round{version});
     for (int i = 0; i < kSegmentsPerStep; ++i) {
-      data_.ReadLowPriority(shard_id_, [this](const Shard& shard) {
-        shard.VisitSome(position_, [this](const Cell& cell) {
+      data_.ReadLowPriority(round.shard_id, [&](const Shard& shard) {
+        shard.VisitSome(round.position, [&](const Cell& cell) {
           if (IsHidden(cell.database())) return;
-          under_way_.Add(cell.database(), cell.key(),
-                         cell.value().size() + PageBytesOf(cell));
+          round.found.Add(cell.database(), cell.key(),
+                          cell.value().size() + PageBytesOf(cell));
         });
       });
-      if (position_ < HashTable::kPositionEnd) continue;
-      position_ = 0;
-      if (++shard_id_ < data_.shards()) continue;
-      shard_id_ = 0;
-      BigKeys done = std::exchange(under_way_, {});
+      if (round.position < HashTable::kPositionEnd) continue;
+      round.position = 0;
+      if (++round.shard_id < data_.shards()) continue;
+      scanned_ = round.began_at;
       MutexLock lock(mu_);
-      complete_ = std::move(done);
+      complete_ = std::move(round.found);
       return;
     }
+    under_way_ = std::move(round);
   }
 
   // The result of the last complete round.
@@ -61,11 +64,16 @@ class BigKeyScanner {
   // 1 % of a core.
   static constexpr int kSegmentsPerStep = 16;
 
+  struct Round {
+    Version began_at;
+    size_t shard_id = 0;
+    uint64_t position = 0;
+    BigKeys found = {};
+  };
+
   const DataSet& data_;
-  size_t shard_id_ = 0;
-  uint64_t position_ = 0;
-  Version began_at_;  // of the latest round
-  BigKeys under_way_;
+  std::optional<Round> under_way_;
+  Version scanned_;  // when the last complete round began
 
   mutable Mutex mu_;
   BigKeys complete_ ABSL_GUARDED_BY(mu_);

@@ -397,12 +397,14 @@ bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
 
 void Shard::EraseSomeFlushed() {
   if (flushed_ == 0) return;
+  HashTable::Group group = table_.Step(flushed_at_);
+  // Before an allocation can fail: the next call needs a valid position.
+  if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
   std::vector<Cell*> flushed;
-  table_.Step(flushed_at_).Update([&](Cell* cell) {
+  group.Update([&](Cell* cell) {
     if (IsFlushed(*cell)) flushed.push_back(cell);
     return cell;
   });
-  if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
   for (Cell* cell : flushed) {
     const uint64_t hash = HashOf(*cell);
     if (digest_ != nullptr)

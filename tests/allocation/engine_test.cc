@@ -174,6 +174,34 @@ TEST_F(FailedAllocation, InAnEvictionLeavesTheKeysAsTheLogSays) {
   EXPECT_LT(engine_->KeyCount(), 16u);
 }
 
+TEST_F(FailedAllocation, InHousekeepingIsMadeUpForByTheNextRound) {
+  constexpr size_t kKept = 16;  // as many as the list of big keys holds
+  ForEachAllocation([&](Which which) {
+    OpenMasterInMemory();
+    for (int i = 0; i < 8; ++i) Set(absl::StrCat("flushed", i), "v");
+    const auto flush = [](Transaction* t) { return Flush(*t, {0}); };
+    ASSERT_TRUE(engine_->Transact({.all_keys = true}, flush).ok());
+    for (int i = 0; i < 8; ++i)
+      Set(absl::StrCat("expired", i), "v", {clock_.Wall().ms + 1});
+    std::vector<std::string> kept;
+    for (size_t i = 0; i < kKept; ++i)
+      Set(kept.emplace_back(100 - i, 'k'), "v");
+    clock_.Advance(absl::Seconds(1));
+
+    Try(which, [&] {
+      engine_->DeleteExpired();
+      return absl::OkStatus();
+    }).IgnoreError();
+    if (!engine_->health().ok()) return;
+    engine_->DeleteExpired();
+
+    EXPECT_EQ(engine_->KeyCount(), kKept);
+    std::vector<std::string> biggest;
+    for (const BigKey& big : engine_->big_keys()) biggest.push_back(big.key);
+    EXPECT_EQ(biggest, kept);
+  });
+}
+
 // The body was admitted before the node failed, and finds no keys.
 TEST_F(FailedAllocation, ElsewhereMakesNoTransactionAnswerFromAnEmptyStore) {
   OpenMasterInMemory();
