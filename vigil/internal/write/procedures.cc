@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/coding.h"
 #include "engine/base/reason.h"
+#include "engine/command/command.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {
