@@ -270,10 +270,6 @@ uint64_t Engine::AppendMarker(const Marker& marker) {
 uint64_t Engine::CloseGate() { return parts_->log.CloseGate(); }
 uint64_t Engine::gate() const { return parts_->log.gate(); }
 
-void Engine::PinLogAbove(std::optional<uint64_t> index) {
-  parts_->log.PinAbove(index);
-}
-
 // --- The replica's side
 
 absl::Status Engine::Apply(std::string_view records) {
@@ -287,24 +283,6 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
 
 absl::Status Engine::SetDamagedAside() {
   return parts_->resyncer.SetDamagedAside();
-}
-
-bool Engine::MayLackRoomForFullSync() const {
-  return parts_->resyncer.MayLackRoomForFullSync();
-}
-
-bool Engine::LacksRoomForFullSync() const {
-  return parts_->resyncer.LacksRoomForFullSync();
-}
-
-absl::Status Engine::Discard(const MetaMap& meta) {
-  parts_->data.SetDiscarded(true);
-  const absl::Status begun = BeginStaging(/*begin_index=*/0);
-  return begun.ok() ? CommitStaging(meta) : begun;
-}
-
-void Engine::OnCaughtUp() {
-  if (absent() != 0) parts_->data.SetDiscarded(false);
 }
 
 absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,

@@ -12,8 +12,8 @@
 // staging) and the gate have one caller at a time: the replicator's thread.
 // Lifetime: the engine outlives everything that holds a pointer to it. Its
 // destructor syncs the log and stops the threads.
-// Memory: a full sync builds a second data set beside the present one, or frees the
-// present one (EngineOptions::serve_during_full_sync).
+// Memory: a full sync builds a second data set beside the present one. With a storage, it
+// frees the present one as soon as the two together exceed max_memory.
 // Errors: once the storage has failed, `persisted` and `durable` never move
 // again, but reads go on. Writes return kInternal with the cause, or go on in
 // memory (EngineOptions::on_storage_failure). A full disk is no failure: writes
@@ -203,32 +203,24 @@ class Engine {
   uint64_t CloseGate();
   // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const;
-  // See Log::PinAbove.
-  void PinLogAbove(std::optional<uint64_t> index);
 
   // --- The replica's side (applier.h, resyncer.h).
   absl::Status Apply(std::string_view records);
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);  // a full sync
   absl::Status SetDamagedAside();
-  bool MayLackRoomForFullSync() const;
-  bool LacksRoomForFullSync() const;
-  // Replaces the data set and the log by empty ones, and sets `meta`. Keys count as absent() until
-  // OnCaughtUp().
-  absl::Status Discard(const MetaMap& meta);
-  void OnCaughtUp();
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
                                                        size_t bytes_max);
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
   absl::Status StageLog(std::string_view records);
   absl::Status CommitStaging(const MetaMap& meta);
   void DropStaging();
-  // The data set is on disk only: a full sync has freed its memory, and has not
-  // ended, or was dropped and the data are still being loaded. Reads then find
-  // nothing, and this node must not write or apply records.
+  // A full sync has unloaded the data set (resyncer.h), and has not ended; or the sync
+  // was dropped, and the data are still being loaded. Reads then find nothing, and this
+  // node must not write or apply records.
   bool loading() const;
   // These two are references, so that each read can ask without a call.
-  const std::atomic<int>& absent() const;  // not 0: loading(), or discarded
+  const std::atomic<int>& absent() const;  // not 0: loading()
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
 
   // --- Digests (housekeeping/digester.h).

@@ -43,10 +43,6 @@ struct EngineOptions {
   // infinity none.
   absl::Duration slow_log_threshold = absl::Milliseconds(10);
   size_t slow_log_length = 128;
-  // Whether the present data set stays in memory during a full sync, as long as both fit into
-  // max_memory. If not, it is on disk only until the sync ends, and reads find nothing meanwhile.
-  // Without a storage it stays, unless the caller discards it.
-  bool serve_during_full_sync = true;
   // Size of the log in memory. Writers wait while this much of it is
   // not on disk yet.
   size_t log_memory_bytes = 64 << 20;

@@ -73,12 +73,7 @@ class ActionExecutor {
 
   void Execute(Persist& action) {
     if (!CheckBarrier(SaveMemberState(engine_, action.state))) return;
-    if (action.state.formed) NoteCaughtUp();
-  }
-
-  void NoteCaughtUp() {
-    engine_.OnCaughtUp();
-    publisher_.snapshot().NoteCaughtUp();
+    if (action.state.formed) publisher_.snapshot().NoteCaughtUp();
   }
 
   void Execute(CloseGate&) {
@@ -164,34 +159,19 @@ class ActionExecutor {
   }
 
   void Execute(CommitStaging& action) {
-    Switch(action.state, [this](const engine::MetaMap& meta) {
-      const absl::Status committed = engine_.CommitStaging(meta);
-      if (committed.ok()) NoteCaughtUp();
-      return committed;
-    });
-  }
-
-  void Execute(DiscardData& action) {
-    // Readers of the log learn first that it is being replaced.
-    publisher_.PublishStatus(core_, dropped_.counters());
-    Switch(action.state, [this](const engine::MetaMap& meta) {
-      publisher_.snapshot().ForgetFreshness();
-      return engine_.Discard(meta);
-    });
-  }
-
-  // replace(meta) gives the engine another log.
-  void Switch(const MemberState& state, const auto& replace) {
     engine::MetaMap meta = dropped_.MetaOfSwitch();
-    meta.merge(MemberMeta(state));
+    meta.merge(MemberMeta(action.state));
     publisher_.snapshot().CountSwitch();
     absl::Status switched;
     {
       const absl::Cleanup count_end = [&] {
         publisher_.snapshot().CountSwitch();
       };
-      switched = replace(meta);
-      if (switched.ok()) publisher_.snapshot().SetHistory(state.history);
+      switched = engine_.CommitStaging(meta);
+      if (switched.ok()) {
+        publisher_.snapshot().NoteCaughtUp();
+        publisher_.snapshot().SetHistory(action.state.history);
+      }
     }
     if (CheckBarrier(switched)) dropped_.Switched();
   }
@@ -245,11 +225,8 @@ class ActionExecutor {
   }
 
   void Execute(AnswerRead& action) {
-    if (action.outcome == ReadOutcome::kConfirmed) {
-      // Only a ReadAsked has a time, and tells that the log has all acknowledged writes.
-      if (action.asked != MonoTime{}) engine_.OnCaughtUp();
+    if (action.outcome == ReadOutcome::kConfirmed)
       publisher_.snapshot().RaiseFreshness(action.asked);
-    }
     if (auto answer = ports_.requests.Take(action.token).read)
       answer({action.outcome, action.epoch});
   }

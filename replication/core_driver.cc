@@ -33,9 +33,6 @@ MessageReceived ToEvent(LinkId link, Message message,
   }
   if (const Records* records = std::get_if<Records>(&event.message))
     event.configurations = ConfigurationsIn(records->records);
-  if (std::holds_alternative<Welcome>(event.message) ||
-      std::holds_alternative<Entries>(event.message))
-    event.lacks_room = engine.LacksRoomForFullSync();
   return event;
 }
 
@@ -118,9 +115,7 @@ void CoreDriver::ProbeFreshness(MonoTime now) {
 
 void CoreDriver::Step(Event event) {
   const uint64_t commit = core_.commit();
-  const MonoTime now = ports_.clock.Mono();
-  Actions actions = core_.Step(std::move(event), now);
-  PinLog(now);
+  Actions actions = core_.Step(std::move(event), ports_.clock.Mono());
   // Before anything is published: what did not reach the disk must not be seen.
   for (Event& outcome :
        ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
@@ -131,16 +126,6 @@ void CoreDriver::Step(Event event) {
   if (core_.is_master()) AwaitDisk(core_.master()->commit_point());
   if (!actions.empty() || publisher_.SettledChanged(core_))
     publisher_.PublishStatus(core_, dropped_.counters());
-}
-
-// This node's options stand for those of its replicas. If the quorum fell out of the log, they might
-// have neither room for a full sync nor the right to discard their data.
-void CoreDriver::PinLog(MonoTime now) {
-  const std::optional<uint64_t> index =
-      core_.is_master() && engine_.MayLackRoomForFullSync()
-          ? core_.LogNeededAbove(now)
-          : std::nullopt;
-  if (std::exchange(pinned_above_, index) != index) engine_.PinLogAbove(index);
 }
 
 // The watermarks are read with every acknowledgement anyway, so the disk wakes

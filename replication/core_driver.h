@@ -12,7 +12,6 @@
 #define VIGIL_REPLICATION_CORE_DRIVER_H_
 
 #include <cstdint>
-#include <optional>
 
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
@@ -53,7 +52,6 @@ class CoreDriver {
   void WatchDisk(MonoTime now, bool stalled);
   void ProbeFreshness(MonoTime now);
   void Step(Event event);
-  void PinLog(MonoTime now);
   void AwaitDisk(const CommitPoint& commit);
 
   const ActionPorts ports_;
@@ -62,8 +60,7 @@ class CoreDriver {
   ReplicationCore core_;
   DroppedFiles dropped_;
   LogRateLimiter log_limiter_;
-  LogProgressed log_;                     // as last reported to the core
-  std::optional<uint64_t> pinned_above_;  // as last told to the engine
+  LogProgressed log_;  // as last reported to the core
   DiskWatchdog disk_watchdog_;
   bool had_room_as_master_ = false;
   bool storage_failed_ = false;  // and that was logged

@@ -112,7 +112,6 @@ class StatusSnapshot {
   void RaiseFreshness(MonoTime as_of) {
     if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
   }
-  void ForgetFreshness() { fresh_as_of_ns_ = 0; }
   struct Changes {
     bool role = false;  // a subscriber to the role, or a sentinel, would notice
     bool log = false;   // log_facts() has changed

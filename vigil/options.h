@@ -280,6 +280,10 @@ struct Options {
   // MemoryStatus::warning, until all members have it or SetOptions gives it to the
   // master. A limit that SetOptions has raised also outlasts a restart of all nodes
   // with their old options ("Changing options" in docs/operations.md).
+  //
+  // A replica keeps its old data until a full sync is complete. With a data_dir it frees their
+  // memory once both data sets exceed this limit, and reads then return kUnavailable until the
+  // sync has ended. Without a data_dir it holds both, so the process needs room for twice the limit.
   size_t max_memory = 0;
 
   // Which keys are evicted when max_memory is reached; kNoEviction refuses
@@ -290,15 +294,6 @@ struct Options {
   // max_memory; meanwhile such a master refuses writes at the limit. Default:
   // kS3Fifo if the node is opened with a max_memory, else kNoEviction.
   std::optional<Eviction> eviction = {};
-
-  // Whether this node keeps its old data in memory during a full sync, and
-  // serves them, as long as both fit into max_memory. Otherwise, and if this is off, the old data
-  // are freed, and reads return kUnavailable until the
-  // sync has ended (NodeStatus::loading). They stay on disk in either case. If
-  // a failover interrupts the sync, they are loaded again, and this node cannot
-  // become the master before that is done. A node without a data_dir first waits until no quorum write
-  // depends on them (see "Memory" in docs/operations.md). (In Redis, "on" is called repl-diskless-load swapdb.) Default: on.
-  bool serve_during_full_sync = true;
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
 
@@ -327,9 +322,6 @@ struct Options {
   // And two seconds after most of the data are gone, as after FlushAll, the log
   // up to there leaves memory, too, if it is larger than what is left of them. With a data_dir, so
   // does all of it after five seconds without a write.
-  //
-  // With a max_memory and no data_dir, writes wait while a quorum that is in reach lacks half of
-  // this log, except in the available mode (see "Memory" in docs/operations.md).
   size_t log_memory_bytes = 0;
 
   // Size of the part of the log that is kept on disk, so that a replica that

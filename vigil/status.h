@@ -227,8 +227,8 @@ struct ServerStatus {
 // condition did not hold are not counted.
 struct RefusedWrites {
   uint64_t memory = 0;        // max_memory, or deleted values not yet freed
-  uint64_t log_full = 0;      // the disk was behind; without one, the quorum
-  uint64_t unreplicated = 0;  // a max_unreplicated_ bound was reached
+  uint64_t log_full = 0;      // the disk was behind until the time-out
+  uint64_t unreplicated = 0;  // so was the group: a max_unreplicated_ bound
   uint64_t replicas = 0;      // fewer good ones than min_replicas_to_write
   uint64_t quorum = 0;        // too few members in reach for the Ack
   uint64_t not_master = 0;
@@ -453,14 +453,14 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   bool linked = false;   // replica: the stream from the master is up
   bool syncing = false;  // replica: in a full sync or a rewind
   // Reads return kUnavailable: this node was opened without data and has not caught
-  // up yet, or has freed them (Options::serve_during_full_sync).
+  // up yet, or has unloaded them for a full sync (Options::max_memory).
   bool loading = false;
   bool chained = false;  // the stream comes from Options::replicate_from
   // How far the log is held by a commit quorum, as far as this node knows.
   uint64_t commit_index = 0;
   uint64_t lag = 0;  // replica: records behind the master, as far as known
-  // Why the master refuses this node: it lost its identity, for example. Or why this node refuses a
-  // full sync. While there is no master: why a member refuses it. Empty: nobody refuses.
+  // Why the master refuses this node: it lost its identity, for example. While
+  // there is no master: why a member does. Empty: nobody refuses it.
   std::string refusal;
   // Master: records that the previous master had announced, but that no member
   // in reach had when this node was promoted. They are what the failover cost

@@ -62,8 +62,8 @@ class Store : public WriteCommands {
   //   kUnavailable  this node cannot tell, because it does not have the data of
   //                 its group (Reason::kLoading). It was opened without data,
   //                 and has neither caught up with a master nor formed a new
-  //                 group yet. Or it has freed its data for a full sync
-  //                 (Options::serve_during_full_sync)
+  //                 group yet. Or it has unloaded its data for a full sync
+  //                 (Options::max_memory)
 
   // Returns a copy of the value, with its version and expiry. Like all reads of a
   // string it refuses a collection (kInvalidArgument, Reason::kWrongType); but GetMany

@@ -54,8 +54,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kResourceExhausted   max_memory is reached and eviction cannot help; or
   //                        until the time-out the disk was behind or full, the
   //                        memory of deleted large values was not yet freed, or
-  //                        the quorum was too far behind (max_unreplicated_
-  //                        bounds, log_memory_bytes); or the writes
+  //                        a max_unreplicated_ bound was reached; or the writes
   //                        being forwarded exceed async_operations_max or
   //                        log_memory_bytes; nothing was applied; back off
   //   kDeadlineExceeded    the outcome is unknown: the write was applied, but

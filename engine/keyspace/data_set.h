@@ -235,10 +235,12 @@ class DataSet {
   // Deleted collections whose pages are not all freed yet.
   size_t orphans() const { return AtLeastZero(orphans_); }
 
-  // Replaces the whole data set. `unloaded`: the keys of the new one are on
-  // disk only. REQUIRES: the same number of shards and the same seed; one
-  // caller at a time.
-  void Replace(ShardSet shard_set, bool unloaded = false) {
+  // Replaces the whole data set, and returns the previous one. `unloaded`: the new one only
+  // stands in for keys that are kept elsewhere. REQUIRES: the same number of shards and the
+  // same seed; one caller at a time.
+  ShardSet Replace(ShardSet shard_set, bool unloaded = false) {
+    std::vector<Shard> previous;
+    previous.reserve(shards_);
     const MutexLock replacing(replace_mu_);
     // The policy may have changed while the new data set was built.
     for (size_t i = 0; i < shards_; ++i) shard_set[i].SetEviction(eviction_);
@@ -265,7 +267,6 @@ class DataSet {
     }
     present_ = &next;
     for (size_t i = 0; i < shards_; ++i) {
-      std::optional<Shard> freed;  // destroyed after the lock is released
       GuardedShard& guarded = old.shards[i];
       FairLock lock(guarded.mu);
       guarded.live = guarded.emptied = false;
@@ -273,7 +274,7 @@ class DataSet {
       used -= static_cast<int64_t>(guarded.shard->bytes().used());
       flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
       orphans_ -= std::ssize(guarded.shard->orphans());
-      freed.emplace(std::move(*guarded.shard));
+      previous.push_back(std::move(*guarded.shard));
       guarded.shard.reset();
     }
     if (metered_) used_ += used;
@@ -281,13 +282,10 @@ class DataSet {
     external_replica_phase_ = phase;
     if (!unloaded) absent_ &= ~kUnloaded;
     options_.observer->OnAnyChange();
+    return ShardSet(shard_set.seed(), std::move(previous));
   }
-  bool unloaded() const { return (absent_ & (kUnloaded | kTorn)) != 0; }
-  // The keys were dropped, and the log has not brought them back yet.
-  void SetDiscarded(bool discarded) {
-    discarded ? absent_ |= kDiscarded : absent_ &= ~kDiscarded;
-  }
-  // Not 0 while it is unloaded or discarded: then a key that is not found may exist.
+  bool unloaded() const { return absent_ != 0; }
+  // Not 0 while it is unloaded: then a key that is not found may exist.
   const std::atomic<int>& absent() const { return absent_; }
   absl::Status CheckLoaded() const {
     if (!unloaded()) return absl::OkStatus();
@@ -296,7 +294,7 @@ class DataSet {
   }
 
  private:
-  enum Absence { kUnloaded = 1, kDiscarded = 2, kTorn = 4 };
+  enum Absence { kUnloaded = 1, kTorn = 2 };
 
   // Each shard has its own cache line: neighbours would slow each other down.
   struct alignas(64) GuardedShard {

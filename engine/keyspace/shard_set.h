@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "engine/keyspace/shard.h"
@@ -24,6 +25,8 @@ class ShardSet {
     shards_.reserve(shards);
     for (size_t i = 0; i < shards; ++i) shards_.emplace_back(options, pool);
   }
+  ShardSet(uint64_t seed, std::vector<Shard> shards)
+      : seed_(seed), shards_(std::move(shards)) {}
 
   size_t size() const { return shards_.size(); }
   uint64_t seed() const { return seed_; }

@@ -61,11 +61,6 @@ absl::Status Log::WhyNoCapacity() const {
   if (const absl::Status lack = shortage(); !lack.ok())
     return BackPressureError(
         absl::StrCat(lack.message(), "; nothing was applied"));
-  if (memory_only_) {
-    return BackPressureError(
-        "the replicas are behind: a quorum lacks half of the log "
-        "(log_memory_bytes); nothing was applied");
-  }
   if (quota_.exhausted()) {
     return BackPressureError(
         "the disk is behind: the log has reached its limit (log_disk_bytes), "
@@ -89,20 +84,6 @@ void Log::AwaitQuota(absl::Duration patience) {
 void Log::GrantQuota(int64_t warning, int64_t end) {
   quota_.Grant(warning, end);
   persisted_signal_.Notify();
-}
-
-// The other half is for a replica that is a little behind the quorum.
-void Log::PinAbove(std::optional<uint64_t> index) {
-  int64_t end = INT64_MAX;
-  {
-    FairLock lock(mu_);
-    pinned_above_ = index.value_or(UINT64_MAX);
-    if (index.has_value()) {
-      end = quota_.taken() + static_cast<int64_t>(kept_bytes_ / 2) -
-            static_cast<int64_t>(ring_.BytesAbove(*index));
-    }
-  }
-  GrantQuota(/*warning=*/INT64_MAX, end);
 }
 
 void Log::EndWaits() {
@@ -131,8 +112,8 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   } else {
     unpersisted_bytes_.store(unpersisted_bytes_ + bytes,
                              std::memory_order_release);
+    quota_.Take(bytes);
   }
-  quota_.Take(bytes);
   return index;
 }
 

@@ -8,8 +8,7 @@
 // log_memory_bytes of the log are not persisted, writers wait in Admit(),
 // before they lock a shard. So the unpersisted log exceeds that limit by at
 // most one record per writer. They also wait while the log on disk is at its
-// limit (log_quota.h), during a shortage of the storage (shortage.h), and while half
-// of the log in memory is pinned.
+// limit (log_quota.h), and during a shortage of the storage (shortage.h).
 //
 // All writers wait for the lock that assigns indexes. So a large record is
 // copied before it is taken, and old chunks are freed after it is released.
@@ -18,7 +17,6 @@
 #ifndef VIGIL_ENGINE_LOG_LOG_H_
 #define VIGIL_ENGINE_LOG_LOG_H_
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -122,10 +120,6 @@ class Log {
   // The generation of the gate: it grows whenever the gate opens. Never 0.
   uint64_t gate() const { return gate_; }
 
-  // Keeps the records above `index` in memory; nullopt: none. Writers wait while those take half of
-  // the log. REQUIRES: memory_only.
-  void PinAbove(std::optional<uint64_t> index);
-
   // --- The replica's side. REQUIRES: the gate is closed, and the whole
   // log is persisted.
   // Call it before records up to `index` are applied that are not in the log
@@ -211,7 +205,7 @@ class Log {
   Signal& persist_requested() const { return persist_requested_; }
   // Moves when persisted_index, durable_index or health changes, and when the
   // gate closes. Does not move in AppendPersisted(), whose caller knows of the
-  // change. Without a storage it moves only with PinAbove().
+  // change, nor without a storage, where nobody waits for it.
   Signal& persisted() const { return persisted_signal_; }
   // Likewise, for the follower. It moves with persisted_index only on request.
   Signal& progress() const { return progress_signal_; }
@@ -231,9 +225,9 @@ class Log {
   void WakeWriter();
   void NotifyAll();
   void AnnounceFailure();
-  // Records up to here need not stay in memory, for the disk or for a pin.
-  uint64_t droppable_index() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return std::min(failed_ ? last_index() : persisted_index(), pinned_above_);
+  // Records up to here need not stay in memory for the disk.
+  uint64_t droppable_index() const {
+    return failed_ ? last_index() : persisted_index();
   }
   bool SetDurable(const Mark& mark);
   uint64_t AppendLarge(const RecordView& record, uint64_t gate);
@@ -252,7 +246,6 @@ class Log {
   LogRing ring_ ABSL_GUARDED_BY(mu_);
   size_t kept_bytes_ ABSL_GUARDED_BY(mu_) =
       memory_bytes_;  // of persisted records
-  uint64_t pinned_above_ ABSL_GUARDED_BY(mu_) = UINT64_MAX;
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 
   // Written under mu_, read without it.

@@ -1,6 +1,5 @@
 // LogQuota: how far the log may grow before its older part on disk must have
-// been dropped or, without a disk, unpinned. Positions count the bytes of all
-// records since the start.
+// been dropped. Positions count the bytes of all records since the start.
 //
 //     ──────────────┬───────────────┬──────────▶ taken()
 //                warning           end

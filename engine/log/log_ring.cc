@@ -84,17 +84,6 @@ size_t LogRing::AppendEncoded(std::string_view record) {
   return Appended(chunk, offset);
 }
 
-size_t LogRing::BytesAbove(uint64_t index) const {
-  size_t bytes = 0;
-  for (auto it = chunks_.rbegin(); it != chunks_.rend(); ++it) {
-    const Chunk& chunk = **it;
-    if (chunk.last() <= index) break;
-    const size_t nth = std::max(index + 1, chunk.first) - chunk.first;
-    bytes += chunk.bytes.size() - chunk.offsets[nth];
-  }
-  return bytes;
-}
-
 LogRing LogRing::UpTo(uint64_t last) const {
   const uint64_t end = std::min(last, last_);
   LogRing prefix(end);

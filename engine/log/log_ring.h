@@ -97,9 +97,6 @@ class LogRing {
   // chunks.
   size_t bytes() const { return bytes_; }
 
-  // Encoded size of the records above `index`.
-  size_t BytesAbove(uint64_t index) const;
-
   // Encodes `record` with the next index, ignoring its own. Returns
   // the encoded size.
   size_t Append(const RecordView& record);

@@ -35,9 +35,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
     if (absl::Status s = storage->BeginStaging(begin_index, hash_seed); !s.ok())
       return log_.FailWith(s);
   }
-  if (!options_.serve_during_full_sync) {
-    if (absl::Status s = Unload(); !s.ok()) return s;
-  }
+  if (absl::Status s = UnloadIfOverLimit(); !s.ok()) return s;
   task_.emplace(tasks_, "full_sync", keys_estimate, 0);
   full_sync_ = true;
   pool_.BeginLoading();
@@ -54,21 +52,6 @@ absl::Status Resyncer::SetDamagedAside() {
   Storage* const storage = persistence_.storage();
   if (absl::Status s = Unload(); !s.ok() || storage == nullptr) return s;
   return storage->KeepAsDamaged();
-}
-
-bool Resyncer::MayLackRoomForFullSync() const {
-  return persistence_.storage() == nullptr &&
-         (!options_.serve_during_full_sync || memory_.max_memory() != 0);
-}
-
-bool Resyncer::LacksRoomForFullSync() const {
-  if (!MayLackRoomForFullSync()) return false;
-  if (!options_.serve_during_full_sync) return true;
-  const size_t limit = memory_.max_memory();
-  const size_t used = data_.used_bytes();
-  // The master's data may fill the limit, and a few old keys must not keep them out.
-  return used > limit / 32 &&
-         used + std::max(used, full_sync_bytes_.load()) > limit;
 }
 
 // A rewind is applied in one go, while readers wait. So it is limited; if it
@@ -136,11 +119,7 @@ absl::Status Resyncer::AddLog(std::string_view records) {
 // storage has failed.
 absl::Status Resyncer::AfterAdding(const absl::Status& added) {
   bytes_ = resync_->bytes();
-  if (full_sync_ && bytes_ > full_sync_bytes_) full_sync_bytes_ = bytes_.load();
-  const size_t limit = memory_.max_memory();
-  if (added.ok() && full_sync_ && limit != 0 &&
-      data_.used_bytes() + bytes_ > limit)
-    return Unload();
+  if (added.ok() && full_sync_) return UnloadIfOverLimit();
   if (added.ok() || absl::IsDataLoss(added) || absl::IsOutOfRange(added) ||
       absl::IsResourceExhausted(added)) {
     return added;
@@ -158,7 +137,7 @@ absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
   snapshots_.BeginDataSet();
   log_.MarkVisible(resync_->last_index());
   log_.Replace(resync_->CommitToMemory(data_));
-  full_sync_bytes_ = 0;
+  hidden_.reset();
   Reset();
   return absl::OkStatus();
 }
@@ -168,7 +147,7 @@ void Resyncer::Drop() {
   const Checkpointer::Suspension until_dropped = std::move(suspension_);
   Reset();
   Storage* const storage = persistence_.storage();
-  if (storage == nullptr) return;
+  if (storage == nullptr) return Unhide();
   if (absl::Status s = storage->DropStaging(); !s.ok()) log_.Fail(s);
   Reload(*storage);
 }
@@ -181,9 +160,15 @@ void Resyncer::Reset() {
   task_.reset();
 }
 
+absl::Status Resyncer::UnloadIfOverLimit() {
+  const size_t limit = memory_.max_memory();
+  const bool fits = limit == 0 || data_.used_bytes() + bytes_ <= limit;
+  if (fits || persistence_.storage() == nullptr) return absl::OkStatus();
+  return Unload();
+}
+
 absl::Status Resyncer::Unload() {
-  if (data_.unloaded() || persistence_.storage() == nullptr)
-    return absl::OkStatus();
+  if (data_.unloaded()) return absl::OkStatus();
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
   ShardSet empty = data_.NewShardSet(pool_);
   // Subscribers to changes may still ask for the numbers of the databases.
@@ -194,8 +179,15 @@ absl::Status Resyncer::Unload() {
               .value = map,
               .database = kOwnDatabase});
   snapshots_.BeginDataSet();
-  data_.Replace(std::move(empty), /*unloaded=*/true);
+  ShardSet previous = data_.Replace(std::move(empty), /*unloaded=*/true);
+  if (persistence_.storage() == nullptr) hidden_ = std::move(previous);
   return absl::OkStatus();
+}
+
+void Resyncer::Unhide() {
+  if (!hidden_) return;
+  snapshots_.BeginDataSet();
+  data_.Replace(*std::exchange(hidden_, std::nullopt));
 }
 
 void Resyncer::Reload(Storage& storage) {

@@ -4,9 +4,13 @@
 //   BeginFullSync ─┬─▶ AddEntries, AddLog, ... ─┬─▶ Commit
 //   BeginRewind ───┘                            └─▶ Drop, or another Begin
 //
-// Until the commit, reads see the old data set. But a full sync that must not hold
-// two of them (EngineOptions::serve_during_full_sync, max_memory) *unloads* it: then reads find
-// nothing, and if the sync is dropped, it is loaded from the storage again.
+// The old data set is never given up before the commit, and normally reads see it. In two cases
+// a full sync *unloads* it, so that reads find nothing:
+//
+//   - The two data sets together exceed max_memory, and there is a storage.
+//   - The old data set is damaged. Without a storage it then stays in memory, hidden from reads.
+//
+// If the sync is dropped, the old data set is loaded again.
 //
 // Thread-safety: one caller at a time; bytes() from any thread.
 // Lifetime: what the constructor gets outlives it.
@@ -63,15 +67,9 @@ class Resyncer {
   // time.
   absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate,
                              uint64_t hash_seed);
-  // Call it after that if the present data set is damaged. With a storage it is unloaded, and its
+  // Call it after that if the present data set is damaged. The data set is unloaded, and its
   // files are kept (Storage::KeepAsDamaged). The sync may go on after an error.
   absl::Status SetDamagedAside();
-  // Whether there is no storage to unload the data set to, and the options limit
-  // a second one. Thread-safe.
-  bool MayLackRoomForFullSync() const;
-  // The same, and a full sync does not fit beside the present data set. It is
-  // expected to be as large as that, or as an unfinished sync has become.
-  bool LacksRoomForFullSync() const;
   // Begins a rewind (rewind.h), which replaces only what the records above
   // `common` have changed, and the log from there on. Returns the keys whose
   // entries must be fetched from the master, each as an encoded kDelete, in
@@ -105,9 +103,10 @@ class Resyncer {
   size_t RewindBytesMax() const;
   absl::Status AfterAdding(const absl::Status& added);
   void Reset();
-  // Frees all keys, if there is a storage. REQUIRES: checkpoints are
-  // suspended, and no load is running.
+  // REQUIRES, for both: checkpoints are suspended, and no load is running.
+  absl::Status UnloadIfOverLimit();
   absl::Status Unload();
+  void Unhide();
   // Loads an unloaded data set again, in the background if the options allow.
   void Reload(Storage& storage);
   absl::Status Load(Storage& storage, const Limit& limit);
@@ -126,8 +125,7 @@ class Resyncer {
   bool full_sync_ = false;
   std::optional<TaskRegistry::Task> task_;
   std::atomic<size_t> bytes_{0};
-  // The most that a full sync has staged since the last Commit().
-  std::atomic<size_t> full_sync_bytes_{0};
+  std::optional<ShardSet> hidden_;  // the unloaded data set, without a storage
   std::stop_source stop_load_;
   Thread loader_;
 };

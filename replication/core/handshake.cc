@@ -128,8 +128,9 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
                  .nonce = hello.nonce,
-                 .dispensable = full && facts.dispensable,
-                 .takes_digests = true};
+                 // A replica of version 0.4 without a disk may refuse a full sync for lack of
+                 // memory, but not under a master that seems to be of version 0.3.
+                 .takes_digests = !(full && hello.opened.memory_only)};
 }
 
 }  // namespace vigil::replication

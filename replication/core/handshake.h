@@ -57,7 +57,6 @@ struct HandshakeFacts {
   // No other member knows of its epoch. If this node were wiped, a newcomer would keep that
   // epoch, and with it the greatest position, whatever the group commits later.
   bool refuses_newcomers = false;
-  bool dispensable = false;  // as in Welcome
 };
 
 // Whether the replica's epochs mean anything to this node. Otherwise a

@@ -67,8 +67,6 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
     replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
   if (!ack.formed) return false;
-  replica.kept = ack.held;
-  replica.needs_full_sync = false;
   reads_.OnEcho(from, ack.round);
   if (ack.held > replica.held && Votes(from) &&
       Holders(ack.held) < configuration_.commit_quorum() - 1) {
@@ -88,22 +86,10 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   replica.heard = now;
 }
 
-void MasterCore::OnWelcomed(const Hello& hello, const Welcome& welcome) {
-  if (hello.id == self_) return;
-  ReplicaProgress& replica = replicas_.at(hello.id);
-  // The `from` of a resumed sync is of the staged data.
-  const bool keeps = hello.formed && !welcome.dispensable && !welcome.resumed;
-  replica.kept = keeps ? welcome.from : 0;
-  replica.needs_full_sync = welcome.full;
-  replica.name = hello.name;
-}
-
 void MasterCore::OnUnlinked(NodeId id, bool silent) {
   const auto it = replicas_.find(id);
   if (it == replicas_.end()) return;
   it->second.linked = false;
-  // It may have died. One that waits for a full sync closes its links by itself.
-  if (!it->second.needs_full_sync) it->second.kept = 0;
   if (!silent) it->second.formed = false;
   if (!Votes(id)) replicas_.erase(it);
 }
@@ -123,31 +109,6 @@ bool MasterCore::IsIsolated(MonoTime now, absl::Duration timeout) const {
 uint64_t MasterCore::HeldBy(NodeId id) const {
   const auto it = replicas_.find(id);
   return it == replicas_.end() ? 0 : it->second.held;
-}
-
-bool MasterCore::IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
-                               absl::Duration timeout) const {
-  return configuration_.IsCommitQuorum([&](const Member& member) {
-    if (member.id == self_) return local_held_ >= index;
-    return member.id != id &&
-           std::ranges::any_of(replicas_, [&](const auto& each) {
-             const ReplicaProgress& other = each.second;
-             return each.first != id && other.name == member.name &&
-                    other.kept >= index && now - other.heard <= timeout;
-           });
-  });
-}
-
-bool MasterCore::ExpectsQuorum(MonoTime now, absl::Duration max_lag,
-                               absl::Duration timeout) const {
-  const auto is_self = [&](const Member& member) { return member.id == self_; };
-  return !configuration_.IsCommitQuorum(is_self) &&
-         configuration_.IsCommitQuorum([&](const Member& member) {
-           if (is_self(member)) return true;
-           const ReplicaProgress& replica = replicas_.at(member.id);
-           return !replica.needs_full_sync &&
-                  now - replica.heard <= (replica.formed ? max_lag : timeout);
-         });
 }
 
 int MasterCore::Holders(uint64_t index) const {

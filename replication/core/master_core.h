@@ -20,7 +20,6 @@
 
 #include <cstdint>
 #include <map>
-#include <string>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -44,11 +43,6 @@ struct ReplicaProgress {
   // The newest index that it was among the first to hold (QuickReplicas).
   uint64_t first_at = 0;
   MonoTime heard;  // its last sign of life
-  // How much of the log it has. Unlike `held` this may come from its Hello, and is 0 while it may
-  // have lost or discarded its data.
-  uint64_t kept = 0;
-  bool needs_full_sync = false;  // until it is formed again
-  std::string name = {};         // as in its last Hello
 };
 
 class MasterCore {
@@ -73,8 +67,6 @@ class MasterCore {
   // `continues`: it needs no resync, so a replica that was formed still
   // is. Otherwise it is not formed until it says so on this link.
   void OnLinked(NodeId id, MonoTime now, bool continues = false);
-  // What the handshake has shown besides. REQUIRES: OnLinked() was called.
-  void OnWelcomed(const Hello& hello, const Welcome& welcome);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.
@@ -102,14 +94,6 @@ class MasterCore {
 
   // What that replica has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
-  // Whether a commit quorum without that replica has the log up to `index`, and gave a sign of
-  // life within `timeout`. A wiped member counts under its new identity: the group can elect it.
-  bool IsKeptWithout(NodeId id, uint64_t index, MonoTime now,
-                     absl::Duration timeout) const;
-  // Whether a commit needs replicas, and enough of them can be expected to go on from the log. A
-  // formed replica may be silent for `max_lag`, any other for `timeout`.
-  bool ExpectsQuorum(MonoTime now, absl::Duration max_lag,
-                     absl::Duration timeout) const;
   bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   uint64_t local_durable() const { return local_durable_; }
 

@@ -98,7 +98,6 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
-  core_.OnWelcomed(hello, welcome);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }
 

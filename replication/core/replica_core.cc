@@ -15,12 +15,6 @@ namespace {
 // is half the heartbeat of a master with the default options.
 constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
 
-constexpr std::string_view kNoRoom =
-    "this node needs a full sync, but has no room for two data sets, and "
-    "quorum writes may depend on its old one. It waits until another member "
-    "has caught up. If none can, raise its max_memory to three times the "
-    "data; or, in a group of two, restart it";
-
 // Before the first change of members, other members in the options are a
 // mistake. Returns its description, or nothing.
 std::string MembersMismatch(const Configuration& mine,
@@ -42,8 +36,6 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
       state_(state),
       upstream_(options_, nonce),
       refusal_(state.expelled ? OldCopyAdvice(true) : "") {}
-
-bool ReplicaCore::waits_for_room() const { return refusal_ == kNoRoom; }
 
 // --- The connection
 
@@ -196,17 +188,13 @@ void ReplicaCore::OnMessage(MessageReceived& event,
     OnRecords(std::move(*records), event.configurations, progress, now,
               actions);
   } else if (const auto* welcome = std::get_if<Welcome>(message)) {
-    OnWelcome(*welcome, event.lacks_room, progress, now, actions);
+    OnWelcome(*welcome, progress, now, actions);
   } else if (auto* refused = std::get_if<Refused>(message)) {
     OnLinkClosed(absl::StrCat("refused: ", refused->why), now, actions);
     if (refused->old_copy) Retire(/*expelled=*/false, actions);
     refusal_ = std::move(refused->why);
   } else if (auto* entries = std::get_if<Entries>(message)) {
     if (!awaits_entries) return Abort("entries out of order", now, actions);
-    if (!resync_->is_rewind() &&
-        MustKeepOneDataSet(event.lacks_room, progress.last))
-      return Abort("the full sync does not fit beside the old data", now,
-                   actions);
     resync_->OnEntries(std::move(*entries), actions);
   } else if (const auto* end = std::get_if<EntriesEnd>(message)) {
     if (!awaits_entries || end->last == 0)
@@ -248,23 +236,14 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
              CommonIndex(state_.history, last, welcome.history, welcome.target);
 }
 
-// A master of version 0.3 calls no data dispensable, so a wait for that would stop an upgrade.
-bool ReplicaCore::MustKeepOneDataSet(bool lacks_room, uint64_t last) const {
-  return lacks_room && last > 0 && stream_.takes_digests;
-}
-
-// The master does not know what an observer has acknowledged.
-bool ReplicaCore::MayDiscard(const Welcome& welcome) const {
-  return welcome.dispensable && !observer();
-}
-
-void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
+void ReplicaCore::OnWelcome(const Welcome& welcome,
                             const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
-  stream_.takes_digests = welcome.takes_digests;
+  stream_.takes_digests =
+      welcome.takes_digests ||
+      welcome.configurations.newest().protocol >= kProtocolWithLimits;
   if (!Fits(welcome, progress.last))
     return Abort("a welcome that does not fit", now, actions);
-  const bool was_waiting = waits_for_room();
   refusal_ = MembersMismatch(state_.configurations.At(progress.last),
                              welcome.configurations.newest());
   if (options_.autopilot) refusal_.clear();  // addresses are only hints then
@@ -273,13 +252,6 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
   // staged ones, Abort() has them loaded again.
   if (progress.loading && !welcome.full)
     return Abort("this node is still loading its own data", now, actions);
-  if (welcome.full && !MayDiscard(welcome) &&
-      MustKeepOneDataSet(lacks_room, progress.last)) {
-    refusal_ = kNoRoom;
-    if (!was_waiting)
-      actions.push_back(Report{.warning = true, .line = refusal_});
-    return Abort("no room for two data sets", now, actions);
-  }
   if (!welcome.resumed) DropResync(actions);
   if (!welcome.full && !welcome.rewind) return BeginStreaming(welcome, actions);
 
@@ -287,7 +259,7 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, bool lacks_room,
   // The first heartbeat, which AckSender repeats: what follows may take long.
   Acknowledge(progress, now, actions);
   if (!welcome.resumed)
-    return BeginResync(welcome, lacks_room, progress.last, actions);
+    return BeginResync(welcome, progress.last, actions);
   ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
   actions.push_back(
@@ -311,38 +283,19 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
 
 // --- Resyncs
 
-void ReplicaCore::BeginResync(const Welcome& welcome, bool lacks_room,
-                              uint64_t last, Actions& actions) {
+void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last, Actions& actions) {
   resync_.emplace(welcome, link());
   ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' at index ", welcome.from, " begins")});
   resync_->KeepTail(state_.history, last, actions);
-  const bool repairs = welcome.full && needs_repair();
-  // Without a disk, that is the only way not to serve damaged data.
-  const bool would_discard = lacks_room || (repairs && options_.memory_only);
-  if (would_discard && MayDiscard(welcome) && last > 0) Discard(last, actions);
-  resync_->Begin(repairs, actions);
-}
-
-// It is then like a member that has lost its log in a power cut.
-void ReplicaCore::Discard(uint64_t last, Actions& actions) {
-  state_.formed = false;
-  state_.history = {};
-  state_.configurations = Configuration(state_.configurations.At(last));
-  ReplaceData(/*whole=*/true);
-  actions.push_back(DiscardData{state_});
+  resync_->Begin(/*repairs=*/welcome.full && needs_repair(), actions);
 }
 
 void ReplicaCore::SendDigest(DigestReport report, Actions& actions) const {
   if (linked() && stream_.takes_digests)
     actions.push_back(SendToMaster{link(), std::move(report)});
-}
-
-void ReplicaCore::ReplaceData(bool whole) {
-  counters_.repairs += whole && needs_repair();
-  self_check_.OnResync(whole);
 }
 
 void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now,
@@ -365,7 +318,9 @@ void ReplicaCore::CommitResync(Actions& actions) {
   actions.push_back(Report{
       .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
                            "' is exact at index ", resync_->last())});
-  ReplaceData(/*whole=*/!resync_->is_rewind());
+  const bool is_full = !resync_->is_rewind();
+  counters_.repairs += is_full && needs_repair();
+  self_check_.OnResync(is_full);
   resync_.reset();
   stream_.asked_for_repair = false;
   phase_ = Phase::kStreaming;

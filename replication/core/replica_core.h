@@ -139,8 +139,6 @@ class ReplicaCore {
   bool dialled_replica() const { return upstream_.chained(); }
   // Why the master refuses this node, or it the master; empty: neither does.
   const std::string& refusal() const { return refusal_; }
-  // It needs a full sync, and may neither discard its data nor hold two data sets.
-  bool waits_for_room() const;
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
   // `last` is the end of this node's log.
@@ -190,15 +188,10 @@ class ReplicaCore {
   void DropResync(Actions& actions);
 
   bool Fits(const Welcome& welcome, uint64_t last) const;
-  bool MustKeepOneDataSet(bool lacks_room, uint64_t last) const;
-  bool MayDiscard(const Welcome& welcome) const;
-  void OnWelcome(const Welcome& welcome, bool lacks_room,
-                 const LogProgressed& progress, MonoTime now, Actions& actions);
+  void OnWelcome(const Welcome& welcome, const LogProgressed& progress,
+                 MonoTime now, Actions& actions);
   void BeginStreaming(const Welcome& welcome, Actions& actions);
-  void BeginResync(const Welcome& welcome, bool lacks_room, uint64_t last,
-                   Actions& actions);
-  void Discard(uint64_t last, Actions& actions);
-  void ReplaceData(bool whole);
+  void BeginResync(const Welcome& welcome, uint64_t last, Actions& actions);
   void CommitResync(Actions& actions);
   void OnRecords(Records records,
                  const std::vector<ConfigurationLog::Entry>& configurations,

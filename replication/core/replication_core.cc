@@ -73,9 +73,6 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   std::visit([&](auto& e) { On(e, now); }, event);
   // GateClosed comes in the middle of another step, which does the rest.
   if (std::holds_alternative<GateClosed>(event)) return {};
-  known_commit_ = replica_.replacing()
-                      ? 0
-                      : std::max(known_commit_, std::min(commit(), log_.last));
   relay_.SetSource(replica_.linked() ? replica_.link() : 0, actions_);
   SettleDroppedRecords();
   AdvanceReads(now);
@@ -150,14 +147,6 @@ const Epoch& ReplicationCore::epoch() const {
 
 uint64_t ReplicationCore::commit() const {
   return master_ ? master_->core().commit() : replica_.commit();
-}
-
-std::optional<uint64_t> ReplicationCore::LogNeededAbove(MonoTime now) const {
-  if (!master_ || !is_strict() ||
-      !master_->core().ExpectsQuorum(now, options_.min_replicas_max_lag,
-                                     options_.redial_timeout()))
-    return std::nullopt;
-  return known_commit_;
 }
 
 const std::map<LinkId, Follower>& ReplicationCore::replica_links() const {
@@ -529,8 +518,7 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
        .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
        .options = options_.shared_options,
        .may_move = master_ && master_->MayHaveMoved(hello),
-       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0,
-       .dispensable = IsDispensable(hello, now)});
+       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,
@@ -549,21 +537,6 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   actions_.push_back(Feed{link, std::move(answer),
                           hello.staged.value_or(StagedSync{}), hello.nonce,
                           master_ ? holding : kUntold, window_bytes});
-}
-
-// Whether the sender may lose its log without taking a quorum's write along.
-bool ReplicationCore::IsDispensable(const Hello& hello, MonoTime now) const {
-  if (configuration().Find(hello.id) == nullptr || !hello.formed ||
-      !is_strict())
-    return true;
-  if (!master_) return false;
-  // What the master lacks is not committed.
-  const uint64_t common = CommonIndex(hello.history, hello.position.index,
-                                      state_.history, log_.last);
-  // If it lacks a committed record, it is no part of the quorum that has the newest one.
-  return common < known_commit_ ||
-         master_->core().IsKeptWithout(hello.id, common, now,
-                                       options_.redial_timeout());
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {

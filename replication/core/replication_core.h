@@ -82,9 +82,6 @@ class ReplicationCore {
   // Whether the group keeps what a quorum has acknowledged (policy.h).
   bool is_strict() const;
   uint64_t commit() const;
-  // As master of a strict group: the index above which the log must stay, so that the quorum needs
-  // no full sync. Nullopt if no quorum is expected to ask for it.
-  std::optional<uint64_t> LogNeededAbove(MonoTime now) const;
   FollowedLog followed() const { return replica_.Followed(log_.last); }
   const MasterCore* master() const {
     return master_ ? &master_->core() : nullptr;
@@ -140,7 +137,6 @@ class ReplicationCore {
   void OnDigestReport(LinkId link, DigestReport report);
   void AdvanceCheck(MonoTime now);
   void NoteIfVerified();
-  bool IsDispensable(const Hello& hello, MonoTime now) const;
 
   void RaisePromise(const Epoch& epoch, std::string_view why);
   void StepDown(std::string_view why);
@@ -163,8 +159,6 @@ class ReplicationCore {
   bool healthy_ = true;
   std::optional<MonoTime> stalled_until_;
   Position announced_end_;  // the furthest log end that a master has announced
-  // Unlike commit(), it outlasts a change of master.
-  uint64_t known_commit_ = 0;
   uint64_t missing_records_ = 0;
   bool handed_over_ = false;   // and has followed nobody since
   std::string possible_loss_;  // of its last promotion

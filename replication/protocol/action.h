@@ -2,7 +2,7 @@
 // what to do. Both are plain values, so a core's whole life can be recorded and
 // replayed.
 //
-// Actions are executed in order. Persist, SyncLog, DiscardData and CommitStaging are barriers: the
+// Actions are executed in order. Persist, SyncLog and CommitStaging are barriers: the
 // actions after them are executed only when they are on disk. If such a write
 // fails, the core already holds a state that the disk does not have, so it is
 // always told StorageFailed.
@@ -140,8 +140,6 @@ struct MessageReceived {
   bool log_follows_staged = false;
   // With Records only: the configurations among them.
   std::vector<ConfigurationLog::Entry> configurations = {};
-  // With a Welcome or Entries only: Engine::LacksRoomForFullSync.
-  bool lacks_room = false;
 };
 // The outcome of an AppendConfiguration action.
 struct ConfigurationAppended {
@@ -281,11 +279,6 @@ struct BeginStaging {
   uint64_t hash_seed = 0;      // Welcome::hash_seed
   bool repairs = false;        // the present data are damaged
 };
-// Empties the data set and the log, for a full sync that has no room beside them. Otherwise as
-// CommitStaging.
-struct DiscardData {
-  MemberState state;
-};
 struct StageEntries {
   LinkId link = 0;
   std::string records;
@@ -367,7 +360,7 @@ using Action =
                  CommitStaging, DropStaging, SettleDropped, AnswerFence,
                  AnswerPromote, AnswerReplicaOf, AnswerRead, AnswerChange,
                  AppendConfiguration, Report, ReopenGate, ReplicateDurably,
-                 SyncLog, TakeDigest, AppendVerdict, AnswerCheck, DiscardData>;
+                 SyncLog, TakeDigest, AppendVerdict, AnswerCheck>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

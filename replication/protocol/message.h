@@ -95,8 +95,6 @@ struct Welcome {
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
   uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
-  // Full sync: no quorum write depends on the replica's old data, so it may discard them.
-  bool dispensable = false;
   bool takes_digests = false;  // version 0.3 ends a stream that brings one
 };
 

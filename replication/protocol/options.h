@@ -125,8 +125,6 @@ struct Options {
   absl::Duration first_message_timeout() const {
     return std::max(dial_timeout, link_timeout);
   }
-  // A replica in reach is heard within this time, also if it is between two streams.
-  absl::Duration redial_timeout() const { return link_timeout + redial_max; }
   // How often the core is told that time has passed.
   absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };

@@ -199,31 +199,38 @@ TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
 
 // --- Staging without memory for two data sets
 
-TEST_F(EngineReplica, WithoutADiskLacksRoomOnceBothDataSetsExceedTheLimit) {
+TEST_F(EngineReplica, WithoutADiskKeepsItsOldDataAboveTheLimit) {
   const std::string tenth(100'000, 'v');
   const auto key = [](uint64_t i) { return "k" + std::to_string(i); };
   options_.max_memory = 10 * tenth.size();
   OpenInMemory();
-  for (uint64_t i = 1; i <= 3; ++i)
+  for (uint64_t i = 1; i <= 9; ++i)
     ASSERT_TRUE(engine_->Apply(SetRecord(i, key(i), tenth)).ok());
+  const Content before = ContentOf(*engine_);
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
-  for (uint64_t i = 1; i <= 8; ++i) {
-    if (i <= 4) {
-      EXPECT_FALSE(engine_->LacksRoomForFullSync()) << i;
-    }
+  for (uint64_t i = 11; i <= 19; ++i)
     ASSERT_TRUE(engine_->StageEntries(SetRecord(i, key(i), tenth)).ok());
-  }
-  EXPECT_TRUE(engine_->LacksRoomForFullSync());
+  EXPECT_FALSE(engine_->loading());
+  EXPECT_TRUE(ContentOf(*engine_) == before);
+}
+
+TEST_F(EngineReplica, WithoutADiskHidesDamagedDataUntilTheSyncIsDropped) {
+  OpenInMemory();
+  ASSERT_TRUE(engine_->Apply(SetRecord(1, "old", "1")).ok());
+  ASSERT_TRUE(engine_->BeginStaging(1000).ok());
+  ASSERT_TRUE(engine_->SetDamagedAside().ok());
+  EXPECT_TRUE(engine_->loading());
+  EXPECT_FALSE(engine_->Exists("old"));
+  ASSERT_TRUE(engine_->BeginStaging(2000).ok());
   engine_->DropStaging();
-  EXPECT_TRUE(engine_->LacksRoomForFullSync()) << "the next would be as large";
-  ASSERT_TRUE(engine_->Discard({}).ok());
-  EXPECT_FALSE(engine_->LacksRoomForFullSync());
+  EXPECT_FALSE(engine_->loading());
+  ASSERT_TRUE(engine_->Apply(SetRecord(2, "new", "2")).ok());
+  EXPECT_EQ(ContentOf(*engine_), (Content{{"old", "1@1"}, {"new", "2@2"}}));
 }
 
 class EngineReplicaOfLittleMemory : public EngineTest {
  protected:
   void SetUp() override {
-    options_.serve_during_full_sync = false;
     OpenMasterOnDisk();
     ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kForever).ok());
     // Some of the keys are in the state on disk, and some only in the log.
@@ -235,6 +242,8 @@ class EngineReplicaOfLittleMemory : public EngineTest {
     ASSERT_TRUE(engine_->Sync().ok());
     before_ = ContentOf(*engine_);
     ASSERT_EQ(before_.size(), 149u);
+    options_.max_memory = 1;
+    engine_->SetOptions(options_);
   }
 
   void AwaitLoaded() {

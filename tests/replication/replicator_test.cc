@@ -364,9 +364,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
 // The same without memory for two data sets: the old one comes back from the
 // disk.
 TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
-  GroupOptions options = LittleLog();
-  options.engine.serve_during_full_sync = false;
-  EngineGroup group(options);
+  EngineGroup group(LittleLog());
   group.Bootstrap();
   group[0].Set("old", "value");
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
@@ -374,7 +372,9 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   EngineGroup::Node& c = group[2];
   FreezeInSync(group, c);
-  Reopen(group, c);
+  group.Open(c);
+  c.engine->SetOptions({.max_memory = 1});
+  group.Follow(c, group[0], kFirst);
   ASSERT_TRUE(group.Eventually([&] { return c.status().syncing; }));
   EXPECT_TRUE(c.engine->loading());
   EXPECT_FALSE(c.engine->Exists("old"));

@@ -86,17 +86,9 @@ TEST(Simulation, FullSyncsGoOnAfterBrokenStreams) {
 
 TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
   uint64_t full_syncs = 0;
-  RunSeeds(kSlow ? 20 : 100, {"syncs", "one_data_set"},
+  RunSeeds(kSlow ? 20 : 100, {"syncs", "little_memory"},
            [&](const Outcome& outcome) { full_syncs += outcome.full_syncs; });
   EXPECT_GT(full_syncs, 0u);
-}
-
-TEST(Simulation, MembersWithoutADiskDiscardOnlyWhatOthersHave) {
-  uint64_t discards = 0;
-  RunSeeds(
-      kSlow ? 10 : 40, {"memory_only", "syncs", "one_data_set", "partitions"},
-      [&](const Outcome& outcome) { discards += Count(outcome, "discard"); });
-  EXPECT_GT(discards, 0u);
 }
 
 TEST(Simulation, RecordsMayBeLargerThanMessagesAndLogs) {
@@ -294,11 +286,11 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
   PlayScript("long_copy");
 }
 
-TEST(Simulation, ReplicasWithoutRoomDiscardTheirDataInTurn) {
-  PlayScript("discards_in_turn");
+TEST(Simulation, ReplicasKeepTheirDataIfTheMasterIsLostInTheirFullSyncs) {
+  PlayScript("master_lost_in_syncs");
 }
 
-TEST(Simulation, TheLastReplicaIsNotOutrunAndNeverHoldsTwoDataSets) {
+TEST(Simulation, TheOnlyReplicaCatchesUpAlthoughItsMemoryIsFull) {
   PlayScript("last_replica");
 }
 

@@ -168,7 +168,6 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
                  (!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty()))),
              "not kDefault; in a private store kMemory or kQuorum; with a data_dir also "
              "kDisk or kQuorumDurable"));
-  visit(OptionRow("serve_during_full_sync", o.serve_during_full_sync));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));
   visit(OptionRow("databases", o.databases).In(1, kProtectedDatabase)
       .InRedis("databases", as::Number(1, kProtectedDatabase), "16"));

@@ -121,15 +121,6 @@ TEST_F(NodeFullSync, AReplicaServesItsOldDataMeanwhile) {
   EndSync();
 }
 
-TEST_F(NodeFullSync, OrFreesThemFirst) {
-  ASSERT_NO_FATAL_FAILURE(
-      LeaveOneBehind([](Options& o) { o.serve_during_full_sync = false; }));
-  ASSERT_NO_FATAL_FAILURE(BeginSync());
-  EXPECT_TRUE(absl::IsUnavailable(replica().Get("old").status()));
-  EXPECT_TRUE(replica().status().loading);
-  EndSync();
-}
-
 TEST_F(NodeFullSync, ItsProgressIsInTheStatus) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options&) {}));
   ASSERT_NO_FATAL_FAILURE(BeginSync());

@@ -58,35 +58,6 @@ TEST(Log, KeepsWhatIsNotPersistedBeyondItsLimit) {
   EXPECT_EQ(log.first_index(), 1u);
 }
 
-TEST(Log, WritersWaitWhileHalfOfItIsPinned) {
-  Log log(LogRing(0), kLimit, /*memory_only=*/true);
-  log.OpenGate({});
-  log.PinAbove(0);
-  Write(log, kLimit / 2 - kLimit / 20);
-  EXPECT_TRUE(log.HasCapacity());
-  Write(log, kLimit / 10);
-  EXPECT_TRUE(absl::IsResourceExhausted(log.Admit(SystemClock().Mono())));
-  log.PinAbove(1);
-  EXPECT_FALSE(log.HasCapacity());
-  auto writer = std::async(std::launch::async, [&] {
-    return log.Admit(MonoTime::InfiniteFuture());
-  });
-  log.PinAbove(log.last_index() / 2);
-  EXPECT_TRUE(writer.get().ok());
-}
-
-TEST(Log, KeepsWhatIsPinnedBeyondItsLimit) {
-  Log log(LogRing(0), kLimit, /*memory_only=*/true);
-  log.OpenGate({});
-  log.PinAbove(0);
-  Write(log, 2 * kLimit);
-  EXPECT_EQ(log.first_index(), 1u);
-  log.PinAbove(std::nullopt);
-  EXPECT_TRUE(log.HasCapacity());
-  Write(log, 1000);
-  EXPECT_LE(log.bytes(), kLimit);
-}
-
 TEST(Log, UsesItsChunksAgainAlsoAfterARingThatItWasGiven) {
   const auto full_ring = [] {
     LogRing ring(0);

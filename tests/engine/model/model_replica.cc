@@ -207,7 +207,10 @@ std::string ModelReplica::BeginSync(const Engine& master) {
   DropSync();
   iterator_ = master.NewSnapshotIterator();
   staged_ = iterator_->begin_index();
-  return Wrong("BeginStaging", engine_->BeginStaging(staged_));
+  absl::Status begun = engine_->BeginStaging(staged_);
+  // In half of the syncs the old data are unloaded, as in a repair.
+  if (begun.ok() && random_.Uniform(2) == 0) begun = engine_->SetDamagedAside();
+  return Wrong("BeginStaging", begun);
 }
 
 std::string ModelReplica::StepOfSync(const Engine& master) {

@@ -28,7 +28,6 @@ EngineOptions SmallOptions(Random& random, ModelRun::Disk disk) {
   options.log_memory_bytes = disk == ModelRun::Disk::kNone ? 400'000 : 20'000;
   options.log_disk_bytes = 40'000;
   if (random.Uniform(4) != 0) options.patch_above_bytes = 0;
-  options.serve_during_full_sync = random.Uniform(2) == 0;
   if (disk == ModelRun::Disk::kBusy)
     options.checkpoint_period = absl::Microseconds(100);
   return options;

@@ -115,7 +115,6 @@ class Checks {
     if (formed && !formed_.IsFormed(machine) && !newest_takeover_ &&
         !IsGivenUp(machine))
       Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
-    if (formed) discarded_.erase(machine);
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
   }
@@ -135,15 +134,7 @@ class Checks {
     Fail(absl::StrCat("9: acknowledged in epoch ", ToString(epoch),
                       " after the promise of ", ToString(promise)));
   }
-  void OnPowerCut(int machine) {
-    formed_.OnState(machine, false);
-    discarded_.erase(machine);
-  }
-  // That is the protocol's choice and no fault, so it excuses no loss.
-  void OnDiscarded(int machine) {
-    if (formed_.IsFormed(machine)) discarded_.insert(machine);
-    formed_.OnState(machine, false);
-  }
+  void OnPowerCut(int machine) { formed_.OnState(machine, false); }
   void OnWiped(int machine) {
     OnPowerCut(machine);
     identities_.erase(machine);
@@ -293,7 +284,7 @@ class Checks {
     const auto has_data = [&](const replication::Member& member) {
       const int machine = member.name[0] - 'a';
       return has_directory(member) &&
-             (formed_.IsFormed(machine) || discarded_.contains(machine));
+             formed_.IsFormed(machine);
     };
     const auto& members = held.MembersAt(committed_in_, committed_index_);
     return {
@@ -304,7 +295,6 @@ class Checks {
   const bool unclean_elections_;
   std::string violation_;
   std::map<int, NodeId> identities_;  // by machine
-  std::set<int> discarded_;           // machines, until they are formed again
   uint32_t given_up_ = 0;
   Epoch newest_takeover_;
   std::set<Epoch> epochs_;

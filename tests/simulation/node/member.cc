@@ -120,10 +120,7 @@ void Member::OnMessage(LinkId link, Message message) {
   }
   if (Entries* data = std::get_if<Entries>(&message))
     MaybeDamage(data->records);
-  replication::MessageReceived event =
-      ToEvent(link, std::move(message), engine_, publisher_.snapshot());
-  event.lacks_room &= !was_given_room_;
-  Put(std::move(event));
+  Put(ToEvent(link, std::move(message), engine_, publisher_.snapshot()));
 }
 
 void Member::OnClosed(LinkId link, const std::string& why) {
@@ -233,8 +230,8 @@ void Member::AfterAction(const Action& action, bool succeeded) {
     disk_.RequestSync(sync->index);
   if (Is<OpenGate, AppendConfiguration, AppendVerdict>(action))
     disk_.OnAppended();
-  if (Is<CommitStaging, DiscardData>(action)) host_.OnDataReplaced();
-  if (Is<Apply, CommitStaging, DiscardData>(action)) OnLogMoved();
+  if (Is<CommitStaging>(action)) host_.OnDataReplaced();
+  if (Is<Apply, CommitStaging>(action)) OnLogMoved();
   if (Is<KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
          CommitStaging>(action)) {
     MaybeInterruptSync();

@@ -108,8 +108,6 @@ class Member final : public replication::MemberPort,
   void ChangeMembers(const replication::ChangeRequest& request,
                      MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
-  // As if max_memory had been raised enough for two data sets.
-  void GiveRoom() { was_given_room_ = true; }
 
   const replication::ReplicationCore& core() const { return driver_.core(); }
   Branch branch() const { return probe_.branch(); }
@@ -153,7 +151,6 @@ class Member final : public replication::MemberPort,
   MemberProbe probe_;
   replication::CommitPoint commit_point_;  // as last shown to the writers
   LinkId links_accepted_ = 0;
-  bool was_given_room_ = false;
   bool woken_ = false;
   bool acted_ = false;   // since the probe last saw the status
   absl::Duration busy_;  // how long the current step keeps the disk busy

@@ -53,10 +53,6 @@ void MemberProbe::OnStatus() {
   // all goes by the oldest.
   const auto& kept = core_.state().configurations.entries();
   if (!kept.empty() && log.last < kept.front().index) return;
-  // So does one that was discarded.
-  if (members.version != 0 && &members == &kept.front().configuration &&
-      kept.front().index == 0)
-    return;
   host_.Observe();
   world_.checks.OnConfiguration(members, log);
 }
@@ -108,9 +104,7 @@ void MemberProbe::AfterAction(const replication::Action& action,
   // Even if the sync has failed, the next start may find a promotion.
   if (const auto* persist = std::get_if<replication::Persist>(&action))
     AfterPersist(persist->state);
-  if (succeeded &&
-      (std::holds_alternative<replication::CommitStaging>(action) ||
-       std::holds_alternative<replication::DiscardData>(action)))
+  if (succeeded && std::holds_alternative<replication::CommitStaging>(action))
     AdoptHistory();
 }
 
@@ -172,13 +166,6 @@ void MemberProbe::Before(const replication::AppendVerdict& action) {
   if (!DifferingCopies(report).empty() &&
       world_.profile.script != Script::kDamage)
     world_.checks.Fail("2: a false alarm: " + ToString(report));
-}
-
-void MemberProbe::Before(const replication::DiscardData&) {
-  host_.Observe();
-  world_.Fault("discard", host_.name());
-  world_.checks.OnDiscarded(host_.machine());
-  world_.checks.writes.OnWiped(host_.machine());
 }
 
 void MemberProbe::Before(const replication::Dial&) { CheckPersisted(); }

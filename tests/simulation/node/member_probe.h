@@ -34,7 +34,6 @@ class MemberProbe {
   void Before(const replication::OpenGate& action);
   void Before(const replication::AppendConfiguration& action);
   void Before(const replication::AppendVerdict& action);
-  void Before(const replication::DiscardData& action);
   void Before(const replication::Dial& action);
   void Before(const replication::Feed& action);
   void Before(const replication::SendAck& action);

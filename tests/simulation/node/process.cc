@@ -73,7 +73,6 @@ void Process::Start() {
                                 .background = false,
                                 .log_memory_bytes = profile.log_memory_bytes,
                                 .log_disk_bytes = profile.log_disk_bytes};
-  options.serve_during_full_sync = !profile.one_data_set;
   options.patch_above_bytes = 16;  // so that appends are patches
   if (profile.max_memory > 0) {
     // Evict only keys that expire: accounts and counters must stay.

@@ -23,7 +23,6 @@ constexpr absl::Duration kSlowNetwork = absl::Milliseconds(20);
 
 // Kinds of fault that are a single member.
 constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
-    {"one_data_set", &FaultProfile::one_data_set},
     {"write_bounds", &FaultProfile::write_bounds},
     {"partitions", &FaultProfile::partitions},
     {"one_way_cuts", &FaultProfile::one_way_cuts},
@@ -131,15 +130,16 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .message_bytes = kSmallMessage,
                         .memory_only = true};
   }
-  if (name == "discards_in_turn") {
-    return FaultProfile{.script = Script::kDiscardsInTurn,
-                        .log_memory_bytes = 4 * kSmallLogMemory,
-                        .message_bytes = drawn.message_bytes,
-                        .one_data_set = true,
-                        .memory_only = true};
+  if (name == "master_lost_in_syncs") {
+    return FaultProfile{.script = Script::kMasterLostInSyncs,
+                        .log_memory_bytes = kSmallLogMemory,
+                        .log_disk_bytes = kSmallLogDisk,
+                        .message_bytes = kSmallMessage,
+                        .max_memory = kLittleMemory,
+                        .memory_only = drawn.kills};  // in every second run
   }
   if (name == "last_replica") {
-    FaultProfile pair = *Scripted("discards_in_turn", drawn);
+    FaultProfile pair = *Scripted("master_lost_in_syncs", drawn);
     pair.script = Script::kLastReplica;
     pair.members = 2;
     return pair;
@@ -323,7 +323,7 @@ FaultProfile FaultProfile::Draw(Random& random,
   // `--faults` changes nothing else about a seed.
   Random rare = random;
   for (const char* kind :
-       {"one_data_set", "lulls", "memory_only", "replayed_welcomes", "relapses",
+       {"lulls", "memory_only", "replayed_welcomes", "relapses",
         "damaged_messages", "rogue_leaders", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
   }
@@ -351,9 +351,6 @@ FaultProfile FaultProfile::Draw(Random& random,
     profile.Force("mixed_modes");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");
-  if (profile.memory_only && profile.script == Script::kNone &&
-      rare.Uniform(2) == 0)
-    profile.Force("one_data_set");
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

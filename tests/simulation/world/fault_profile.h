@@ -34,7 +34,7 @@ enum class Script {
   kMissedEpochs,
   kLonelyChange,
   kLongCopy,
-  kDiscardsInTurn,
+  kMasterLostInSyncs,
   kLastReplica,
   kExternalReplica,
   kRollingUpgrade,
@@ -65,8 +65,6 @@ struct FaultProfile {
   // Some batches are larger than messages, chunks of the log, and small logs.
   bool large_records = false;
   size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
-  // A full sync frees the old data first; without a disk, if the master allows it.
-  bool one_data_set = false;
   // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
   // Such a newcomer is opened with `join`, not with the list of members.
@@ -152,7 +150,7 @@ struct FaultProfile {
   //   tiny_logs, little_memory, much_loss, slow_network, syncs (full ones, many
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
-  //   missed_changes, missed_epochs, lonely_change, long_copy, discards_in_turn,
+  //   missed_changes, missed_epochs, lonely_change, long_copy, master_lost_in_syncs,
   //   last_replica, failed_promotion
   // False: there is no such kind.
   bool Force(std::string_view kind);

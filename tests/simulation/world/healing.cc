@@ -211,28 +211,6 @@ void Healing::Operate() {
   }
 }
 
-// Only if no other member can ever relieve it: otherwise the group must heal by itself.
-void Healing::GiveRoomToTheLastReplica() {
-  for (const auto& waiting : processes_) {
-    if (!waiting->alive() ||
-        !waiting->member().core().replica().waits_for_room())
-      continue;
-    const auto can_relieve = [&](const replication::Member& member) {
-      return std::ranges::any_of(processes_, [&](const auto& other) {
-        return other != waiting && other->name() == member.name &&
-               !IsDown(*other);
-      });
-    };
-    const std::string& followed =
-        waiting->member().core().replica().master().master_name;
-    for (const auto& master : processes_) {
-      if (master->name() == followed && master->alive() &&
-          !master->member().core().configuration().IsCommitQuorum(can_relieve))
-        waiting->member().GiveRoom();
-    }
-  }
-}
-
 // --- Tools
 
 void Healing::KeepDown(int members) {
@@ -257,7 +235,6 @@ void Healing::StartTheOthers() {
 void Healing::RunFor(absl::Duration d) {
   for (; d > absl::ZeroDuration(); d -= kLook) {
     StartTheOthers();
-    GiveRoomToTheLastReplica();
     world_.scheduler.RunUntil(world_.scheduler.now() + kLook, [this] {
       return !world_.checks.violation().empty();
     });

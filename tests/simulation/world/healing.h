@@ -42,7 +42,6 @@ class Healing {
   bool Recover();
   void BringBackTheLost();
   void Operate();
-  void GiveRoomToTheLastReplica();
 
   void KeepDown(int members);
   void StartTheOthers();

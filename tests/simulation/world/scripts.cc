@@ -46,8 +46,8 @@ void Scripts::Play() {
       return ChangeAlone(*master);
     case Script::kLongCopy:
       return CopyLong(*master);
-    case Script::kDiscardsInTurn:
-      return DiscardInTurn(*master);
+    case Script::kMasterLostInSyncs:
+      return LoseMasterInSyncs(*master);
     case Script::kLastReplica:
       return OutrunTheLastReplica(*master);
     case Script::kExternalReplica:
@@ -320,62 +320,44 @@ void Scripts::CopyLong(Process& master) {
     world_.checks.Fail("script: the copy was too short to show anything");
 }
 
-// Both replicas fall out of the log, and have no room for two data sets. Only one has the last quorum
-// write. Each must discard its data, but so that this write outlives the master after either discard.
-void Scripts::DiscardInTurn(Process& master) {
-  Process& ahead = After(master, 1);
-  Process& behind = After(master, 2);
-  const auto cut = [&](const Process& a, const Process& b) {
-    world_.network.Cut(a.machine(), b.machine());
-    world_.network.Cut(b.machine(), a.machine());
+// Both replicas fall out of the log, with their memory nearly full. During their full syncs the
+// master loses its data. The write that all three had must survive that.
+void Scripts::LoseMasterInSyncs(Process& master) {
+  Process& one = After(master, 1);
+  Process& other = After(master, 2);
+  const auto syncs = [](Process& replica) {
+    return replica.member().core().replica().replacing();
   };
-  Isolate({&behind});
+  OverfillLog(master);
   if (AwaitWrite({&master}) == nullptr) return;
-  cut(master, ahead);
+  for (Process* replica : {&one, &other}) replica->Pause();
   RunFor(4 * world_.profile.down_after);
   OverfillLog(master);
-  Isolate({});
-  cut(ahead, behind);  // or they might replace the master
-  const uint64_t discards = 1 + world_.random.Uniform(2);
-  if (!Await(
-          "5: a replica keeps two data sets",
-          [&] { return world_.faults["discard"] >= discards; },
-          absl::Milliseconds(1)))
+  for (Process* replica : {&one, &other}) replica->Resume();
+  const auto both_sync = [&] { return syncs(one) && syncs(other); };
+  if (!Await("script: the full syncs do not begin", both_sync,
+             absl::Microseconds(100)))
     return;
+  RunFor(world_.random.Between({}, absl::Milliseconds(5)));
   Wipe({&master});
-  Isolate({});
   AwaitWrite(All());
 }
 
-// The only replica has no room for two data sets. Fast writes must not leave it behind. After a long
-// partition it is behind all the same, and must neither copy the master's data nor give up its own.
+// The only replica falls out of the log, with its memory nearly full. It must catch up by itself.
 void Scripts::OutrunTheLastReplica(Process& master) {
   Process& replica = After(master, 1);
-  const auto waits = [&] {
-    return replica.member().core().replica().waits_for_room();
-  };
   const auto syncs = [&] {
     return replica.member().core().replica().counters().full_syncs;
   };
+  OverfillLog(master);
   if (AwaitWrite({&master}) == nullptr) return;
   const uint64_t syncs_before = syncs();
-  for (int i = 0; i < 400; ++i) clients_.Fill(master, 20);
-  if (AwaitWrite({&master}) == nullptr) return;
   Isolate({&replica});
   RunFor(4 * world_.profile.down_after);
   OverfillLog(master);
   Isolate({});
-  if (!Await("script: the replica does not wait", waits)) return;
-  AwaitWeakWrite(master);
-  RunFor(4 * world_.profile.down_after);
-  if (syncs() != syncs_before)
-    return world_.checks.Fail("a replica without room has begun a full sync");
-  if (world_.random.Uniform(2) == 0) {
-    replica.member().GiveRoom();
-  } else {
-    Wipe({&master});
-  }
-  AwaitWrite(All());
+  if (AwaitWrite(All()) != nullptr && syncs() == syncs_before)
+    world_.checks.Fail("script: the replica has needed no full sync");
 }
 
 void Scripts::OverfillLog(Process& master) {

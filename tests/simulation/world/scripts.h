@@ -49,7 +49,7 @@ class Scripts {
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);
   void CopyLong(Process& master);
-  void DiscardInTurn(Process& master);
+  void LoseMasterInSyncs(Process& master);
   void OutrunTheLastReplica(Process& master);
   // Writes several times as much as a log holds, unless the master refuses.
   void OverfillLog(Process& master);

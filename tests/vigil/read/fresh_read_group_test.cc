@@ -62,7 +62,6 @@ class FreshReads : public testing::Test {
   static replication::GroupOptions With(absl::Duration isolation_timeout) {
     replication::GroupOptions options;
     options.replication.isolation_timeout = isolation_timeout;
-    options.engine.serve_during_full_sync = false;
     return options;
   }
 
@@ -224,6 +223,7 @@ TEST_F(FreshReads, AreRefusedWhileAFullSyncHasFreedTheData) {
   ASSERT_EQ(c_.Get(Freshness::AtLeast(receipt)).value(), "v");
   engine::Engine& engine = *c_.node.engine;
   ASSERT_TRUE(engine.BeginStaging(receipt.index).ok());
+  ASSERT_TRUE(engine.SetDamagedAside().ok());
   for (const Freshness& freshness :
        {Freshness::Local(), Freshness::MaxStaleness(absl::Hours(1)),
         Freshness::AtLeast(receipt), Freshness::Linearizable()}) {

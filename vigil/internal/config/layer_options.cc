@@ -67,7 +67,6 @@ engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine.slow_log_length = options.slow_log_length;
   engine.databases = options.databases;
   engine.max_memory = options.max_memory;
-  engine.serve_during_full_sync = options.serve_during_full_sync;
   engine.eviction = options.eviction_policy();
   engine.on_storage_failure = options.on_storage_failure;
   return engine;
