@@ -24,7 +24,7 @@ if(VIGIL_SANITIZE)
   set(line_numbers " -g1")
 endif()
 set(VIGIL_DEV_FLAGS "-O1${line_numbers}" CACHE STRING "Optimization and debug information of the type Dev")
-set(CMAKE_CXX_FLAGS_DEV "${VIGIL_DEV_FLAGS} -fno-omit-frame-pointer")
+set(CMAKE_CXX_FLAGS_DEV "${VIGIL_DEV_FLAGS} -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
 
 # Most of the time for a small file goes into the headers and templates that all files share,
 # so the files of a folder are compiled as one. It also lets the compiler inline among them.
