@@ -120,6 +120,7 @@ void ReplicaCore::OnLinkClosed(std::string_view why, MonoTime now,
   // resumed elsewhere.
   if (resync_ && (resync_->is_rewind() || upstream_.chained()))
     DropResync(actions);
+  dial_failed_ = phase_ == Phase::kDialled;
   CloseStream(why, actions);
   upstream_.BackOff(now);
 }
@@ -144,6 +145,12 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
   else if (linked() && silence > heartbeat + 2 * options_.tick() + kLateRecords)
     congested_ = true;
   if (phase_ == Phase::kIdle) {
+    if (resync_ && dial_failed_ && progress.loading && !needs_repair()) {
+      DropResync(actions);
+      actions.push_back(Report{.warning = true,
+                               .line = "the master was lost during the full "
+                                       "sync; this node loads its own data"});
+    }
     if (upstream_.RedialIsDue(now)) Connect(progress.last, now, actions);
     return;
   }

@@ -16,6 +16,10 @@
 // data) drops them. If the engine had freed the old data set, it then loads it
 // again, and until that is done this node can only begin another full sync.
 //
+// A node whose old data are unloaded can neither serve reads nor be promoted. So
+// it drops the staged data as soon as its master does not answer a new call,
+// unless the old data are known to be damaged.
+//
 // A member whose machine went down with unsynced data is formed again when it
 // holds the log up to the index that the master had when it read the nonce of
 // this start.
@@ -212,6 +216,7 @@ class ReplicaCore {
   // While resyncing, and between the streams of a full sync.
   std::optional<ResyncProgress> resync_;
   bool rewind_failed_ = false;  // with this master
+  bool dial_failed_ = false;    // the last stream has ended without a Welcome
   bool congested_ = false;
   MonoTime acked_;
   std::string refusal_;
