@@ -188,7 +188,8 @@ class Node : public Store {
 
   // --- The node and its group.
 
-  // Waits until this node has the data of its group, and is the master or is linked to it.
+  // Waits until this node is the master, or is linked to the master and has all that the master
+  // had when they connected. So its reads see every write that was acknowledged before Open.
   //   kDeadlineExceeded  the message says what is missing
   //   kCancelled         the node is closed
   absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));

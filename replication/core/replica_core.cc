@@ -37,6 +37,13 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
       upstream_(options_, nonce),
       refusal_(state.expelled ? OldCopyAdvice(true) : "") {}
 
+// Another replica may itself be behind, so its Welcome does not tell how far the master is.
+bool ReplicaCore::HasCaughtUp(uint64_t last) const {
+  if (!linked() || stream_.switched) return false;
+  return last >= (chained() ? stream_.first_end.value_or(UINT64_MAX)
+                            : stream_.formed_at);
+}
+
 // --- The connection
 
 void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last,
@@ -265,8 +272,7 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
   phase_ = Phase::kResyncing;
   // The first heartbeat, which AckSender repeats: what follows may take long.
   Acknowledge(progress, now, actions);
-  if (!welcome.resumed)
-    return BeginResync(welcome, progress.last, actions);
+  if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);
   ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
   actions.push_back(
@@ -279,6 +285,7 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
   if (upstream_.chained()) upstream_.ResetChainBackOff();
   phase_ = Phase::kStreaming;
   stream_.formed_at = welcome.target;
+  stream_.master_last = welcome.target;
   MemberState next = state_;
   next.lineage = welcome.lineage;
   next.history = welcome.history;
@@ -290,7 +297,8 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
 
 // --- Resyncs
 
-void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last, Actions& actions) {
+void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
+                              Actions& actions) {
   resync_.emplace(welcome, link());
   ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
   actions.push_back(Report{
@@ -357,6 +365,7 @@ void ReplicaCore::OnRecords(
                !records.records.empty();
   stream_.commit = std::max(stream_.commit, records.commit);
   stream_.master_last = std::max(stream_.master_last, records.end);
+  if (!stream_.first_end) stream_.first_end = records.end;
   stream_.master_held = std::max(stream_.master_held, records.held);
   stream_.round = std::max(stream_.round, records.round);
   stream_.read_index =

@@ -134,6 +134,9 @@ class ReplicaCore {
   bool observer() const { return master().observer || state_.old_copy; }
   // The stream is up, and this node acknowledges what it holds.
   bool linked() const { return phase_ == Phase::kStreaming; }
+  // The stream is up, and a log that ends at `last` has all that the master had when the
+  // stream began.
+  bool HasCaughtUp(uint64_t last) const;
   // A full sync or a rewind is under way.
   bool replacing() const { return phase_ == Phase::kResyncing; }
   LinkId link() const { return upstream_.link(); }
@@ -163,6 +166,8 @@ class ReplicaCore {
   // What is forgotten when the stream ends.
   struct Stream {
     uint64_t formed_at = 0;  // formed when the log is held up to here
+    // The end of the master's log, as the first Records message has told it.
+    std::optional<uint64_t> first_end;
     uint64_t commit = 0;
     uint64_t master_last = 0;
     uint64_t master_held = 0;

@@ -123,6 +123,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .witnessed = master_ && master_->witnessed(),
       .expelled = state_.expelled,
       .damaged = replica_.needs_repair(),
+      .caught_up = replica_.HasCaughtUp(last),
       .observer = replica_.master().observer,
       .master_address = replica_.master().master_address,
       .relay = replica_.master().relay};

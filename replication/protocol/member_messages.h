@@ -73,6 +73,8 @@ struct MemberView {
   bool expelled = false;   // see MemberState
   // It is going to repair its data. To the others its application is unhealthy until then.
   bool damaged = false;
+  // A replica: it is linked, and has all that its master had when they connected.
+  bool caught_up = false;
   // A replica: as in the ReplicaOfRequest that it obeys.
   bool observer = false;
   std::string master_address = {};

@@ -23,8 +23,8 @@ const absl::Duration kDownAfter = Options().sentinel.down_after;
 class NodeFullSync : public testing::Test {
  protected:
   // Makes a group of three. One replica has only the key "old", and is closed.
-  // The master's log does not reach back to it.
-  void LeaveOneBehind(const LiveGroup::Change& change) {
+  // If the master `trims` its log, that does not reach back to the replica.
+  void LeaveOneBehind(const LiveGroup::Change& change, bool trims = true) {
     for (const char* name : {"a", "b", "c"})
       links_.emplace_back(PathOf(name) + ".link", PathOf(name));
     group_.emplace(3, [&](Options& o) {
@@ -55,15 +55,19 @@ class NodeFullSync : public testing::Test {
       const Ack ack = i % 500 == 0 ? Ack::kQuorum : Ack::kMemory;
       ASSERT_TRUE(master().Set(absl::StrCat("k", i), value, {.ack = ack}).ok());
     }
-    ASSERT_TRUE(
-        Eventually([&] { return master().status().log_disk_bytes < 4 << 20; }));
+    ASSERT_TRUE(Eventually(
+        [&] { return !trims || master().status().log_disk_bytes < 4 << 20; }));
+  }
+
+  void OpenBehindSlowLink() {
+    link().Limit(kBytes / 30);
+    group_->Open(away_);
   }
 
   // Opens the replica, and returns in the middle of its sync, which lasts until
   // EndSync().
   void BeginSync() {
-    link().Limit(kBytes / 30);
-    group_->Open(away_);
+    OpenBehindSlowLink();
     ASSERT_TRUE(Eventually([&] { return shown_keys_ > 0; }));
   }
 
@@ -119,6 +123,20 @@ TEST_F(NodeFullSync, AReplicaServesItsOldDataMeanwhile) {
   EXPECT_TRUE(replica().Get("old").ok());
   EXPECT_TRUE(absl::IsNotFound(replica().Get("k1").status()));
   EndSync();
+}
+
+TEST_F(NodeFullSync, AReplicaThatReplaysTheLogIsReadyOnlyAtItsEnd) {
+  ASSERT_NO_FATAL_FAILURE(LeaveOneBehind(
+      [](Options& o) { o.log_disk_bytes = 4 * kBytes; }, /*trims=*/false));
+  ASSERT_TRUE(master().Delete("old", {.ack = Ack::kQuorum}).ok());
+  OpenBehindSlowLink();
+  ASSERT_TRUE(Eventually([&] { return replica().status().linked; }));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(
+      replica().WaitUntilReady(absl::Milliseconds(50))));
+  link().Limit(0);
+  ASSERT_TRUE(replica().WaitUntilReady().ok());
+  EXPECT_TRUE(absl::IsNotFound(replica().Get("old").status()));
+  EXPECT_EQ(replica().status().full_syncs, 0u);
 }
 
 TEST_F(NodeFullSync, ItsProgressIsInTheStatus) {

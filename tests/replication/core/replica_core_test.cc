@@ -33,7 +33,7 @@ class ReplicaTest : public testing::Test {
     return actions;
   }
   const Actions& Tick(int64_t ms) {
-    core.OnTick({last, last, last}, At(ms), Cleared());
+    core.OnTick({last, last, last, 0, loading}, At(ms), Cleared());
     return actions;
   }
   Actions& Cleared() {
@@ -204,7 +204,9 @@ TEST_F(ReplicaTest, ContinuesWhereItsLogEnds) {
   ASSERT_NE(apply, nullptr);
   EXPECT_EQ(apply->records, "bytes");
   EXPECT_EQ(core.commit(), 20u);
-  EXPECT_EQ(core.master_last(), 28u);
+  EXPECT_EQ(core.master_last(), 30u) << "as the Welcome has said";
+  Receive(Log(26, 32));
+  EXPECT_EQ(core.master_last(), 32u);
 }
 
 // The replica gets the records 26 to 28, and then holds them.
@@ -897,6 +899,59 @@ TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {
   EXPECT_TRUE((Precedes<DropStaging, CloseLink>(actions)));
   EXPECT_FALSE(core.following());
   EXPECT_TRUE(Tick(100'000).empty());
+}
+
+// --- Readiness
+
+TEST_F(ReplicaTest, HasCaughtUpWhenItHasWhatTheMasterHadAtTheWelcome) {
+  EXPECT_FALSE(core.HasCaughtUp(30)) << "it has only dialled";
+  Receive(Continue());
+  EXPECT_TRUE(core.linked());
+  EXPECT_FALSE(core.HasCaughtUp(29));
+  Receive(Log(26, 99));
+  EXPECT_TRUE(core.HasCaughtUp(30)) << "later writes do not count";
+  core.OnLinkClosed("reset", At(2), Cleared());
+  EXPECT_FALSE(core.HasCaughtUp(99));
+}
+
+TEST_F(ChainedReplica, HasCaughtUpWhenItHasWhatTheMasterHadNotItsSource) {
+  Receive(Continue());
+  EXPECT_FALSE(core.HasCaughtUp(30));
+  Receive(Records{.epoch = E(3), .end = 40});
+  EXPECT_FALSE(core.HasCaughtUp(39));
+  EXPECT_TRUE(core.HasCaughtUp(40));
+}
+
+// --- The master is lost during a full sync
+
+class ReplicaThatLosesItsMaster : public ReplicaTest {
+ protected:
+  // Whether it gives the sync up after its stream has broken, and the next call has failed.
+  bool GivesUp() {
+    Receive(Full());
+    core.OnLinkClosed("reset", At(2), Cleared());
+    EXPECT_EQ(Find<DropStaging>(Tick(100)), nullptr) << "it may be resumed";
+    EXPECT_NE(Find<Dial>(actions), nullptr);
+    core.OnLinkClosed("connection refused", At(101), Cleared());
+    return Find<DropStaging>(Tick(102)) != nullptr;
+  }
+};
+
+TEST_F(ReplicaThatLosesItsMaster, LoadsItsOwnDataAgain) {
+  loading = true;
+  EXPECT_TRUE(GivesUp());
+}
+
+TEST_F(ReplicaThatLosesItsMaster, KeepsTheStagedDataIfItHasItsOwnInMemory) {
+  EXPECT_FALSE(GivesUp());
+}
+
+TEST_F(ReplicaThatLosesItsMaster, DoesNotLoadDataThatAreKnownToBeDamaged) {
+  loading = true;
+  core.self_check().OnDigest({.index = 25});
+  core.self_check().OnVerdict({.index = 25, .majority = 1});
+  ASSERT_TRUE(core.needs_repair());
+  EXPECT_FALSE(GivesUp());
 }
 
 }  // namespace

@@ -288,10 +288,10 @@ admin::NodeReport CollectReport(NodeParts& parts) {
       .members = std::move(status.members),
       .members_version = status.members_version,
       .unavailable_reason = status.unavailable_reason,
-      .ready = status.unavailable_reason.empty() && from.view.healthy &&
-               status.kind != MemberKind::kNewcomer &&
-               (from.settled_master ||
-                (from.view.linked && from.view.formed && !from.syncing)),
+      .ready =
+          status.unavailable_reason.empty() && from.view.healthy &&
+          status.kind != MemberKind::kNewcomer &&
+          (from.settled_master || (from.view.caught_up && from.view.formed)),
       .command_bytes_max = CommandBytesMax(parts.engine->limits()),
       .leads = from.view.role == replication::Role::kMaster,
       .protocol = replication::OwnProtocol()};
