@@ -100,9 +100,11 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
                        core_.master()->commit_point().replicas >= 2;
   const bool awaited = core_.is_master() && !storage_failed_ &&
                        (core_.master()->commit() > held || ran_out);
-  disk_watchdog_.Look(now, held, awaited && !stalled);
-  publisher_.set_disk_hangs(
-      disk_watchdog_.Hangs(2 * core_.options().link_timeout));
+  if (!core_.is_master()) disk_watchdog_ = {};
+  const bool hangs = disk_watchdog_.Hangs(
+      now, held, awaited && !stalled, disk_back_off_.Patience(core_.options()));
+  disk_back_off_.Update(hangs, core_.options(), now);
+  publisher_.set_disk_hangs(hangs);
 }
 
 // Asks like a reader, so that local reads can tell how old their data are though

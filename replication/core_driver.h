@@ -62,6 +62,7 @@ class CoreDriver {
   LogRateLimiter log_limiter_;
   LogProgressed log_;  // as last reported to the core
   DiskWatchdog disk_watchdog_;
+  FailoverBackOff disk_back_off_;
   bool had_room_as_master_ = false;
   bool storage_failed_ = false;  // and that was logged
   MonoTime ticked_at_;

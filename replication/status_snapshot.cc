@@ -10,7 +10,8 @@ auto Noticeable(const ReplicatorStatus& s) {
   return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
                   v.formed, v.exact, v.healthy, v.old_copy, v.history_epoch,
                   v.configuration, s.settled_master, s.isolated, s.refusal,
-                  v.interim, v.preferred, v.drain, v.observer, v.damaged);
+                  v.interim, v.preferred, v.drain, v.observer, v.damaged,
+                  v.caught_up, s.stalled);
 }
 
 auto OfTheLog(const ReplicatorStatus& s) {

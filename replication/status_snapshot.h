@@ -31,6 +31,7 @@ struct ReplicatorStatus {
   std::string master_address;
   bool settled_master = false;  // master, and its epoch record is committed
   bool isolated = false;
+  bool stalled = false;  // see ReplicationCore::is_stalled
   int good_replicas = 0;
   bool syncing = false;          // in a full sync or a rewind
   uint64_t master_last = 0;      // replica: the master's log end, as last heard

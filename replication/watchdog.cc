@@ -16,14 +16,15 @@ bool Watchdog::Missing(MonoTime now, absl::Duration patience) {
   return now - since_ > patience;
 }
 
-void DiskWatchdog::Look(MonoTime now, uint64_t held, bool awaited) {
-  if (held != held_ || !awaited) moved_at_ = now;
-  held_ = held;
-  looked_at_ = now;
-}
-
-bool DiskWatchdog::Hangs(absl::Duration patience) const {
-  return looked_at_ - moved_at_ > std::max(patience, kPatienceMin);
+bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited,
+                         absl::Duration patience) {
+  if (std::exchange(held_, held) != held || !awaited) moved_at_ = now;
+  const absl::Duration passed = now - std::exchange(looked_at_, now);
+  overdue_ += now - moved_at_ > kOverdueAfter ? passed : -passed;
+  // The margin keeps the answer the same from the end of one slow write until the next is overdue.
+  overdue_ =
+      std::clamp(overdue_, absl::ZeroDuration(), patience + 2 * kOverdueAfter);
+  return overdue_ > patience;
 }
 
 std::vector<uint64_t> LockWatchdog::Look(MonoTime now,

@@ -42,27 +42,29 @@ class Watchdog {
   MonoTime since_ ABSL_GUARDED_BY(mu_);  // the first look without a new beat
 };
 
-// DiskWatchdog: notices a disk that hangs. Such a disk reports no error, but what is
-// written to it never arrives.
+// DiskWatchdog: notices a disk that hangs, or is so slow that writers mostly wait for it. Such a
+// disk reports no error.
 //
-// Thread-safety: thread-compatible.
+// The watchdog is a leaky bucket of time. The bucket fills while a write is overdue, and drains
+// otherwise. So one write that never ends fills it, and so does a series of slow writes.
+//
+// Pure. Thread-safety: thread-compatible.
 class DiskWatchdog {
  public:
-  // A healthy disk has shorter stalls.
-  static constexpr absl::Duration kPatienceMin = absl::Seconds(2);
+  // A write is overdue after this time. Writes that take less than twice as long never fill the
+  // bucket.
+  static constexpr absl::Duration kOverdueAfter = absl::Milliseconds(250);
 
-  // Call this regularly. `held`: the last record that the disk has. `awaited`:
-  // it should have more by now.
-  void Look(MonoTime now, uint64_t held, bool awaited);
-
-  // Whether it had taken nothing for `patience`, or kPatienceMin if that is
-  // longer, at the last look.
-  bool Hangs(absl::Duration patience) const;
+  // Call this regularly. `held`: the last record that the disk has. `awaited`: it should have more
+  // by now. Returns whether the bucket holds more than `patience`.
+  bool Hangs(MonoTime now, uint64_t held, bool awaited,
+             absl::Duration patience);
 
  private:
   uint64_t held_ = 0;
   MonoTime moved_at_;
   MonoTime looked_at_;
+  absl::Duration overdue_;  // the content of the bucket
 };
 
 // LockWatchdog: notices a transaction that does not end. Its node goes on answering

@@ -118,19 +118,20 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
   const bool rewind =
       held && !continues && !resumed && common > 0 && !hello.no_rewind;
   const bool full = !continues && !rewind;
-  return Welcome{.epoch = facts.epoch,
-                 .lineage = mine.lineage,
-                 .history = mine.history,
-                 .configurations = mine.configurations,
-                 .full = full,
-                 .resumed = resumed,
-                 .rewind = rewind,
-                 .from = resumed ? hello.staged->last : common,
-                 .target = facts.last_index,
-                 .nonce = hello.nonce,
-                 // A replica of version 0.4 without a disk may refuse a full sync for lack of
-                 // memory, but not under a master that seems to be of version 0.3.
-                 .takes_digests = !(full && hello.opened.memory_only)};
+  return Welcome{
+      .epoch = facts.epoch,
+      .lineage = mine.lineage,
+      .history = mine.history,
+      .configurations = mine.configurations,
+      .full = full,
+      .resumed = resumed,
+      .rewind = rewind,
+      .from = resumed ? hello.staged->last : common,
+      .target = facts.last_index,
+      .nonce = hello.nonce,
+      // A replica of version 0.4 without a disk may refuse a full sync for lack of
+      // memory, but not under a master that seems to be of version 0.3.
+      .takes_digests = !(full && hello.opened.memory_only)};
 }
 
 }  // namespace vigil::replication

@@ -66,6 +66,8 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   if (!replica.formed)
     replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
+  if (!ack.formed || ack.held > replica.held || ack.held >= local_held_)
+    replica.fruitless_streams = 0;
   if (!ack.formed) return false;
   reads_.OnEcho(from, ack.round);
   if (ack.held > replica.held && Votes(from) &&
@@ -83,6 +85,7 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
   replica.formed = replica.formed && continues;
+  replica.fruitless_streams = continues ? replica.fruitless_streams + 1 : 0;
   replica.heard = now;
 }
 
@@ -103,6 +106,23 @@ void MasterCore::ExcuseSilence(absl::Duration silence, MonoTime now) {
 bool MasterCore::IsIsolated(MonoTime now, absl::Duration timeout) const {
   return !configuration_.IsCommitQuorum([&](const Member& member) {
     return member.id == self_ || now - replicas_.at(member.id).heard <= timeout;
+  });
+}
+
+bool MasterCore::StreamsToQuorum() const {
+  return configuration_.IsCommitQuorum([&](const Member& member) {
+    if (member.id == self_) return true;
+    const ReplicaProgress& replica = replicas_.at(member.id);
+    return replica.linked && replica.formed && !replica.streams_fail();
+  });
+}
+
+bool MasterCore::StreamsFailToMajority(MonoTime now,
+                                       absl::Duration timeout) const {
+  return configuration_.IsCommitQuorum([&](const Member& member) {
+    if (member.id == self_) return false;
+    const ReplicaProgress& replica = replicas_.at(member.id);
+    return replica.streams_fail() && now - replica.heard <= timeout;
   });
 }
 

@@ -43,6 +43,11 @@ struct ReplicaProgress {
   // The newest index that it was among the first to hold (QuickReplicas).
   uint64_t first_at = 0;
   MonoTime heard;  // its last sign of life
+  // The streams that it has opened since it last received a record, or lacked none.
+  int fruitless_streams = 0;
+
+  // The present stream is one of them, so at least one whole stream has failed.
+  bool streams_fail() const { return fruitless_streams >= 2; }
 };
 
 class MasterCore {
@@ -78,6 +83,12 @@ class MasterCore {
   // Whether fewer than C members, the master included, gave a sign of life
   // within `timeout`.
   bool IsIsolated(MonoTime now, absl::Duration timeout) const;
+
+  // Whether C members, the master included, have streams on which they can acknowledge records.
+  bool StreamsToQuorum() const;
+  // Whether C members besides the master gave a sign of life within `timeout`, and yet get no
+  // record, however often they dial. They could elect a master without this one.
+  bool StreamsFailToMajority(MonoTime now, absl::Duration timeout) const;
 
   // The replicas that were the first to hold the newest records: as many as a
   // quorum needs besides the master. Empty if fewer are in reach, and during a

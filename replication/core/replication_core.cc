@@ -102,7 +102,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
       .commit = commit(),
       .formed = state_.formed,
       .exact = !replica_.replacing() && !log_.loading,
-      .healthy = healthy_,
+      .healthy = healthy_ && !resigns(),
       .old_copy = state_.old_copy,
       .nonce = nonce_,
       .priority = options_.priority,
@@ -185,7 +185,9 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   if (event.stalled) {
     stalled_until_ = now;
     replica_.OnStalled(now);
+    stall_.Restart(now);
   }
+  DetectStall(now);
   // After a stall, the peers get a full timeout to be heard again.
   const bool checks_timeouts =
       !stalled_until_ || now - *stalled_until_ > options_.link_timeout;
@@ -201,6 +203,19 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
     replica_.OnTick(log_, now, actions_);
     if (checks_timeouts) relay_.OnTick(now, options_.link_timeout, actions_);
   }
+}
+
+void ReplicationCore::DetectStall(MonoTime now) {
+  const bool resigned = resigns();
+  stall_.Update(master(), log_.last, /*may_resign=*/master_ && is_strict(),
+                options_, now);
+  if (resigned || !resigns()) return;
+  actions_.push_back(Report{
+      .warning = true,
+      .about_role = true,
+      .line = "the other members reach this master, but its records do not "
+              "reach them, so it asks them to elect another. Check whether the "
+              "network drops large packets (MTU)"});
 }
 
 void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
@@ -229,13 +244,15 @@ void ReplicationCore::On(const FenceAsked& event, MonoTime) {
     actions_.push_back(AnswerFence{event.token, false});
     return;
   }
+  // A master that resigns has the longest log, and would be chosen again if it counted.
+  const bool counts = !resigns();
   RaisePromise(epoch, "fenced");
   if (event.request.wiped && state_.formed &&
       state_.history.last_epoch() < epoch) {
     state_.formed = false;
     actions_.push_back(Persist{state_});
   }
-  actions_.push_back(AnswerFence{event.token, true});
+  actions_.push_back(AnswerFence{event.token, counts});
 }
 
 void ReplicationCore::On(const PromoteAsked& event, MonoTime now) {
@@ -354,6 +371,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
   state_.history.Append(request.epoch, first, request.leap);
+  // The detector must not take this term for a continuation of an earlier one.
+  DetectStall(now);
   master_ = std::make_unique<MasterRole>(options_, state_, request, log_, now);
   actions_.push_back(Persist{state_});
   // Resets the ReadIndex round of an older epoch.

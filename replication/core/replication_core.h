@@ -43,6 +43,7 @@
 #include "replication/core/master_role.h"
 #include "replication/core/relay.h"
 #include "replication/core/replica_core.h"
+#include "replication/core/stall_detector.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/options.h"
@@ -71,6 +72,8 @@ class ReplicationCore {
     return master_ && (commit() > 0 || master_->witnessed());
   }
   bool is_isolated() const { return master_ && master_->isolated(); }
+  // As master: records have waited for a commit for a while (stall_detector.h).
+  bool is_stalled() const { return master_ && stall_.stalled(); }
   bool is_interim() const { return master_ && master_->interim(); }
   // As master: records that the previous master had announced, and that no
   // member in reach had when this one was promoted.
@@ -137,6 +140,8 @@ class ReplicationCore {
   void OnDigestReport(LinkId link, DigestReport report);
   void AdvanceCheck(MonoTime now);
   void NoteIfVerified();
+  bool resigns() const { return master_ && stall_.resigns(); }
+  void DetectStall(MonoTime now);
 
   void RaisePromise(const Epoch& epoch, std::string_view why);
   void StepDown(std::string_view why);
@@ -169,6 +174,7 @@ class ReplicationCore {
   ReplicaCore replica_;
   Relay relay_;
   ConsistentReads reads_;
+  StallDetector stall_;
 
   Actions actions_;  // of the current step
 };

@@ -44,7 +44,9 @@ struct MemberView {
   // Not in the middle of a full sync or a rewind, and not loading its old data
   // after one.
   bool exact = false;
-  bool healthy = true;    // its disk works
+  // Its disk works, and nothing in it hangs. A master that resigns (core/stall_detector.h) is
+  // not healthy either.
+  bool healthy = true;
   bool old_copy = false;  // see MemberState::old_copy
   uint64_t nonce = 0;     // random, one per start of the process
   int priority = 100;     // lower is preferred; 0: never takes writes

@@ -94,7 +94,7 @@ struct Welcome {
   uint64_t nonce = 0;    // the Hello's
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
-  uint64_t hash_seed = 0;  // full sync: of the hash that orders the entries
+  uint64_t hash_seed = 0;      // full sync: of the hash that orders the entries
   bool takes_digests = false;  // version 0.3 ends a stream that brings one
 };
 

@@ -122,8 +122,13 @@ std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
         " good replicas; needed: ", options.min_replicas_to_write,
         " (min_replicas_to_write)");
   }
-  return from.isolated
-             ? "this node is master, but too few members follow it for a quorum"
+  if (from.isolated)
+    return "this node is master, but too few members follow it for a quorum";
+  return from.stalled
+             ? "this node is master, but cannot commit its writes: too "
+               "few members receive them. Unless those members are in "
+               "a full sync, check whether the network drops large "
+               "packets (MTU)"
              : "";
 }
 
