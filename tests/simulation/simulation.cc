@@ -66,6 +66,8 @@ Outcome Simulation::Run() {
     Scripts(world_, processes_, clients_, witnesses_).Play();
   } else {
     PlanFaults();
+    if (world_.profile.aims)
+      world_.aim = std::bind_front(&Simulation::AimAt, this);
     if (world_.profile.wipes) PlanReplacements();
     if (world_.profile.changes && !world_.profile.autopilot) PlanChanges();
     if (world_.profile.readers > 0) PlanReaders();
@@ -135,26 +137,37 @@ void Simulation::PlanFaults() {
   }
   world_.scheduler.After(pause, [this] {
     if (world_.calm) return;
-    InjectFault();
+    InjectFault(Any(), /*may_heal=*/true);
     PlanFaults();
   });
 }
 
-// Draws only from the kinds of fault that the profile has.
-void Simulation::InjectFault() {
+void Simulation::AimAt(const std::string& recovery, int machine) {
+  // Less often for a start, or a node would hardly ever stay up.
+  if (!world_.Bad(recovery == "start" ? 8 : 2)) return;
+  const absl::Duration delay =
+      world_.random.Between({}, 4 * world_.profile.delay_max);
+  world_.scheduler.After(delay, [this, recovery, machine] {
+    if (world_.calm) return;
+    Process* const master = Master();
+    Process& victim = master != nullptr && world_.random.Uniform(2) == 0
+                          ? *master
+                          : *processes_[static_cast<size_t>(machine)];
+    world_.Fault("aimed_at_" + recovery, victim.name());
+    InjectFault(victim, /*may_heal=*/false);
+  });
+}
+
+void Simulation::InjectFault(Process& process, bool may_heal) {
   const FaultProfile& profile = world_.profile;
-  Process& process = Any();
   if (process.alive() && !process.paused())
     world_.checks.Fail(WholeBatches::Check(process.engine()));
-  std::vector<std::function<void()>> kinds = {
-      [&] { Recover(process); },
-      [&] { Recover(process); },
-      [&] { Recover(process); },
-      [&] { world_.network.Mend(); },
-  };
+  std::vector<std::function<void()>> kinds;
   const auto may = [&](bool has, std::function<void()> what) {
     if (has) kinds.push_back(std::move(what));
   };
+  for (int i = 0; i < 3; ++i) may(may_heal, [&] { Recover(process); });
+  may(may_heal, [&] { world_.network.Mend(); });
   may(profile.kills, [&] { Stop(process, /*power=*/false); });
   may(profile.power_cuts, [&] { Stop(process, /*power=*/true); });
   may(profile.power_cuts &&
@@ -162,8 +175,13 @@ void Simulation::InjectFault() {
       [&] { CutPowerOfMany(); });
   may(profile.relapses && !profile.memory_only, [&] { Relapse(process); });
   may(profile.pauses, [&] { Pause(process); });
-  may(profile.partitions || profile.one_way_cuts, [&] { Partition(); });
-  may(profile.partitions || profile.one_way_cuts, [&] { Partition(); });
+  for (int i = 0; i < 2; ++i)
+    may(profile.partitions || profile.one_way_cuts,
+        [&] { Partition(process); });
+  may(profile.black_holes, [&] {
+    world_.Fault("black_hole", process.name());
+    world_.network.DropLargePackets(process.machine());
+  });
   may(profile.broken_streams, [&] {
     if (world_.streams.BreakOne()) world_.Fault("broken_stream", "*");
   });
@@ -274,11 +292,11 @@ void Simulation::CutPowerOfMany() {
   }
 }
 
-void Simulation::Partition() {
+void Simulation::Partition(const Process& process) {
   const bool one_way =
       world_.profile.one_way_cuts &&
       (!world_.profile.partitions || world_.random.Uniform(2) == 0);
-  if (world_.random.Uniform(2) == 0) return CutOff(Any().machine(), one_way);
+  if (world_.random.Uniform(2) == 0) return CutOff(process.machine(), one_way);
   world_.Fault(one_way ? "one_way_cut" : "partition", "*");
   const auto n = static_cast<int>(processes_.size());
   // Bit i is the side of machine i, so any partition is possible.
@@ -352,7 +370,7 @@ bool Simulation::MayWipe(const Process& process) const {
 }
 
 // Now and then members that lost their directory are replaced, as an operator
-// would do it.
+// would do it. In the healing phase the group must do that by itself.
 void Simulation::PlanReplacements() {
   world_.scheduler.After(
       world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
@@ -377,6 +395,7 @@ void Simulation::Replace(Process& wiped) {
     world_.Fault("replacement", wiped.name());
     return wiped.TakeBack();
   }
+  if (world_.calm) return;
   ChangeMembers(*master, replication::ChangeRequest::Kind::kReplace,
                 wiped.name());
 }
@@ -433,6 +452,7 @@ void Simulation::ChangeMembers(Process& master,
                                replication::ChangeRequest::Kind kind,
                                const std::string& name) {
   world_.Fault("change_of_members", master.name());
+  if (world_.calm) world_.Operate("node_not_added", name);
   const replication::ChangeRequest request{
       .kind = kind, .name = name, .newcomer = name};
   world_.trace.Say(master.name(), replication::ToString(request));
@@ -450,10 +470,6 @@ void Simulation::Heal() {
   world_.network.Calm();
   for (const auto& process : processes_) process->MendDisk();
   clients_.Stop();
-  // If all nodes have moved, only an operator can tell a witness where they are.
-  for (VirtualWitness& witness : witnesses_) {
-    if (world_.profile.moves) witness.Restart();
-  }
   if (!witnesses_.empty())
     RunFor(5 * world_.profile.down_after);  // until their orders have expired
   Healing(world_, processes_, clients_).Run();

@@ -70,13 +70,17 @@ class Simulation {
   // The master of the highest epoch; nullptr: there is none.
   Process* Master();
   void PlanFaults();
-  void InjectFault();
+  // Draws only from the kinds of fault that the profile has. `may_heal`: it may also be the end of a
+  // fault.
+  void InjectFault(Process& process, bool may_heal);
+  void AimAt(const std::string& recovery, int machine);
   void Recover(Process& process);
   void Relapse(Process& process);
   void Pause(Process& process);
   void FailDisk(Process& process);
   void HandOver(Process& process);
-  void Partition();
+  // Either cuts `process` off, or divides the machines at random.
+  void Partition(const Process& process);
   void CutOff(int machine, bool one_way);
   void Stop(Process& process, bool power);
   void Move(const Process& process);

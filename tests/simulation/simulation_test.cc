@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -84,11 +85,18 @@ TEST(Simulation, FullSyncsGoOnAfterBrokenStreams) {
   EXPECT_GT(resumed, 0u);
 }
 
-TEST(Simulation, FullSyncsMayFreeTheOldDataFirst) {
-  uint64_t full_syncs = 0;
-  RunSeeds(kSlow ? 20 : 100, {"syncs", "little_memory"},
-           [&](const Outcome& outcome) { full_syncs += outcome.full_syncs; });
-  EXPECT_GT(full_syncs, 0u);
+TEST(Simulation, ASecondFaultInARecoveryLosesNothing) {
+  std::map<std::string, uint64_t> seen = {{"reload", 0},
+                                          {"aimed_at_full_sync", 0},
+                                          {"aimed_at_rewind", 0},
+                                          {"aimed_at_handover", 0},
+                                          {"aimed_at_start", 0}};
+  RunSeeds(kSlow ? 20 : 100,
+           {"aims", "small_messages", "little_memory", "handovers"},
+           [&](const Outcome& outcome) {
+             for (auto& [kind, times] : seen) times += Count(outcome, kind);
+           });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
 TEST(Simulation, RecordsMayBeLargerThanMessagesAndLogs) {
@@ -287,11 +295,15 @@ TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
 }
 
 TEST(Simulation, ReplicasKeepTheirDataIfTheMasterIsLostInTheirFullSyncs) {
-  PlayScript("master_lost_in_syncs");
+  RunSeeds(kSlow ? 2 : 16, {"master_lost_in_syncs"}, [](const Outcome&) {});
 }
 
 TEST(Simulation, TheOnlyReplicaCatchesUpAlthoughItsMemoryIsFull) {
   PlayScript("last_replica");
+}
+
+TEST(Simulation, AMasterThatAnswersPingsAndCannotCommitIsReplaced) {
+  PlayScript("gray_master");
 }
 
 TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {

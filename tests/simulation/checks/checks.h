@@ -283,8 +283,7 @@ class Checks {
     };
     const auto has_data = [&](const replication::Member& member) {
       const int machine = member.name[0] - 'a';
-      return has_directory(member) &&
-             formed_.IsFormed(machine);
+      return has_directory(member) && formed_.IsFormed(machine);
     };
     const auto& members = held.MembersAt(committed_in_, committed_index_);
     return {

@@ -59,7 +59,7 @@ class Convergence {
         return false;
       if (have.last != want.last || !(have.history == want.history) ||
           !core.state().formed ||
-          (process.get() != master && !core.replica().linked())) {
+          (process.get() != master && !core.replica().HasCaughtUp(have.last))) {
         return false;
       }
     }

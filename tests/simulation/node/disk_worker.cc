@@ -39,6 +39,7 @@ void DiskWorker::Every(absl::Duration period, std::function<void()> work) {
 }
 
 absl::Duration DiskWorker::Latency() {
+  if (world_.slow_machine == host_.machine()) return absl::Milliseconds(1500);
   const absl::Duration quick =
       world_.random.Between(absl::Microseconds(20), absl::Microseconds(2000));
   if (!world_.profile.slow_disks || !world_.Bad(10)) return quick;
@@ -55,8 +56,9 @@ void DiskWorker::OnAppended() {
 void DiskWorker::Flush(absl::Duration delay) {
   if (flushing_) return;
   flushing_ = true;
-  const absl::Duration slow =
-      world_.profile.slow_disks ? Latency() : absl::Microseconds(50);
+  const absl::Duration slow = world_.profile.slow_disks || world_.slow_machine
+                                  ? Latency()
+                                  : absl::Microseconds(50);
   host_.Post(delay + slow, [this] {
     flushing_ = false;
     engine_.Persist().IgnoreError();  // health() reports it

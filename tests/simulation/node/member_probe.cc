@@ -188,14 +188,20 @@ void MemberProbe::Before(const replication::SendAck& action) {
 void MemberProbe::Before(const replication::BeginRewind& action) {
   world_.trace.Say(host_.name(), absl::StrCat("rewinds to ", action.common));
   ++world_.rewinds;
+  world_.OnRecovery("rewind", host_.machine());
 }
 
 void MemberProbe::Before(const replication::BeginStaging& action) {
   world_.trace.Say(host_.name(),
                    absl::StrCat("full sync at ", action.begin_index));
   ++world_.full_syncs;
+  world_.OnRecovery("full_sync", host_.machine());
   if (action.repairs && world_.profile.script != Script::kDamage)
     world_.checks.Fail("2: a repair without damage");
+}
+
+void MemberProbe::Before(const replication::DropStaging&) {
+  if (engine_.loading()) ++world_.faults["reload"];
 }
 
 void MemberProbe::Before(const replication::SettleDropped&) {

@@ -39,6 +39,7 @@ class MemberProbe {
   void Before(const replication::SendAck& action);
   void Before(const replication::BeginRewind& action);
   void Before(const replication::BeginStaging& action);
+  void Before(const replication::DropStaging& action);
   void Before(const replication::SettleDropped& action);
   void Before(const replication::AnswerFence& action);
   void Before(const replication::AnswerPromote& action);

@@ -140,6 +140,7 @@ void Process::Start() {
   member().Start();
   parts_->monitor->Start();
   forward_calls_.Listen(machine_, parts_->serves.get());
+  world_.OnRecovery("start", machine_);
 }
 
 replication::Configuration Process::Listed() const {
@@ -428,6 +429,7 @@ void Process::OnDataReplaced() {
 // be committed, even if a client writes once more.
 void Process::OnHandoverDrained() {
   world_.Fault("handover", name_);
+  world_.OnRecovery("handover", machine_);
   if (last_moment) last_moment(*this);
   Observe();
   const Branch branch = member().branch();

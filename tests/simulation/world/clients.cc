@@ -233,6 +233,12 @@ bool Clients::Fill(Process& process, int keys) {
   return world_.checks.operations.size() > before;
 }
 
+void Clients::Overwrite(Process& process) {
+  const Operation op{.key = "overwritten",
+                     .value = absl::StrCat(++written_, std::string(1500, '.'))};
+  Do(process, op, {{.key = op.key, .value = op.value}});
+}
+
 void Clients::Update(Process& process) {
   const auto update =
       std::make_shared<LedgerUpdate>(world_, process, ++written_, AnyChannel());

@@ -39,6 +39,8 @@ class Clients {
   const Operation* Probe(Process& process);
   // Sets `keys` new keys, as one write at kMemory. False: refused.
   bool Fill(Process& process, int keys);
+  // Sets one and the same key to a long value, at kMemory: the log grows, and the data do not.
+  void Overwrite(Process& process);
 
  private:
   void Next(int client);

@@ -75,7 +75,13 @@ bool Scripts::DamageAMinority() {
       }))
     return false;
   if (!world_.profile.memory_only && world_.random.Uniform(2) == 0) {
-    RunFor(world_.random.Between({}, absl::Milliseconds(200)));
+    const auto repairs = [&] {
+      return victim.member().core().replica().replacing() ||
+             ValueOn(victim) == right;
+    };
+    if (!Await("damage: no repair begins", repairs, absl::Milliseconds(1)))
+      return false;
+    world_.Fault("aimed_at_repair", victim.name());
     Process& other = After(victim, static_cast<int>(world_.random.Uniform(3)));
     other.Kill("kill");
     RunFor(world_.random.Between({}, 3 * world_.profile.down_after));

@@ -26,6 +26,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"write_bounds", &FaultProfile::write_bounds},
     {"partitions", &FaultProfile::partitions},
     {"one_way_cuts", &FaultProfile::one_way_cuts},
+    {"black_holes", &FaultProfile::black_holes},
     {"broken_streams", &FaultProfile::broken_streams},
     {"breaks_in_syncs", &FaultProfile::breaks_in_syncs},
     {"replayed_welcomes", &FaultProfile::replayed_welcomes},
@@ -131,18 +132,32 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .memory_only = true};
   }
   if (name == "master_lost_in_syncs") {
+    const bool available = drawn.pauses;  // in every second run
     return FaultProfile{.script = Script::kMasterLostInSyncs,
                         .log_memory_bytes = kSmallLogMemory,
                         .log_disk_bytes = kSmallLogDisk,
                         .message_bytes = kSmallMessage,
-                        .max_memory = kLittleMemory,
-                        .memory_only = drawn.kills};  // in every second run
+                        .max_memory = 4 * kLittleMemory,
+                        .memory_only = drawn.kills,
+                        .unclean_elections = available,
+                        .witnesses = available ? 3 : 0,
+                        .autopilot = available};
   }
   if (name == "last_replica") {
-    FaultProfile pair = *Scripted("master_lost_in_syncs", drawn);
-    pair.script = Script::kLastReplica;
-    pair.members = 2;
-    return pair;
+    return FaultProfile{.script = Script::kLastReplica,
+                        .members = 2,
+                        .log_memory_bytes = kSmallLogMemory,
+                        .log_disk_bytes = kSmallLogDisk,
+                        .max_memory = 4 * kLittleMemory,
+                        .memory_only = drawn.kills};
+  }
+  if (name == "gray_master") {
+    return FaultProfile{
+        .script = Script::kGrayMaster,
+        .members = drawn.members == 5 ? 5 : 3,
+        // Syncs and checkpoints would move a slow disk on in between.
+        .fsync = Fsync::kNever,
+        .checkpoint_period = absl::Minutes(1)};
   }
   if (name == "damage") {
     return FaultProfile{.script = Script::kDamage,
@@ -183,7 +198,7 @@ FaultProfile FaultProfile::Draw(Random& random) {
   if (one_in(3)) profile.Force("tiny_logs");
   if (one_in(3)) profile.message_bytes = kSmallMessage;
   if (one_in(8)) profile.Force("syncs");
-  if (one_in(4)) profile.max_memory = kLittleMemory;
+  if (one_in(2)) profile.max_memory = kLittleMemory;
   profile.checkpoint_period =
       random.Between(absl::Milliseconds(100), absl::Seconds(3));
   if (one_in(2)) profile.loss = random.Uniform(15);
@@ -226,6 +241,11 @@ bool FaultProfile::Force(std::string_view kind) {
     changes = true;
     members |= 1;
     wipes = false;
+  } else if (kind == "aims") {
+    aims = true;
+    Force("kills");
+    Force("partitions");
+    Force("small_logs");
   } else if (kind == "witnesses") {
     witnesses = 3;
   } else if (kind == "takeovers") {
@@ -323,11 +343,12 @@ FaultProfile FaultProfile::Draw(Random& random,
   // `--faults` changes nothing else about a seed.
   Random rare = random;
   for (const char* kind :
-       {"lulls", "memory_only", "replayed_welcomes", "relapses",
+       {"black_holes", "lulls", "memory_only", "replayed_welcomes", "relapses",
         "damaged_messages", "rogue_leaders", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
   }
   for (const auto& [kind, one_in] : {std::pair("unclean_elections", 5),
+                                     {"aims", 3},
                                      {"minority_stays_down", 3},
                                      {"wipes_of_many", 16},
                                      {"majority_is_lost", 16}}) {

@@ -36,6 +36,7 @@ enum class Script {
   kLongCopy,
   kMasterLostInSyncs,
   kLastReplica,
+  kGrayMaster,
   kExternalReplica,
   kRollingUpgrade,
   kFailedPromotion,
@@ -92,6 +93,7 @@ struct FaultProfile {
   absl::Duration delay_max = absl::Milliseconds(1);
   bool partitions = false;
   bool one_way_cuts = false;
+  bool black_holes = false;  // see Network::DropLargePackets
   bool broken_streams = false;
   bool breaks_in_syncs = false;
   // A process is sent the Welcome that was meant for an earlier one.
@@ -133,6 +135,9 @@ struct FaultProfile {
   // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
+  // A second fault often follows the beginning of a full sync, a rewind, a handover or
+  // a start. It hits that node or the master. The script `damage` does the same to repairs.
+  bool aims = false;
 
   // --- The healing phase (healing.h).
   bool minority_stays_down = false;
@@ -151,7 +156,7 @@ struct FaultProfile {
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
   //   missed_changes, missed_epochs, lonely_change, long_copy, master_lost_in_syncs,
-  //   last_replica, failed_promotion
+  //   last_replica, gray_master, failed_promotion
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

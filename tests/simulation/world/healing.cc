@@ -106,7 +106,7 @@ bool Healing::Recover() {
     if (IsDown(*process) || !process->alive()) continue;
     const auto plan = process->monitor().status().recovery;
     if (!plan.ok()) continue;
-    world_.Fault("recovery", process->name());
+    world_.Operate("majority_lost", process->name());
     recovered_ = true;
     world_.checks.OnGivenUp(down_);
     process->monitor().Recover({plan->survivors, kHealing});
@@ -165,6 +165,7 @@ void Healing::BringBackTheLost() {
   }
   for (const auto& lost : processes_) {
     if (!IsDown(*lost)) continue;
+    world_.Operate("expelled_node", lost->name());
     lost->Kill("restart");
     lost->Wipe();
   }
@@ -176,6 +177,7 @@ void Healing::Operate() {
   for (const auto& process : processes_) {
     if (!process->alive()) return;
     if (!recovered_ || !process->member().view().old_copy) continue;
+    world_.Operate("expelled_node", process->name());
     process->Kill("restart");
     return process->Wipe();
   }
@@ -196,6 +198,7 @@ void Healing::Operate() {
     const Lineage own = process->member().view().lineage;
     if (!process->reader() || !own || own == master->member().view().lineage)
       continue;
+    world_.Operate("data_of_another_group", process->name());
     process->Kill("restart");
     return process->Wipe();
   }
@@ -204,6 +207,7 @@ void Healing::Operate() {
     if (process->reader() ||
         master->member().core().configuration().Find(process->name()))
       continue;
+    world_.Operate("node_not_added", process->name());
     return master->member().ChangeMembers(
         {.kind = replication::ChangeRequest::Kind::kAddMember,
          .name = process->name()},
@@ -225,7 +229,10 @@ void Healing::KeepDown(int members) {
 void Healing::StartTheOthers() {
   for (const auto& process : processes_) {
     if (IsDown(*process)) continue;
-    if (process->disk_failed()) process->Kill("restart");
+    if (process->disk_failed()) {
+      world_.Operate("failed_disk", process->name());
+      process->Kill("restart");
+    }
     if (!process->alive()) process->Start();
     process->Resume();
     if (process->alive()) process->member().SetApplicationHealthy(true);

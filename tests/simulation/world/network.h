@@ -30,6 +30,7 @@ class Network {
   void Mend() {
     cuts_.clear();
     rejects_.clear();
+    black_holes_.clear();
   }
   // A firewall between the two refuses their connections.
   void Reject(int a, int b) {
@@ -37,6 +38,12 @@ class Network {
     rejects_.insert({{a, b}, {b, a}});
   }
   bool Rejects(int from, int to) const { return rejects_.contains({from, to}); }
+  // The large packets of that machine vanish, as with a wrong MTU. Pings are small, and pass.
+  void DropLargePackets(int from) { black_holes_.insert(from); }
+  bool Carries(int from, size_t bytes) const {
+    constexpr size_t kSmallBytesMax = 200;
+    return bytes <= kSmallBytesMax || !black_holes_.contains(from);
+  }
   void Mend(int a, int b) {
     cuts_.erase({a, b});
     cuts_.erase({b, a});
@@ -84,6 +91,7 @@ class Network {
   int moves_ = 0;
   std::set<std::pair<int, int>> cuts_;
   std::set<std::pair<int, int>> rejects_;
+  std::set<int> black_holes_;
 };
 
 }  // namespace vigil::simulation

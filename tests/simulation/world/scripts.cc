@@ -50,6 +50,8 @@ void Scripts::Play() {
       return LoseMasterInSyncs(*master);
     case Script::kLastReplica:
       return OutrunTheLastReplica(*master);
+    case Script::kGrayMaster:
+      return ReplaceGrayMasters(*master);
     case Script::kExternalReplica:
       return FollowOverFailovers(*master);
     case Script::kRollingUpgrade:
@@ -318,53 +320,6 @@ void Scripts::CopyLong(Process& master) {
   });
   if (healed && taken - begun < 2 * kPauseMax)
     world_.checks.Fail("script: the copy was too short to show anything");
-}
-
-// Both replicas fall out of the log, with their memory nearly full. During their full syncs the
-// master loses its data. The write that all three had must survive that.
-void Scripts::LoseMasterInSyncs(Process& master) {
-  Process& one = After(master, 1);
-  Process& other = After(master, 2);
-  const auto syncs = [](Process& replica) {
-    return replica.member().core().replica().replacing();
-  };
-  OverfillLog(master);
-  if (AwaitWrite({&master}) == nullptr) return;
-  for (Process* replica : {&one, &other}) replica->Pause();
-  RunFor(4 * world_.profile.down_after);
-  OverfillLog(master);
-  for (Process* replica : {&one, &other}) replica->Resume();
-  const auto both_sync = [&] { return syncs(one) && syncs(other); };
-  if (!Await("script: the full syncs do not begin", both_sync,
-             absl::Microseconds(100)))
-    return;
-  RunFor(world_.random.Between({}, absl::Milliseconds(5)));
-  Wipe({&master});
-  AwaitWrite(All());
-}
-
-// The only replica falls out of the log, with its memory nearly full. It must catch up by itself.
-void Scripts::OutrunTheLastReplica(Process& master) {
-  Process& replica = After(master, 1);
-  const auto syncs = [&] {
-    return replica.member().core().replica().counters().full_syncs;
-  };
-  OverfillLog(master);
-  if (AwaitWrite({&master}) == nullptr) return;
-  const uint64_t syncs_before = syncs();
-  Isolate({&replica});
-  RunFor(4 * world_.profile.down_after);
-  OverfillLog(master);
-  Isolate({});
-  if (AwaitWrite(All()) != nullptr && syncs() == syncs_before)
-    world_.checks.Fail("script: the replica has needed no full sync");
-}
-
-void Scripts::OverfillLog(Process& master) {
-  for (int i = 0; i < 200; ++i) {
-    clients_.Fill(master, 20);
-    RunFor(absl::Milliseconds(2));
-  }
 }
 
 // All lose power, and with it writes of a quorum. The promotion that says so is

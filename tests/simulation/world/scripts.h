@@ -51,7 +51,10 @@ class Scripts {
   void CopyLong(Process& master);
   void LoseMasterInSyncs(Process& master);
   void OutrunTheLastReplica(Process& master);
-  // Writes several times as much as a log holds, unless the master refuses.
+  void ReplaceGrayMasters(Process& master);
+  // Fills two thirds of the memory limit. Returns a position that all nodes hold.
+  Position FillMemory(Process& master);
+  // Writes until the master's log no longer reaches back to its present end.
   void OverfillLog(Process& master);
   void UpgradeInTurn(Process& master);
   bool ChangeLimitsInTurn();

@@ -113,7 +113,10 @@ void Streams::Arrive(uint64_t id, int to) {
   Side& side = stream.sides[to];
   Side& from = stream.sides[1 - to];
   side.pumping = false;
-  if (!network_.Reaches(from.machine, side.machine))
+  const size_t bytes =
+      side.arriving.empty() ? 0 : RecordBytes(side.arriving.front());
+  if (!network_.Reaches(from.machine, side.machine) ||
+      !network_.Carries(from.machine, bytes))
     return Pump(stream, to, kRetry);
   if (to == 1 && side.end == nullptr && side.link == 0) {
     const auto listener = listening_.find(side.machine);

@@ -1,5 +1,4 @@
 #include "tests/simulation/world/virtual_witness.h"
-
 #include <utility>
 
 namespace vigil::simulation {

@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -38,6 +40,16 @@ struct World {
     ++faults[kind];
     trace.Say(who, "FAULT " + kind);
   }
+  // The simulation does what only an operator can do, in one of the states that
+  // docs/recovery.md lists. The report of a run counts these like faults.
+  void Operate(const std::string& state, const std::string& who) {
+    ++faults["operator_for_" + state];
+    trace.Say(who, "OPERATOR " + state);
+  }
+  // The node on `machine` begins a recovery of that kind.
+  void OnRecovery(const std::string& kind, int machine) {
+    if (aim) aim(kind, machine);
+  }
 
   Scheduler scheduler;
   Random random;
@@ -49,7 +61,9 @@ struct World {
   Checks checks{profile.unclean_elections};
   // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
-  uint64_t full_syncs = 0;  // begun
+  std::function<void(const std::string&, int)> aim;  // see FaultProfile::aims
+  std::optional<int> slow_machine;  // each write to its disk takes very long
+  uint64_t full_syncs = 0;          // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
   uint64_t transactions = 0;           // that succeeded
