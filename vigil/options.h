@@ -347,7 +347,7 @@ struct Options {
   Duration check_period = absl::Minutes(10);
 
   // Whether this node replaces its data by its group's if a majority agrees against them, or if Open
-  // finds its data_dir damaged or of a later format (docs/guarantees.md, "Damage"). It keeps the
+  // finds its data_dir damaged (docs/guarantees.md, "Damage"). It keeps the
   // old files in the folder `damaged` of data_dir. Off: it only reports, or Open fails.
   bool auto_repair = true;
 

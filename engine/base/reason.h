@@ -66,7 +66,7 @@ inline Reason ReasonIn(const absl::Status& status) {
   return Reason::kNone;
 }
 
-// An error about a data_dir that cannot be used, whose message tells the operator what to do: to
+// An error about a data_dir that is damaged, whose message tells the operator what to do: to
 // restore a backup, or to take the group's data. Applications have no use
 // for that distinction, so it is no Reason, and it does not leave the node.
 inline constexpr char kAdvicePayload[] = "vigil/advice";

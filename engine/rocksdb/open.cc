@@ -9,7 +9,6 @@
 #include "absl/time/clock.h"
 #include "engine/base/owner_files.h"
 #include "engine/base/random.h"
-#include "engine/base/reason.h"
 #include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
@@ -119,8 +118,9 @@ struct Opened {
   std::unique_ptr<RocksDb> db = {};
 };
 
+// `main_only` leaves out the log and the snapshot. REQUIRES: then `read_only`.
 Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
-                WALRecoveryMode mode, bool read_only) {
+                WALRecoveryMode mode, bool read_only, bool main_only = false) {
   std::shared_ptr<rocksdb::FileSystem> below =
       std::make_shared<PrivateFiles>(FileSystemOf(options));
   if (options.shortage) below = NewRetryingFiles(below, dir, options.shortage);
@@ -139,7 +139,8 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
   how.writable_file_max_buffer_size =
       std::clamp<size_t>(options.write_buffer_bytes / 16, 256 << 10, 1 << 20);
   how.allow_fallocate = false;  // a whole write buffer for each log
-  const auto families = Families(options, unit);
+  auto families = Families(options, unit);
+  if (main_only) families.resize(1);
 
   DbPointer db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
@@ -173,12 +174,13 @@ absl::Status Foreign(const std::string& dir, const std::string& why) {
 
 absl::Status OfUnknownFormat(const std::string& dir,
                              const std::string& format) {
-  return WithAdvice(absl::FailedPreconditionError(absl::StrCat(
+  return absl::FailedPreconditionError(absl::StrCat(
       "data_dir '", dir, "' is of ", format,
       ", but this version reads formats ", format6::kFormat, " and ",
       schema::kFormatNow,
-      " only: open it with the version that wrote it, or give this node an "
-      "empty data_dir and let it synchronise from its group")));
+      " only. The directory is not damaged: start the version of Vigil that "
+      "wrote it. A node cannot be rolled back after the upgrade of its group "
+      "was finished"));
 }
 
 // By one of RocksDB's tools, or from another machine. RocksDB reports its held
@@ -275,6 +277,24 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const std::unique_ptr<rocksdb::DB> db(std::move(opened));
   if (IsEmpty(db.get(), db->DefaultColumnFamily())) return absl::OkStatus();
   return Foreign(dir, "another RocksDB database");
+}
+
+// Refuses a directory of an unknown format before anything in it is changed, and before the
+// checks for damage, which hold only for the known formats. If the format cannot be read here,
+// the opening that follows says why.
+absl::Status CheckFormatIsKnown(const std::string& dir,
+                                const RocksDbOptions& options) {
+  const Opened opened =
+      OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
+               /*read_only=*/true, /*main_only=*/true);
+  std::string format;
+  if (!opened.status.ok() ||
+      !(*opened.db)
+           ->Get({}, opened.db->main(), schema::kFormat, &format)
+           .ok() ||
+      format == schema::kFormatNow || format == format6::kFormat)
+    return absl::OkStatus();
+  return OfUnknownFormat(dir, "format " + format);
 }
 
 // Checks that everything that was synced is readable: up to the mark, and up to
@@ -376,6 +396,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(dir, options); !s.ok()) return s;
+  if (absl::Status s = CheckFormatIsKnown(dir, options); !s.ok()) return s;
   Ballast::Drop(dir);
   Opened opened = OpenWith(dir, options, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);

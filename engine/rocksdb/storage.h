@@ -16,7 +16,8 @@ namespace vigil::engine {
 // tore the end of the log, that is cut off and reported to `logger`. Nothing
 // else is ever discarded. Its buffers follow the engine's `max_memory`.
 //   kFailedPrecondition  another node has it open, in this process or another;
-//                        or it holds something other than the data of a node
+//                        or it holds something other than the data of a node;
+//                        or its format is unknown to this version
 //   kPermissionDenied    it cannot be created or written
 //   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable

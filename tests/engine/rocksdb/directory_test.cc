@@ -178,7 +178,7 @@ TEST(RocksDbDirectory, WhereANodeDiedWhileItMadeItsDatabaseIsUsed) {
   EXPECT_TRUE(Open(temp.path()).ok());
 }
 
-TEST(RocksDbDirectory, OfAnotherFormatIsRefused) {
+TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
   const TempDir temp;
   ASSERT_TRUE(Open(temp.path()).ok());
   {
@@ -192,13 +192,16 @@ TEST(RocksDbDirectory, OfAnotherFormatIsRefused) {
         rocksdb::DB::Open(options, temp.path(), families, &handles, &opened)
             .ok());
     const std::unique_ptr<rocksdb::DB> db(std::move(opened));
-    EXPECT_TRUE(db->Put({}, "format", "1").ok());
+    EXPECT_TRUE(db->Put({}, "format", "8").ok());
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
   }
+  Overwrite(temp.path() + "/SYNCED", "in a later format, too");
+  const auto before = ReadAll(temp.path());
   const absl::Status s = Open(temp.path());
   EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_TRUE(HasAdvice(s)) << "so a member may set it aside";
-  EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path()), HasSubstr("format 1"),
+  EXPECT_FALSE(HasAdvice(s)) << "or a member would repair it";
+  EXPECT_TRUE(ReadAll(temp.path()) == before);
+  EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path()), HasSubstr("format 8"),
                                  HasSubstr("formats 6 and 7")));
 }
 
