@@ -233,6 +233,13 @@ absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state) {
   return engine.WriteMeta(kMetaName, EncodeMemberState(state));
 }
 
+bool IsRepairComplete(const engine::MetaMap& meta) {
+  const auto bytes = meta.find(std::string(kMetaName));
+  if (bytes == meta.end()) return false;
+  const absl::StatusOr<MemberState> state = DecodeMemberState(bytes->second);
+  return state.ok() && state->formed;
+}
+
 absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine) {
   const std::string bytes = engine.ReadMeta(kMetaName);
   const absl::StatusOr<MemberState> state = DecodeMemberState(bytes);

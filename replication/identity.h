@@ -60,6 +60,10 @@ absl::Status MarkClean(engine::Engine& engine, MemberState state);
 
 absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state);
 engine::MetaMap MemberMeta(const MemberState& state);
+// An engine::RepairJudge. A repaired member is formed when a master has brought it up to the end of
+// its log. No check of the copies is awaited: a node that lacks space refuses writes meanwhile,
+// and a check finds no majority while another member is down.
+bool IsRepairComplete(const engine::MetaMap& meta);
 
 // Labels that say whose data a backup holds, if it is made now
 // (engine/storage/backup_manifest.h).

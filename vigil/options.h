@@ -348,7 +348,7 @@ struct Options {
 
   // Whether this node replaces its data by its group's if a majority agrees against them, or if Open
   // finds its data_dir damaged (docs/guarantees.md, "Damage"). It keeps the
-  // old files in the folder `damaged` of data_dir. Off: it only reports, or Open fails.
+  // old files in the folder `damaged` of data_dir while there is room. Off: it only reports, or Open fails.
   bool auto_repair = true;
 
   // For how long after its first start with a new version of Vigil this node keeps its group at the

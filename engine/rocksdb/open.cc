@@ -235,8 +235,7 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   if (!has("CURRENT")) {
     bool has_data = false;
     // Only our own files were set aside.
-    const bool was_ours =
-        has(schema::kDamagedFolder) || has(schema::kDamagedFolderTmp);
+    const bool was_ours = std::ranges::any_of(*names, IsDamagedFolder);
     for (const std::string& name : *names) {
       if (IsOfVolume(name) || name == kOwnerLockFile ||
           name == kOwnerSocketFile)

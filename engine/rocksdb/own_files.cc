@@ -5,6 +5,8 @@
 #include <system_error>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/ballast.h"
@@ -20,6 +22,20 @@ int RankOf(const std::string& name) {
   return name == "CURRENT" ? 0 : name == SyncedMark::kFileName ? 2 : 1;
 }
 
+bool IsPresent(const std::string& path) {
+  std::error_code unknown;  // a later rename fails, with its own error
+  return std::filesystem::exists(path, unknown);
+}
+
+// Gives `folder` the first free name of damaged.1, damaged.2 and so on.
+absl::Status NumberFolder(const std::string& dir, const std::string& folder) {
+  for (int number = 1;; ++number) {
+    const std::string path =
+        absl::StrCat(dir, "/", schema::kDamagedFolder, ".", number);
+    if (!IsPresent(path)) return RenameDurably(folder, path);
+  }
+}
+
 }  // namespace
 
 bool IsOurFile(const std::string& name) {
@@ -28,6 +44,14 @@ bool IsOurFile(const std::string& name) {
          name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
          name.ends_with(".log") || name.ends_with(".sst") ||
          name.ends_with(".dbtmp");
+}
+
+bool IsDamagedFolder(const std::string& name) {
+  if (name == schema::kDamagedFolder || name == schema::kDamagedFolderTmp)
+    return true;
+  const std::string prefix = absl::StrCat(schema::kDamagedFolder, ".");
+  return name.starts_with(prefix) && name != prefix &&
+         std::ranges::all_of(name.substr(prefix.size()), absl::ascii_isdigit);
 }
 
 absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
@@ -42,9 +66,13 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
 
   const std::string folder = dir + "/" + schema::kDamagedFolder;
   const std::string filling = dir + "/" + schema::kDamagedFolderTmp;
-  absl::Status moved = RemoveTree(folder);
-  if (std::ranges::count(*names, "CURRENT") > 0)
-    moved.Update(RemoveTree(filling));
+  absl::Status moved;
+  if (IsPresent(folder)) moved = NumberFolder(dir, folder);
+  // A move that was cut short goes on, unless its folder has the files of another database.
+  if (std::ranges::any_of(*names, [&](const std::string& name) {
+        return name != "LOCK" && IsPresent(filling + "/" + name);
+      }))
+    moved.Update(NumberFolder(dir, filling));
   std::error_code error;  // a rename fails, with its own
   std::filesystem::create_directory(filling, dir, error);
   for (const std::string& name : *names) {
@@ -55,6 +83,30 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   if (moved.ok()) moved = RenameDurably(filling, folder);
   if (!moved.ok()) return moved;
   return folder;
+}
+
+bool DamagedFolders::Remove(const std::string& reason) {
+  bool removed = false;
+  for (const std::string& path : Paths()) {
+    if (!RemoveTree(path).ok()) continue;
+    removed = true;
+    LogMessage(logger_, LogSeverity::kWarning,
+               absl::StrCat("the folder '", path,
+                            "' with the files from before a repair was "
+                            "removed, because ",
+                            reason));
+  }
+  return removed;
+}
+
+std::vector<std::string> DamagedFolders::Paths() const {
+  std::vector<std::string> paths;
+  const absl::StatusOr<std::vector<std::string>> names = ListDirectory(dir_);
+  if (!names.ok()) return paths;
+  for (const std::string& name : *names) {
+    if (IsDamagedFolder(name)) paths.push_back(dir_ + "/" + name);
+  }
+  return paths;
 }
 
 }  // namespace vigil::engine

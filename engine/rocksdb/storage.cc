@@ -12,12 +12,12 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
-#include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
 #include "engine/rocksdb/log_tables.h"
 #include "engine/rocksdb/open.h"
+#include "engine/rocksdb/own_files.h"
 #include "engine/rocksdb/snapshot_tables.h"
 #include "engine/rocksdb/stored_log.h"
 #include "engine/rocksdb/superblock.h"
@@ -50,12 +50,13 @@ class RocksDbStorage final : public Storage {
   RocksDbStorage(const std::string& dir, DirectoryLock lock,
                  std::unique_ptr<RocksDb> db,
                  std::shared_ptr<Shortage> shortage, Superblock superblock,
-                 uint64_t last_index)
+                 uint64_t last_index, Logger logger)
       : dir_(dir),
         lock_(std::move(lock)),
         db_(std::move(db)),
         shortage_(std::move(shortage)),
-        writer_(dir, *db_, std::move(superblock), last_index) {}
+        writer_(dir, *db_, std::move(superblock), last_index),
+        damaged_(dir, std::move(logger)) {}
 
   // Drops what was staged or replaced when the last process ended.
   absl::Status Init();
@@ -103,6 +104,13 @@ class RocksDbStorage final : public Storage {
   absl::Status Backup(const std::string& dir, const MetaMap& labels,
                       TaskRegistry& tasks, const Limit& limit) override;
   absl::Status KeepAsDamaged() override;
+  bool RemoveDamaged() override {
+    // The superblock may be ahead of the disk, so it is synced after it was judged.
+    return !damaged_.empty() &&
+           damaged_.AreReplaced(writer_.superblock()->meta) &&
+           writer_.Sync().ok() && damaged_.Remove("space is short");
+  }
+  void JudgeRepairsBy(RepairJudge judge) override { damaged_.set_judge(judge); }
   void Halt() override {
     db_->jobs().Begin();  // a job that is held back would be waited for
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
@@ -113,7 +121,7 @@ class RocksDbStorage final : public Storage {
   absl::Status StageEntries(std::string_view blob) override;
   absl::Status StageLog(uint64_t first, uint64_t last,
                         std::string_view records) override {
-    const absl::Status room = volume_.CheckRoom(records.size());
+    const absl::Status room = CheckRoomToStage(records.size());
     return room.ok() ? log_.Stage(first, last, records) : room;
   }
   absl::Status CommitCheckpoint(uint64_t end_index) override;
@@ -125,12 +133,17 @@ class RocksDbStorage final : public Storage {
   absl::Status DropStaging() override {
     tables_.reset();
     staged_bytes_ = 0;
+    damaged_.set_replacement_is_staged(false);
     return log_.DropStaged();
   }
 
  private:
   // Drops what is staged. Synced, so that no generation is ever used twice.
   absl::StatusOr<uint64_t> BeginGeneration();
+  absl::Status CheckRoomToStage(size_t bytes) {
+    const absl::Status room = volume_.CheckRoom(bytes);
+    return room.ok() || !RemoveDamaged() ? room : volume_.CheckRoom(bytes);
+  }
   absl::Status IngestSnapshot(uint64_t end_index);
   void NameSnapshot(Superblock& next) const {
     next.snapshot_generation = staged_generation_;
@@ -145,6 +158,7 @@ class RocksDbStorage final : public Storage {
   Volume volume_{dir_};
   RocksDbWriter writer_;
   StoredLog log_{*db_, writer_};
+  DamagedFolders damaged_;
 
   // The snapshot that is being staged, if there are tables.
   std::optional<SnapshotWriter> tables_;
@@ -231,12 +245,19 @@ absl::Status RocksDbStorage::Backup(const std::string& dir,
 
 absl::Status RocksDbStorage::KeepAsDamaged() {
   const std::string folder = absl::StrCat(dir_, "/", schema::kDamagedFolder);
-  RemoveTree(folder).IgnoreError();  // the copy fails, with its own error
-  RemoveTree(absl::StrCat(dir_, "/", schema::kDamagedFolderTmp)).IgnoreError();
+  // BeginStaging has synced the superblock.
+  if (!damaged_.empty() && !damaged_.AreReplaced(writer_.superblock()->meta)) {
+    return absl::FailedPreconditionError(
+        "the files of an earlier repair are kept instead, because that repair "
+        "is not complete");
+  }
+  // If that fails, the copy fails with its own error.
+  damaged_.Remove("another repair begins");
   // For the full sync, and for the checkpoint after it.
   if (volume_.FreeBytes() <
       2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))
     return absl::ResourceExhaustedError("its volume is too full");
+  damaged_.set_replacement_is_staged(true);
   const absl::Status copied = CopyDatabase(*db_, folder);
   return copied.ok() ? SyncedMark::Create(folder) : copied;
 }
@@ -272,7 +293,7 @@ absl::Status RocksDbStorage::BeginTail(uint64_t common) {
 
 absl::Status RocksDbStorage::StageEntries(std::string_view blob) {
   if (absl::Status s = writer_.failure(); !s.ok() || blob.empty()) return s;
-  if (absl::Status s = volume_.CheckRoom(blob.size()); !s.ok()) return s;
+  if (absl::Status s = CheckRoomToStage(blob.size()); !s.ok()) return s;
   staged_bytes_ += blob.size();
   return writer_.Keep(tables_->Add(blob));
 }
@@ -363,7 +384,7 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
     return Explain(dir, s);
   auto storage = std::make_unique<RocksDbStorage>(
       dir, *std::move(lock), *std::move(db), waiting.shortage,
-      *std::move(superblock), *last_index);
+      *std::move(superblock), *last_index, options.logger);
   if (absl::Status s = storage->Init(); !s.ok()) return Explain(dir, s);
   return storage;
 }

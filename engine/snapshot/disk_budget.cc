@@ -76,7 +76,8 @@ void DiskBudget::Enforce() {
 }
 
 absl::Status DiskBudget::Renew() {
-  const StorageRoom room = Measure();
+  StorageRoom room = Measure();
+  if (plan_.missing > 0 && storage_.RemoveDamaged()) room = Measure();
   const bool is_new = std::exchange(checkpoint_, storage_.checkpoint()) !=
                       storage_.checkpoint();
   if (is_new || room.log_bytes > std::max(plan_.kept, room.replay_bytes) +

@@ -59,7 +59,8 @@ class DiskBudget {
   // LogQuota::OnWanted(), and calls Renew().
   void Enforce();
 
-  // Measures the data and the disk, trims the log, and grants more. Errors are the storage's.
+  // Measures the data and the disk, trims the log, and grants more. On a low volume the files
+  // from before a repair give way first. Errors are the storage's.
   absl::Status Renew();
   const DiskPlan& plan() const { return plan_; }
 

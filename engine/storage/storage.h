@@ -78,6 +78,10 @@ struct StorageRoom {
 
 using MetaMap = std::map<std::string, std::string>;
 
+// Returns whether the data with these named values are a complete replacement of damaged ones.
+// Only replication understands the values.
+using RepairJudge = bool (*)(const MetaMap& meta);
+
 class Storage {
  public:
   virtual ~Storage() = default;
@@ -139,8 +143,16 @@ class Storage {
                               TaskRegistry& tasks, const Limit& limit) = 0;
 
   // Keeps the files as they are now for an operator, in place of any that were kept before.
-  // kResourceExhausted: they would take the room of their replacement.
+  // Call it after BeginStaging.
+  //   kResourceExhausted   they would take the room of their replacement
+  //   kFailedPrecondition  the files that were kept before have no complete replacement yet
   virtual absl::Status KeepAsDamaged() { return absl::OkStatus(); }
+  // Call it when space is short. Removes the files that were kept as damaged, if their
+  // replacement is complete and synced. Returns whether it has removed any.
+  // It counts as a staging method.
+  virtual bool RemoveDamaged() { return false; }
+  // Call it before the storage is used. Without a judge every repair is incomplete.
+  virtual void JudgeRepairsBy(RepairJudge /*judge*/) {}
 
   // Ends the work in the background for good, and waits for it. Only reads may
   // follow. For a process that exits, and does not destroy the storage.

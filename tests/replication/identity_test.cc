@@ -79,6 +79,14 @@ TEST_F(MemberIdentity, ARollbackWindowBeginsWithTheFirstStartOfAVersion) {
   EXPECT_EQ(hours_left(kProtocol + 1), 24) << "a new attempt has a new window";
 }
 
+TEST_F(MemberIdentity, ARepairIsCompleteOnceTheMemberIsFormed) {
+  EXPECT_FALSE(IsRepairComplete({}));
+  MemberState state = *Open(Mine());
+  EXPECT_FALSE(IsRepairComplete(MemberMeta(state)));
+  state.formed = true;
+  EXPECT_TRUE(IsRepairComplete(MemberMeta(state)));
+}
+
 TEST_F(MemberIdentity, OfAnotherGroupIsRefused) {
   ASSERT_TRUE(Open(Mine()).ok());
   Identity other = Mine();

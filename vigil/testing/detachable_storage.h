@@ -60,6 +60,10 @@ class DetachableStorage final : public Storage {
   absl::Status KeepAsDamaged() override {
     return Pass(&Storage::KeepAsDamaged);
   }
+  bool RemoveDamaged() override { return Pass(&Storage::RemoveDamaged); }
+  void JudgeRepairsBy(RepairJudge judge) override {
+    gate_.Pass([&] { storage_->JudgeRepairsBy(judge); });
+  }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,

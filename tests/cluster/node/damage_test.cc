@@ -47,7 +47,7 @@ class NodeDamage : public ::testing::Test {
   const int victim_ = group_.replicas()[0];
 };
 
-TEST_F(NodeDamage, ADirectoryIsSetAsideInPlaceOfTheLastOne) {
+TEST_F(NodeDamage, ADirectoryIsSetAsideBesideTheLastOne) {
   for (const std::string key : {"first", "second"}) {
     ASSERT_TRUE(Master(group_).Set(key, "v", {.ack = Ack::Replicas(2)}).ok());
     StopAndDeleteLogs(victim_);
@@ -64,6 +64,7 @@ TEST_F(NodeDamage, ADirectoryIsSetAsideInPlaceOfTheLastOne) {
     EXPECT_FALSE(fs::exists(DirOf(victim_) / "damaged/note"));
     engine::Overwrite(DirOf(victim_) / "damaged/note", "");
   }
+  EXPECT_TRUE(fs::exists(DirOf(victim_) / "damaged.1/note"));
 }
 
 TEST(NodeDamageOverGrpc, AMasterWaitsForItsSuccessorAndRejoins) {

@@ -136,10 +136,16 @@ class TightStorage final : public MemoryStorage {
     if (low) room.free_bytes = -room.log_bytes;
     return room;
   }
+  bool RemoveDamaged() override {
+    if (!has_damaged.exchange(false)) return false;
+    low = false;
+    return true;
+  }
   bool IsLow() const override { return low || full; }
   Shortage* shortage() override { return &shortage_; }
 
   std::atomic<bool> low{false};
+  std::atomic<bool> has_damaged{false};
   std::atomic<bool> full{false};
   std::atomic<bool> slow{false};
   std::atomic<bool> held_up{false};
@@ -299,6 +305,18 @@ TEST_F(EngineDiskBudget, AFullDiskAdmitsNothingUntilItHasRoom) {
   storage_->full = false;
   Set("k", "goes on");
   ExpectSameAfterReopening();
+}
+
+TEST_F(EngineDiskBudget, DamagedFilesGiveWayOnlyOnALowVolume) {
+  OpenTight();
+  storage_->has_damaged = true;
+  Set("k", "v");
+  ASSERT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_TRUE(storage_->has_damaged);
+  storage_->low = true;
+  EXPECT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_FALSE(storage_->has_damaged);
+  EXPECT_TRUE(TrySet().ok());
 }
 
 TEST_F(EngineDiskBudget, AnEngineOnAFullDiskCanBeClosed) {

@@ -289,6 +289,7 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
     auto opened = open_storage(options.data_dir, callbacks.logger);
     if (!opened.ok()) return opened.status();
     storage = *std::move(opened);
+    storage->JudgeRepairsBy(replication::IsRepairComplete);
   }
   engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
   auto opened = engine::Engine::Open(
