@@ -521,6 +521,21 @@ absl::Status Engine::storage_health() const {
   return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
 }
 
+bool Engine::owes_failure_mark() const {
+  return parts_->persistence.owes_failure_mark();
+}
+
+void Engine::TryFailureMark() { parts_->persistence.TryFailureMark(); }
+
+bool Engine::HasFailureMark() const {
+  return !memory_only() && parts_->storage->HasFailureMark();
+}
+
+absl::Status Engine::ClearFailureMark() {
+  return memory_only() ? absl::OkStatus()
+                       : parts_->storage->SetFailureMark(false);
+}
+
 absl::Status Engine::shortage() const { return parts_->log.shortage(); }
 
 bool Engine::memory_only() const { return parts_->storage == nullptr; }

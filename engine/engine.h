@@ -297,6 +297,13 @@ class Engine {
   // Not OK: the storage failed, and nothing becomes durable any more. Writes
   // may still be accepted (OnStorageFailure::kGoOnInMemory).
   absl::Status storage_health() const;
+  // After a failure the engine sets the storage's failure mark (storage.h) as soon as the disk
+  // takes it. Until then, the next opening would not learn of the failure.
+  bool owes_failure_mark() const;
+  void TryFailureMark();  // once more, on the caller's thread
+  // Right after Open: whether the storage has failed while an earlier engine used it.
+  bool HasFailureMark() const;
+  absl::Status ClearFailureMark();
   // Not OK: the storage lacks space or descriptors for the time being.
   absl::Status shortage() const;
   bool memory_only() const;

@@ -148,6 +148,7 @@ void DropLostConfigurations(uint64_t last, MemberState& state) {
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
                                             const Identity& identity) {
   const std::string bytes = engine.ReadMeta(kMetaName);
+  const bool disk_failed = engine.HasFailureMark();
   MemberState state;
   if (bytes.empty()) {
     if (engine.last_index() != 0) {
@@ -165,7 +166,9 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     if (absl::Status s = CheckFits(state, alone, identity); !s.ok()) return s;
     TakeNames(identity, state);
     if (absl::Status s = FindAppended(engine, state); !s.ok()) return s;
-    if (state.boot != kAllSynced && state.boot != identity.boot) {
+    // After a failed write or sync the kernel may drop unsynced pages, as a power cut does.
+    if (state.boot != kAllSynced &&
+        (state.boot != identity.boot || disk_failed)) {
       state.formed = false;
     }
     // To its group it is a wiped member now.
@@ -191,6 +194,10 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     state.build_since = identity.now;
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {
     return saved;
+  }
+  // Only now, when the saved state says what the mark has said.
+  if (disk_failed) {
+    if (absl::Status s = engine.ClearFailureMark(); !s.ok()) return s;
   }
   return state;
 }

@@ -37,8 +37,8 @@ struct Identity {
 // kFailedPrecondition: the directory belongs to another group or name, or its
 // group has other members, or other addresses, than the options say. A member
 // that is alone may change its address, and take a name if it has none.
-// If the machine went down after the member had last written unsynced data, the
-// member is not formed.
+// If the machine went down or the disk failed after the member had last written
+// unsynced data, the member is not formed.
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
                                             const Identity& identity);
 

@@ -43,10 +43,10 @@ enum class Eviction {
 
 // What writes do after the disk has failed (an I/O error, a failed fsync). Reads
 // go on. This holds until the node is opened again, even if the disk recovers:
-// only a new start shows which of the last writes the disk has kept. If a
-// member's file system had to be mounted again or repaired, restart the machine
-// or empty the data_dir: otherwise the member cannot know that it may have lost
-// writes that it held.
+// only a new start shows which of the last writes the disk has kept. The node
+// notes the failure in its data_dir as soon as the disk works again. If the node
+// ends before that, reboot the machine or empty the data_dir: otherwise the member
+// cannot know that it may have lost writes that it held.
 //
 // A full disk, or a process without a free descriptor, is no failure: writes
 // wait up to their time-out, get kResourceExhausted, and resume by themselves.

@@ -314,6 +314,8 @@ void Log::EndSync(const Mark& mark) {
 void Log::Fail(const absl::Status& cause) {
   {
     FairLock lock(mu_);
+    // First, so that a thread which sees failed_ sees this, too.
+    storage_failed_ = true;
     if (failed_) return;
     health_ = absl::InternalError(
         absl::StrCat("the storage failed: ", cause.ToString()));

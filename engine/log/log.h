@@ -180,6 +180,8 @@ class Log {
   // ones included.
   uint64_t appended_bytes() const { return appended_bytes_; }
   bool healthy() const { return !failed_; }
+  // Whether Fail() was called. A lack of memory is no failure of the storage.
+  bool storage_failed() const { return storage_failed_; }
   // Whether the state of the storage allows writes.
   bool accepts() const { return !failed_ || continue_in_memory_; }
   // OK, or why the storage failed.
@@ -252,6 +254,7 @@ class Log {
   std::atomic<bool> gate_open_{false};
   std::atomic<uint64_t> gate_{1};
   std::atomic<bool> failed_{false};
+  std::atomic<bool> storage_failed_{false};
   Watermarks marks_;
   std::atomic<size_t> unpersisted_bytes_{0};
   std::atomic<uint64_t> appended_bytes_{0};

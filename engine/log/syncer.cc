@@ -33,6 +33,10 @@ absl::Status Syncer::SyncForWaiters() {
   return synced;
 }
 
+void Syncer::TryFailureMark() {
+  if (owes_failure_mark() && storage_.SetFailureMark(true).ok()) marked_ = true;
+}
+
 void Syncer::Start() {
   second_ = SystemClock().Mono() + kEverySecond;
   background_ = true;
@@ -44,6 +48,7 @@ void Syncer::Stop() {
 }
 
 void Syncer::Tick() {
+  if (owes_failure_mark()) worker_.Wake();
   if (!log_.healthy()) return;
   if (const MonoTime now = SystemClock().Mono();
       every_second_ && now >= second_) {
@@ -69,6 +74,7 @@ MonoTime Syncer::Run() {
     if (!wanted || log_.last_index() <= durable || !SyncForWaiters().ok())
       break;
   }
+  TryFailureMark();
   return Worker::kIdle;
 }
 

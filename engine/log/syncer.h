@@ -10,7 +10,8 @@
 // Time: the machine's monotonic clock.
 // Thread-safety: Request() from any thread.
 // Lifetime: `log`, `blobs` and `storage` outlive it.
-// Errors: the first one goes to Log::Fail(); no sync runs after it.
+// Errors: the first one goes to Log::Fail(); no sync runs after it. After any failure of the
+// storage, the thread tries to set its failure mark until the disk works again.
 #ifndef VIGIL_ENGINE_LOG_SYNCER_H_
 #define VIGIL_ENGINE_LOG_SYNCER_H_
 
@@ -46,6 +47,11 @@ class Syncer {
   // before is durable.
   absl::Status SyncNow();
 
+  // Whether the storage has failed, and its failure mark is not on the disk yet.
+  bool owes_failure_mark() const { return log_.storage_failed() && !marked_; }
+  // If so, tries once to set the mark, on the caller's thread.
+  void TryFailureMark();
+
   // Between these, there is a thread while there is something to sync.
   void Start();
   void Stop();
@@ -64,6 +70,7 @@ class Syncer {
   std::atomic<uint64_t> requested_{0};
   MonoTime second_;                      // when Tick() asks for the next sync
   std::atomic<bool> background_{false};  // started, and not stopped
+  std::atomic<bool> marked_{false};
   // Last: it uses all of the above.
   Worker worker_{"vigil-sync", [this] { return Run(); }};
 };

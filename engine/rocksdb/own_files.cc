@@ -40,10 +40,10 @@ absl::Status NumberFolder(const std::string& dir, const std::string& folder) {
 
 bool IsOurFile(const std::string& name) {
   return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
-         name == SyncedMark::kFileName || name.starts_with("LOG") ||
-         name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
-         name.ends_with(".log") || name.ends_with(".sst") ||
-         name.ends_with(".dbtmp");
+         name == SyncedMark::kFileName || name == schema::kFailureMarkFile ||
+         name.starts_with("LOG") || name.starts_with("MANIFEST-") ||
+         name.starts_with("OPTIONS-") || name.ends_with(".log") ||
+         name.ends_with(".sst") || name.ends_with(".dbtmp");
 }
 
 bool IsDamagedFolder(const std::string& name) {

@@ -111,6 +111,13 @@ class RocksDbStorage final : public Storage {
            writer_.Sync().ok() && damaged_.Remove("space is short");
   }
   void JudgeRepairsBy(RepairJudge judge) override { damaged_.set_judge(judge); }
+  absl::Status SetFailureMark(bool set) override {
+    return set ? lock_.CreateEmptyFile(schema::kFailureMarkFile)
+               : lock_.RemoveFile(schema::kFailureMarkFile);
+  }
+  bool HasFailureMark() const override {
+    return lock_.MayHaveFile(schema::kFailureMarkFile);
+  }
   void Halt() override {
     db_->jobs().Begin();  // a job that is held back would be waited for
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);

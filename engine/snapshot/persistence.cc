@@ -55,6 +55,7 @@ void Persistence::Stop() {
     // waited for durable_index().
     syncer_->SyncNow().IgnoreError();
   }
+  syncer_->TryFailureMark();
 }
 
 absl::Status Persistence::Persist(const Limit& limit) {

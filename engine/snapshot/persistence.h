@@ -63,6 +63,13 @@ class Persistence {
   absl::Status Sync();
   // Has the log up to `index` synced as soon as the disk can. Does not wait.
   void RequestSync(uint64_t index);
+  // These two as in Syncer.
+  bool owes_failure_mark() const {
+    return syncer_ && syncer_->owes_failure_mark();
+  }
+  void TryFailureMark() {
+    if (syncer_) syncer_->TryFailureMark();
+  }
   // These two as RunOnce() and Suspend() of Checkpointer.
   absl::Status Checkpoint();
   [[nodiscard]] Checkpointer::Suspension SuspendCheckpoints() {

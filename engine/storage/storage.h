@@ -154,6 +154,12 @@ class Storage {
   // Call it before the storage is used. Without a judge every repair is incomplete.
   virtual void JudgeRepairsBy(RepairJudge /*judge*/) {}
 
+  // The failure mark tells the next opening that this storage has failed, and so may have lost
+  // whatever was not synced. Unlike other writes, setting the mark can be repeated after a
+  // failure. Setting it is durable. These may be called from any thread.
+  virtual absl::Status SetFailureMark(bool /*set*/) { return absl::OkStatus(); }
+  virtual bool HasFailureMark() const { return false; }
+
   // Ends the work in the background for good, and waits for it. Only reads may
   // follow. For a process that exits, and does not destroy the storage.
   virtual void Halt() {}

@@ -173,6 +173,20 @@ class DataThatAreThere(Test):
         self.assertEqual(server.start().wait(), 1)
 
     @unittest.skipUnless(MAY_FORK, "SAVE forks")
+    def test_a_server_whose_disk_fails_notes_that_and_exits(self):
+        server = self.server("--appendonly", "yes")
+        pid = server.start(restore_signals=False).ready().child.pid  # SIGXFSZ stays ignored
+        server.redis.set("key", "value")
+        self.assertEqual(server.redis.execute_command("WAITAOF", 1, 0, 0)[0], 1)
+        resource.prlimit(pid, resource.RLIMIT_FSIZE, (0, 0))
+        with contextlib.suppress(redis.RedisError):
+            server.redis.set("lost", "value")
+        self.assertEqual(server.wait(), 1)
+        [mark] = server.folder.rglob("DISK_FAILED")
+        self.assertEqual(server.start().ready().redis.get("key"), "value")
+        self.assertFalse(mark.exists())
+        self.assertTrue(server.redis.set("key", "new"))
+
     def test_a_lone_server_with_a_damaged_directory_loads_its_dump(self):
         server = self.server().start().ready()
         server.redis.set("saved", "value")

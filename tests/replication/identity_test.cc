@@ -7,8 +7,10 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "tests/support/fakes/manual_clock.h"
+#include "tests/support/fakes/memory_storage.h"
 
 namespace vigil::replication {
 namespace {
@@ -85,6 +87,86 @@ TEST_F(MemberIdentity, ARepairIsCompleteOnceTheMemberIsFormed) {
   EXPECT_FALSE(IsRepairComplete(MemberMeta(state)));
   state.formed = true;
   EXPECT_TRUE(IsRepairComplete(MemberMeta(state)));
+}
+
+// The failure mark of a disk, which takes it only while it works.
+struct FailureMark {
+  bool disk_works = true;
+  bool set = false;
+};
+
+class MarkedStorage final : public engine::MemoryStorage {
+ public:
+  MarkedStorage(std::shared_ptr<engine::MemoryDisk> disk, FailureMark& mark)
+      : MemoryStorage(std::move(disk)), mark_(mark) {}
+
+  absl::Status SetFailureMark(bool set) override {
+    if (!mark_.disk_works) return absl::InternalError("EIO");
+    mark_.set = set;
+    return absl::OkStatus();
+  }
+  bool HasFailureMark() const override { return mark_.set; }
+
+ private:
+  FailureMark& mark_;
+};
+
+class MemberOnFailingDisk : public MemberIdentity {
+ protected:
+  void SetUp() override {
+    Restart();
+    RecordMembers();
+  }
+  void TearDown() override { engine_.reset(); }
+
+  void Restart() {
+    engine_.reset();
+    engine::EngineOptions options;
+    options.background = false;
+    engine_ = *engine::Engine::Open(
+        options, std::make_unique<MarkedStorage>(disk_, mark_), clock_, {});
+  }
+  void FailOneSync() {
+    disk_->FailSyncs(absl::InternalError("EIO"));
+    ASSERT_FALSE(engine_->Sync().ok());
+    disk_->FailSyncs(absl::OkStatus());
+  }
+
+  const std::shared_ptr<engine::MemoryDisk> disk_ =
+      std::make_shared<engine::MemoryDisk>();
+  FailureMark mark_;
+};
+
+TEST_F(MemberOnFailingDisk, IsUnformedAfterARestartInTheSameBoot) {
+  Restart();
+  ASSERT_TRUE(Open(Mine())->formed);
+  mark_.disk_works = false;
+  FailOneSync();
+  engine_->TryFailureMark();
+  EXPECT_TRUE(engine_->owes_failure_mark());
+  mark_.disk_works = true;
+  Restart();
+  EXPECT_FALSE(Open(Mine())->formed);
+  EXPECT_FALSE(mark_.set);
+  Restart();
+  EXPECT_FALSE(Open(Mine())->formed) << "until it has caught up";
+}
+
+TEST_F(MemberOnFailingDisk, StaysFormedIfItSyncsEachWrite) {
+  ASSERT_TRUE(MarkClean(*engine_, *Open(Mine())).ok());
+  Identity syncing = Mine();
+  syncing.boot = "-";
+  ASSERT_TRUE(Open(syncing)->formed);
+  FailOneSync();
+  Restart();
+  EXPECT_TRUE(Open(syncing)->formed);
+}
+
+TEST_F(MemberOnFailingDisk, ALackOfMemoryIsNoFailureOfTheDisk) {
+  engine_->FailForLackOfMemory();
+  EXPECT_FALSE(engine_->owes_failure_mark());
+  Restart();
+  EXPECT_TRUE(Open(Mine())->formed);
 }
 
 TEST_F(MemberIdentity, OfAnotherGroupIsRefused) {

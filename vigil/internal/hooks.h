@@ -96,8 +96,8 @@ class HookedNode : public Node {
   // data have the same. It reads all data, and writers go on meanwhile.
   virtual absl::StatusOr<uint64_t> Digest() const = 0;
 
-  // Not OK: the node has failed. Unlike status(), it is cheap, and allocates nothing.
-  virtual absl::Status Health() const = 0;
+  // Not OK: the node has failed, and it is safe to restart it now. It is cheap, and allocates nothing.
+  virtual absl::Status ReasonToRestart() const = 0;
 
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;

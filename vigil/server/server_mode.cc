@@ -194,10 +194,8 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   uint64_t ticks = 0;
   do {
     if (++ticks % kTicksPerTrim == 0) ReturnFreeMemory();
-    // Only a restart gives it its keys back.
-    if (absl::Status s = Hooks(node).Health();
-        ReasonOf(s) == Reason::kOutOfMemory)
-      return s;
+    // Without memory, or after a failure of the disk, only a restart helps.
+    if (absl::Status s = Hooks(node).ReasonToRestart(); !s.ok()) return s;
     demotion.Watch(service, membership);
     membership.Tick(service);
     saves.tick(service);

@@ -64,6 +64,12 @@ class DetachableStorage final : public Storage {
   void JudgeRepairsBy(RepairJudge judge) override {
     gate_.Pass([&] { storage_->JudgeRepairsBy(judge); });
   }
+  absl::Status SetFailureMark(bool set) override {
+    return Pass(&Storage::SetFailureMark, set);
+  }
+  bool HasFailureMark() const override {
+    return Pass(&Storage::HasFailureMark);
+  }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels,

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/owner_files.h"
 #include "engine/base/reason.h"
@@ -25,6 +26,13 @@ absl::Status Denied(const std::string& dir, const std::string& what,
                     int error) {
   return absl::PermissionDeniedError(
       absl::StrCat("data_dir '", dir, "' ", what, ": ",
+                   std::generic_category().message(error)));
+}
+
+absl::Status FileOfDirectoryError(const char* name, const char* what,
+                                  int error) {
+  return absl::InternalError(
+      absl::StrCat("the file ", name, " in data_dir cannot be ", what, ": ",
                    std::generic_category().message(error)));
 }
 
@@ -94,6 +102,26 @@ DirectoryLock::~DirectoryLock() {
   CancelCloseOnFork(fd_);
   close(fd_);
   --locks_held;
+}
+
+absl::Status DirectoryLock::CreateEmptyFile(const char* name) const {
+  const Descriptor file(
+      openat(fd_, name, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
+  // Some file systems cannot sync directories, and return EINVAL.
+  if (file.get() >= 0 && fsync(file.get()) == 0 &&
+      (fsync(fd_) == 0 || errno == EINVAL))
+    return absl::OkStatus();
+  return FileOfDirectoryError(name, "created", errno);
+}
+
+absl::Status DirectoryLock::RemoveFile(const char* name) const {
+  if (unlinkat(fd_, name, 0) == 0 || errno == ENOENT) return absl::OkStatus();
+  return FileOfDirectoryError(name, "removed", errno);
+}
+
+bool DirectoryLock::MayHaveFile(const char* name) const {
+  struct stat file = {};
+  return fstatat(fd_, name, &file, 0) == 0 || errno != ENOENT;
 }
 
 absl::Status DirectoryInUse(const std::string& dir) {

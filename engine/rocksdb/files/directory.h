@@ -33,6 +33,13 @@ class DirectoryLock {
   DirectoryLock& operator=(DirectoryLock&&) = delete;
   ~DirectoryLock();
 
+  // These act on the directory that was locked, even if its path now leads elsewhere, as it does
+  // after its volume was unmounted. Errors are kInternal.
+  absl::Status CreateEmptyFile(const char* name) const;  // durably
+  absl::Status RemoveFile(const char* name) const;       // it need not exist
+  bool MayHaveFile(
+      const char* name) const;  // false only if it is certainly missing
+
  private:
   explicit DirectoryLock(int fd);
 

@@ -33,6 +33,9 @@ inline constexpr char kStateFamily[] = "state";
 // A file that exists only in backups.
 inline constexpr char kBackupFile[] = "BACKUP";
 
+// An empty file that says that the disk has failed since the last start (Storage::SetFailureMark).
+inline constexpr char kFailureMarkFile[] = "DISK_FAILED";
+
 // The folder in a data_dir that has the last data which were found damaged.
 inline constexpr char kDamagedFolder[] = "damaged";
 inline constexpr char kDamagedFolderTmp[] =

@@ -107,7 +107,11 @@ class NodeImpl final : public HookedNode {
   }
   GroupFacts group_facts() const override;
   absl::StatusOr<uint64_t> Digest() const override;
-  absl::Status Health() const override { return parts_->engine->health(); }
+  absl::Status ReasonToRestart() const override {
+    // The health is read first, because the disk may fail between the two calls.
+    const absl::Status health = parts_->engine->health();
+    return parts_->engine->owes_failure_mark() ? absl::OkStatus() : health;
+  }
   LimitsInForce limits() const override {
     return ToLimitsInForce(parts_->engine->limits());
   }

@@ -276,8 +276,15 @@ absl::Status NodeParts::StopOnce() {
   const absl::Status clean =
       SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
   if (!clean.ok()) {
-    LogMessage(callbacks.logger, LogSeverity::kWarning,
-               absl::StrCat("not closed cleanly: ", clean.ToString()));
+    engine->TryFailureMark();
+    LogMessage(
+        callbacks.logger, LogSeverity::kWarning,
+        absl::StrCat("not closed cleanly: ", clean.ToString(),
+                     engine->owes_failure_mark()
+                         ? ". The disk did not take a note of its failure. "
+                           "Unless fsync is kAlways, reboot the machine before "
+                           "you open this node again"
+                         : ""));
   }
   return clean;
 }
