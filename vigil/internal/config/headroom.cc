@@ -3,13 +3,18 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <cstdlib>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/base/descriptor.h"
+#include "engine/base/input_file.h"
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/thread.h"
+#include "vigil/internal/config/layer_options.h"
 
 namespace vigil {
 namespace {
@@ -77,6 +82,31 @@ absl::Status ClaimGrpc() {
       "in the child; fork before the first Open, or exec in the child");
 }
 
+// Returns the lowest memory limit of this process' cgroup and its ancestors; UINT64_MAX if there
+// is none. In a container the cgroup's own folder may be mounted in place of the root.
+uint64_t CgroupMemoryLimit(const std::string& root) {
+  uint64_t lowest = UINT64_MAX;
+  const std::string lines =
+      ReadWholeFile(root + "/proc/self/cgroup").value_or("");
+  for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
+    // "0::/path" in version 2, and "7:memory:/path" in version 1.
+    const std::vector<std::string> parts =
+        absl::StrSplit(line, absl::MaxSplits(':', 2));
+    if (parts.size() != 3 || (!parts[1].empty() && parts[1] != "memory"))
+      continue;
+    const char* const file =
+        parts[1].empty() ? "memory.max" : "memory.limit_in_bytes";
+    for (std::string path = parts[2] + "/"; path.starts_with('/');) {
+      path.resize(path.rfind('/'));
+      const auto text = ReadWholeFile(
+          absl::StrCat(root, "/sys/fs/cgroup/", parts[1], path, "/", file));
+      if (uint64_t limit = 0; text && absl::SimpleAtoi(*text, &limit))
+        lowest = std::min(lowest, limit);
+    }
+  }
+  return lowest;
+}
+
 }  // namespace
 
 absl::Status CheckHeadroom(const Footprint& needed) {
@@ -112,6 +142,27 @@ absl::Status CheckHeadroomToOpen(const Options& options) {
   if (UsesNetwork(options)) needed += NetworkFootprint(options);
   if (absl::Status s = CheckHeadroom(needed); !s.ok()) return s;
   return UsesNetwork(options) ? ClaimGrpc() : absl::OkStatus();
+}
+
+std::string WarningOfSmallContainer(const Options& options,
+                                    const std::string& root) {
+  if (options.is_private() || !options.data_dir.empty() ||
+      options.max_memory == 0)
+    return "";
+  // In MiB, which cannot overflow. Each data set has its log, and the present one has up to a
+  // quarter of holes. The rest is for the code and the network's buffers.
+  const uint64_t data = options.max_memory >> 20;
+  const uint64_t needed =
+      2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + 32;
+  const uint64_t limit = CgroupMemoryLimit(root);
+  if (limit == UINT64_MAX || limit >> 20 >= needed) return "";
+  return absl::StrCat(
+      "this process may use ", limit >> 20,
+      " MiB of memory, but a full sync needs up to ", needed,
+      " MiB: a replica without a disk keeps its old data until "
+      "it has copied all of its master's. Unless this node stays alone, raise "
+      "the memory limit of its container, lower its own limit (max_memory), or "
+      "let it store its data on a disk");
 }
 
 }  // namespace vigil

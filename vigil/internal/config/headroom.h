@@ -9,6 +9,7 @@
 #define VIGIL_INTERNAL_CONFIG_HEADROOM_H_
 
 #include <cstddef>
+#include <string>
 
 #include "absl/status/status.h"
 #include "vigil/options.h"
@@ -33,6 +34,12 @@ absl::Status CheckHeadroom(const Footprint& needed);
 // kFailedPrecondition: it needs gRPC, and this process is a fork of one in which
 // a node had started gRPC.
 absl::Status CheckHeadroomToOpen(const Options& options);
+
+// A member without a data_dir holds two data sets during a full sync. Returns a warning if the
+// memory limit of this process' cgroup is too low for that, and otherwise an empty string.
+// Tests give a `root` that has proc/ and sys/.
+std::string WarningOfSmallContainer(const Options& options,
+                                    const std::string& root = "");
 
 }  // namespace vigil
 

@@ -14,6 +14,7 @@
 #include "engine/storage/shortage.h"
 #include "replication/identity.h"
 #include "sentinel/protocol/event_names.h"
+#include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/control/group_probe.h"
@@ -144,6 +145,9 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   auto read = SecurityOf(options.security);
   if (!read.ok()) return read.status();
   security.emplace(options.security, *std::move(read), clock, callbacks.logger);
+  if (const std::string small = WarningOfSmallContainer(options);
+      !small.empty())
+    LogMessage(callbacks.logger, LogSeverity::kWarning, small);
   absl::Status loaded =
       engine::WithRecoveryHint(OpenEngine(open_storage, limit));
   if (engine::HasAdvice(loaded) && options.auto_repair &&
