@@ -1,6 +1,7 @@
 #include "engine/log/log.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -209,9 +210,12 @@ void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
   std::vector<LogRing::Keep> dropped;
   {
     FairLock lock(mu_);
+    assert(!gate_open_ && persisted_index() == last_index());
     size_t bytes = 0;
-    for (const EncodedRecord& each : records)
+    for (const EncodedRecord& each : records) {
+      assert(each.record.index == ring_.last_index() + 1);
       bytes += ring_.AppendEncoded(each.bytes);
+    }
     const uint64_t index = ring_.last_index();
     marks_.SetLast(index);
     marks_.SetPersisted(index);
@@ -229,6 +233,7 @@ void Log::Replace(LogRing ring) {
   ring.AllocateFrom(memory_);
   {
     FairLock lock(mu_);
+    assert(!gate_open_ && persisted_index() == last_index());
     ring.CopyTrimmedTo(ring_.trimmed());
     std::swap(ring_, ring);
     marks_.Reset(ring_.last_index());
@@ -258,6 +263,8 @@ void Log::MarkPersisted(const LogSlice& slice) {
   std::vector<LogRing::Keep> dropped;
   {
     FairLock lock(mu_);
+    assert(slice.first == persisted_index() + 1);
+    assert(slice.records.size() <= unpersisted_bytes_);
     marks_.SetPersisted(slice.last);
     unpersisted_bytes_ -= slice.records.size();
     dropped = ring_.Trim(slice.last, kept_bytes_);

@@ -1,6 +1,7 @@
 #include "engine/log/log_ring.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string>
 #include <utility>
 
@@ -68,6 +69,7 @@ size_t LogRing::Append(const RecordView& record) {
 
 [[gnu::noinline]] size_t LogRing::Append(const RecordView& record,
                                          Draft draft) {
+  assert(!draft.empty());
   Chunk& chunk = Begin(std::move(draft.chunk_));
   chunk.bytes.Extend(EncodedSizeMax(record.key.size(), record.value.size()));
   RecordView next = record;
@@ -118,6 +120,7 @@ size_t LogRing::View::bytes() const {
 }
 
 LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
+  assert(first_index() <= from && from <= last_index());
   View view;
   view.first_ = from;
   view.last_ = from - 1;
@@ -173,6 +176,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     const Chunk& oldest = *chunks_.front();
     if (!HadMemory([&] { dropped.push_back(chunks_.front()); })) break;
     counted -= oldest.held() - uncounted(oldest);
+    assert(oldest.held() <= bytes_);
     bytes_ -= oldest.held();
     if (trimmed_ != nullptr)
       trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Slice());

@@ -14,6 +14,7 @@
 
 #include <array>
 #include <atomic>
+#include <cassert>
 #include <cstdint>
 
 #include "engine/concurrency/clock.h"
@@ -51,7 +52,10 @@ class SyncWaiters {
 
   // A sync of all records up to `index` begins. REQUIRES: the one
   // before has ended.
-  void Begin(uint64_t index) { running_ = index << 1 | ((running_ & 1) ^ 1); }
+  void Begin(uint64_t index) {
+    assert(running_ >> 1 == 0);
+    running_ = index << 1 | ((running_ & 1) ^ 1);
+  }
   void End() {
     // Index 0: while no sync runs, every writer waits for the next one.
     const uint64_t parity = running_ & 1;

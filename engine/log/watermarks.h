@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cassert>
 #include <cstdint>
 
 namespace vigil::engine {
@@ -39,11 +40,18 @@ class Watermarks {
   void SetVisible(uint64_t index) {
     applying_ = std::max<uint64_t>(applying_, index);
   }
-  void SetLast(uint64_t index) { last_.store(index, kRelease); }
-  void SetPersisted(uint64_t index) { persisted_ = index; }
+  void SetLast(uint64_t index) {
+    assert(index >= last_);
+    last_.store(index, kRelease);
+  }
+  void SetPersisted(uint64_t index) {
+    assert(persisted_ <= index && index <= last_);
+    persisted_ = index;
+  }
   // Returns whether durable() has moved.
   bool SetDurable(const Mark& mark) {
     if (mark.data_set != data_set_ || mark.index <= durable_) return false;
+    assert(mark.index <= persisted_);
     durable_ = mark.index;
     return true;
   }

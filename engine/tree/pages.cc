@@ -1,5 +1,6 @@
 #include "engine/tree/pages.h"
 
+#include <cassert>
 #include <utility>
 #include <vector>
 
@@ -92,6 +93,8 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
   changed_ = true;
   if (IsInHead(page.number)) {
     Unpatch();
+    assert(bytes.empty() ||
+           bytes.data() != leaves_[page.number - 1].view().data());
     leaves_[page.number - 1].assign(bytes);
     head.roots[page.number - 1].leaf = leaves_[page.number - 1].view();
     return;
@@ -117,6 +120,7 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
 
 void Pages::CopyFrom(Pages& source) {
   if (!ok()) return;
+  assert(head.roots[0].count == 0 && head.roots[1].count == 0);
   head = source.head;
   head.id = head.page_bytes = 0;
   if (source.head.id != 0) Id();

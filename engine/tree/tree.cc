@@ -1,6 +1,7 @@
 #include "engine/tree/tree.h"
 
 #include <algorithm>
+#include <cassert>
 #include <vector>
 
 namespace vigil::engine {
@@ -76,6 +77,7 @@ Tree::Position Tree::LeafOf(std::string_view key) const {
 
 [[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(
     std::string_view key) const {
+  assert(order_ != TreeOrder::kRank);
   Position at = LeafOf(key);
   // The processor fetches lines in pairs.
   for (size_t i = 0; paged() && i < at.leaf.size(); i += 2 * kCacheLine)
@@ -130,6 +132,7 @@ std::optional<std::string_view> Tree::Find(std::string_view key) const {
 }
 
 uint64_t Tree::LowerBound(std::string_view key) const {
+  assert(order_ == TreeOrder::kKey);
   const Position at = Seek(key);
   uint64_t rank = at.index;
   for (const TreePath::Step& step : at.path.parents) {
@@ -166,6 +169,7 @@ void Tree::Visit(uint64_t begin, uint64_t end, bool reverse,
 
 uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
                     absl::FunctionRef<void(const Element&)> visit) const {
+  assert(order_ == TreeOrder::kHash);
   for (uint64_t seen = 0;;) {
     char bytes[kCursorBytes];
     const std::string_view from = HashOrderKey(cursor, bytes);
@@ -193,6 +197,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
 }
 
 void Tree::Append(std::string_view key, std::string_view value) {
+  assert(order_ != TreeOrder::kRank);
   Position at = order_ == TreeOrder::kHash ? LeafOf(key) : SeekEnd();
   at.index = at.leaf_count;
   at.begin = at.end = at.leaf.size();
@@ -200,11 +205,13 @@ void Tree::Append(std::string_view key, std::string_view value) {
 }
 
 void Tree::Insert(uint64_t rank, std::string_view value) {
+  assert(order_ == TreeOrder::kRank && rank <= size());
   Position at = rank == size() ? SeekEnd() : Seek(rank, /*with_entry=*/false);
   Store(at, {}, value);
 }
 
 void Tree::Assign(uint64_t rank, std::string_view value) {
+  assert(order_ == TreeOrder::kRank && rank < size());
   Position at = Seek(rank, /*with_entry=*/true);
   if (!Overwrite(at, value)) Store(at, {}, value);
 }
@@ -260,6 +267,7 @@ bool Tree::Overwrite(const Position& at, std::string_view value) {
 
 void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
   if (!pages_.ok()) return;
+  assert(at.begin <= at.end && at.end <= at.leaf.size());
   const size_t leaf_bytes =
       at.leaf.size() - (at.end - at.begin) + entries.size();
   pages_.Edit(at.path.page, {at.begin, entries, at.end - at.begin});

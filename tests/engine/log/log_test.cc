@@ -72,8 +72,10 @@ TEST(Log, UsesItsChunksAgainAlsoAfterARingThatItWasGiven) {
   log.OpenGate({});
   Write(log, 3 * kLimit);
   EXPECT_LE(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
+  log.CloseGate();
   log.Replace(full_ring());
   EXPECT_GT(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
+  log.OpenGate({});
   Write(log, 3 * kLimit);
   EXPECT_LE(memory->counts().free_bytes, 2 * LogRing::kChunkBytes);
 }
