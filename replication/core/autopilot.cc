@@ -1,6 +1,7 @@
 #include "replication/core/autopilot.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string_view>
 #include <utility>
 
@@ -33,6 +34,7 @@ std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters,
 
 std::vector<ConfigurationChange> Autopilot::Propose(
     const Configuration& members, MonoTime now) {
+  assert(!members.joint());
   std::vector<ConfigurationChange> changes;
   const auto propose = [&](const ChangeRequest& request, const Member& node) {
     if (auto change = Decide(request, members, {node}); change.ok())
@@ -185,6 +187,7 @@ bool Autopilot::IsConnected(const Member& member) const {
 
 // REQUIRES: it votes.
 absl::Duration Autopilot::DownFor(const Member& member, MonoTime now) const {
+  assert(master_.Votes(member.id));
   return IsConnected(member) ? absl::ZeroDuration()
                              : now - master_.replicas().at(member.id).heard;
 }

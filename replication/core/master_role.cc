@@ -1,6 +1,7 @@
 #include "replication/core/master_role.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string>
 #include <utility>
 
@@ -120,6 +121,7 @@ void MasterRole::CloseSilentLinks(MonoTime now, Actions& actions) {
 
 void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last,
                        MonoTime now, Actions& actions) {
+  assert(links_.contains(link));
   core_.OnAck(links_.at(link).id, ack, now);
   if (ack.epoch == core_.epoch())
     RequestReadIndex(link, ack.read, last, actions);

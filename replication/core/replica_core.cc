@@ -1,6 +1,7 @@
 #include "replication/core/replica_core.h"
 
 #include <algorithm>
+#include <cassert>
 #include <string>
 #include <utility>
 #include <variant>
@@ -441,6 +442,7 @@ FollowedLog ReplicaCore::Followed(uint64_t last) const {
 
 void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
                                    MonoTime now, Actions& actions) {
+  assert(linked());
   stream_.read = read;
   // After a switch `progress` may be the old log's, which must not be
   // acknowledged.

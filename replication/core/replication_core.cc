@@ -1,6 +1,7 @@
 #include "replication/core/replication_core.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 #include <variant>
 
@@ -77,6 +78,7 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
   SettleDroppedRecords();
   AdvanceReads(now);
   if (master_) {
+    assert(!replica_.following() && epoch() == state_.promise);
     master_->Advance(log_.last, now, actions_);
     if (master_->membership().MasterIsRemoved()) {
       StepDown("it is no longer a member");
@@ -351,6 +353,7 @@ std::string ReplicationCore::RefusalToPromote(
 
 void ReplicationCore::BecomeMaster(const PromoteRequest& request,
                                    MonoTime now) {
+  assert(!master_ && request.epoch == state_.promise);
   replica_.Stop("promoted", actions_);
   // Before the log has a record of this epoch, which must not go out on the old
   // streams.

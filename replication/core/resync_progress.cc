@@ -1,6 +1,7 @@
 #include "replication/core/resync_progress.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -34,6 +35,7 @@ void ResyncProgress::Begin(bool repairs, Actions& actions) const {
 }
 
 StagedSync ResyncProgress::ResumePoint() const {
+  assert(!is_rewind());
   return {.epoch = welcome_.epoch,
           .last = last_,
           .at = {.begin = welcome_.snapshot_begin, .at = cursor_},
@@ -46,6 +48,7 @@ bool ResyncProgress::IsResumedBy(const Welcome& welcome) const {
 }
 
 void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
+  assert(!is_rewind());
   link_ = link;
   const Welcome previous = std::exchange(welcome_, welcome);
   welcome_.snapshot_begin = previous.snapshot_begin;
@@ -55,6 +58,7 @@ void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
 
 void ResyncProgress::RequestKeys(std::vector<std::string> pieces,
                                  Actions& actions) {
+  assert(is_rewind() && !pieces.empty());
   pieces_ = std::move(pieces);
   RequestNextPiece(actions);
 }
@@ -68,12 +72,14 @@ void ResyncProgress::RequestNextPiece(Actions& actions) {
 }
 
 void ResyncProgress::OnEntries(Entries entries, Actions& actions) {
+  assert(AwaitsEntries());
   cursor_ = entries.at;
   actions.push_back(
       StageEntries{link_, std::move(entries.records), entries.floor});
 }
 
 void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
+  assert(AwaitsEntries());
   piece_requested_ = false;
   if (!pieces_.empty()) return RequestNextPiece(actions);
   // No entry follows, so no record need be held back any more.
@@ -85,6 +91,7 @@ void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
 void ResyncProgress::OnRecords(
     Records records, const std::vector<ConfigurationLog::Entry>& configurations,
     Actions& actions) {
+  assert(AcceptsRecords() && records.first == last_ + 1);
   welcome_.configurations.AppendMissing(configurations);
   actions.push_back(StageLog{link_, std::move(records.records).ToString()});
   last_ = records.last;
@@ -95,6 +102,7 @@ bool ResyncProgress::IsExact() const {
 }
 
 void ResyncProgress::Commit(MemberState& state, Actions& actions) const {
+  assert(IsExact());
   state.lineage = welcome_.lineage;
   state.history = welcome_.history;
   if (is_rewind()) {

@@ -1,6 +1,7 @@
 #include "replication/core/upstream.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -8,6 +9,7 @@
 namespace vigil::replication {
 
 void Upstream::SetMaster(const ReplicaOfRequest& master) {
+  assert(link_ == 0);
   master_ = master;
   ResetTimeout();
   ResetBackOff();
@@ -19,6 +21,7 @@ bool Upstream::MayChain(MonoTime now) const {
 }
 
 void Upstream::Connect(Hello hello, MonoTime now, Actions& actions) {
+  assert(link_ == 0);
   chained_ = hello.chained;
   link_ = kOutboundLink | ++links_dialled_;
   heard_ = now;

@@ -1,6 +1,7 @@
 #include "replication/protocol/change_request.h"
 
 #include <algorithm>
+#include <cassert>
 #include <optional>
 #include <utility>
 
@@ -225,6 +226,7 @@ const Member* MustBeInformedOf(const Configuration& list,
 absl::StatusOr<ConfigurationChange> Decide(
     const ChangeRequest& request, const Configuration& from,
     const std::vector<Member>& replicas) {
+  assert(!from.joint());
   switch (request.kind) {
     case ChangeRequest::Kind::kAddMember:
       return AddMember(request.name, from, replicas);

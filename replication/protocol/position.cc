@@ -1,6 +1,7 @@
 #include "replication/protocol/position.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "engine/base/sprintf.h"
@@ -33,7 +34,9 @@ History::History(std::vector<Entry> entries) {
 }
 
 void History::Append(const Epoch& epoch, uint64_t first_index, bool leap) {
+  assert(first_index > 0);
   TrimTo(first_index - 1);
+  assert(epoch > last_epoch());
   entries_.push_back({epoch, first_index, leap});
 }
 
