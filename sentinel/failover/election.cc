@@ -1,6 +1,7 @@
 #include "sentinel/failover/election.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -75,6 +76,7 @@ void Election::Idle() {
 }
 
 void Election::StandNow(MonoTime now) {
+  assert(!active());
   for_handover_ = true;
   unclean_.reset();
   BeginVote(now);

@@ -1,6 +1,7 @@
 #include "sentinel/failover/failover.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -45,6 +46,8 @@ std::string_view ToString(Failover::State state) {
 
 void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
                      std::string reasons, MonoTime now, std::string successor) {
+  assert(state() == State::kNone);
+  assert(epoch != epoch_);
   epoch_ = epoch;
   successor_ = std::move(successor);
   fresh_from_ = fresh_from;

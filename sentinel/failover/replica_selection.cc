@@ -1,6 +1,7 @@
 #include "sentinel/failover/replica_selection.h"
 
 #include <algorithm>
+#include <cassert>
 #include <map>
 #include <utility>
 
@@ -185,6 +186,7 @@ bool EnoughPromised(PromotionRule rule, const Configuration& configuration,
 
 Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
                         const std::vector<MemberView>& promised) {
+  assert(EnoughPromised(rule, configuration, promised));
   const std::vector<MemberView> members = Members(configuration, promised);
   const std::vector<MemberView> eligible = rule == PromotionRule::kAllMembers
                                                ? members

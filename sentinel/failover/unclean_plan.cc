@@ -1,6 +1,7 @@
 #include "sentinel/failover/unclean_plan.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -137,6 +138,7 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
 std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
                                        const std::vector<MemberView>& views,
                                        Consent consent) {
+  assert(recorded.version > 0);
   const Attendance attendance(recorded, views);
   UncleanPlan plan{.consent = consent, .recorded = recorded};
   bool has_data = false;

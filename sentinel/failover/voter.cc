@@ -1,5 +1,7 @@
 #include "sentinel/failover/voter.h"
 
+#include <cassert>
+
 #include "absl/strings/str_cat.h"
 
 namespace vigil::sentinel {
@@ -39,6 +41,7 @@ Voter::Verdict Voter::Evaluate(const VoteRequest& request, NodeId candidate,
   verdict.reply.voter = state_.owner;
   if (verdict.reply.granted && !request.pre) {
     const Vote vote{request.number, candidate};
+    assert(vote == state_.vote || vote.number > state_.vote.number);
     verdict.must_save = vote != state_.vote;
     state_.vote = vote;
     Saw(request.number);

@@ -1,6 +1,7 @@
 #include "sentinel/witness/witness_core.h"
 
 #include <algorithm>
+#include <cassert>
 #include <map>
 #include <string>
 #include <tuple>
@@ -42,6 +43,7 @@ WitnessCore::WitnessCore(const Options& options, MonoTime now)
       hurry_until_(now),
       now_(now),
       wake_(now) {
+  assert(!options.join.empty());
   Handle(OptionsChanged{options});
 }
 

@@ -2,6 +2,7 @@
 // replica_selection_test.cc tests which member it chooses.
 #include "sentinel/failover/failover.h"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -79,6 +80,12 @@ class FailoverTest : public testing::Test {
     Learn(view);
     failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = view}},
                       At(3));
+  }
+
+  // For a test that begins epoch 2 more than once, which one Failover must not do.
+  void StartOver() {
+    std::destroy_at(&failover_);
+    std::construct_at(&failover_, options_, topology_, outbox_);
   }
 
   std::string Aborted() {
@@ -261,6 +268,7 @@ TEST_F(FailoverTest, AbortsWhenAFencedMemberIsDownOrSilent) {
   failover_.Advance(At(10'000));
   EXPECT_THAT(Aborted(), HasSubstr("-failover-abort-not-fenced"));
 
+  StartOver();
   BeginFencing();
   Promised("b", {kOne, 5}, 1);
   topology_.Find("c")->sdown = true;
@@ -277,6 +285,7 @@ TEST_F(FailoverTest, NeverPromotesASecondMemberInTheEpoch) {
                          Row{"failed", "-failover-abort-replica-timeout"},
                          Row{"down", "-failover-abort-replica-timeout"},
                          Row{"late", "-failover-abort-replica-timeout"}}) {
+    StartOver();
     BeginPromotion();
     const std::string how = row.how;
     if (how == "refused") {
