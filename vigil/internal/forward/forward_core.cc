@@ -1,6 +1,7 @@
 #include "vigil/internal/forward/forward_core.h"
 
 #include <algorithm>
+#include <cassert>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
@@ -314,6 +315,7 @@ ForwardingStatus ForwardCore::counters() const {
 // A lost write holds up the later ones: if they overtook it, an older value
 // could replace a newer one.
 void ForwardCore::Flush(MonoTime now) {
+  assert(deadlines_.size() == writes_.size());
   TakeSlots(now);
   if (!route_ || in_flight_) return;
   std::vector<Copy> copies;
@@ -351,6 +353,7 @@ void ForwardCore::TakeSlots(MonoTime now) {
     const uint64_t number = *waiting_.begin();
     waiting_.erase(waiting_.begin());
     Write& write = writes_.at(number);
+    assert(write.state == State::kWaiting && !write.holds_slot);
     write.slot = free_slots_.back();
     write.holds_slot = true;
     free_slots_.pop_back();
@@ -370,6 +373,7 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
 // For the next batch.
 ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
                                         MonoTime now) {
+  assert(route_ && write.state == State::kIdle && write.holds_slot);
   // The copy that was not sent has been counted in its place.
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
@@ -388,6 +392,7 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
+  assert(write.state == State::kUnderWay || write.state == State::kCommitting);
   const int doublings = std::min(write.tries++, kDoublingsMax);
   const absl::Duration pause =
       std::min(options_.retry_min * (1 << doublings), options_.retry_max);
@@ -452,6 +457,7 @@ void ForwardCore::EndUnknown(uint64_t number, const Write& write,
 // `result` is a copy, because it may come from the write that is erased here.
 void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   const auto it = writes_.find(number);
+  assert(it != writes_.end());  // a write is finished only once
   Write& write = it->second;
   const absl::Status& status = result.status();
   counters_.refused += !status.ok() && !absl::IsDeadlineExceeded(status) &&
@@ -460,6 +466,7 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   waiting_.erase(number);
   idle_.erase(number);
   deadlines_.erase({write.deadline, number});
+  assert(write.bytes <= bytes_);
   bytes_ -= write.bytes;
   if (write.popped) {
     write.popped->status = status;
