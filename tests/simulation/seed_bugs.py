@@ -88,7 +88,7 @@ def seed(text, changes):
             fail(change.line, 'overlaps with another change')
         out += [text[end:begin], '\n'.join(change.new).replace('BUG', bug.is_chosen)]
         end = until
-    return ''.join(out + [text[end:]])
+    return re.sub(r'\bassert\(', 'VIGIL_ASSERT_WITHOUT_BUG(', ''.join(out + [text[end:]]))
 
 
 def quoted(text):

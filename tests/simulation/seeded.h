@@ -6,6 +6,7 @@
 #ifndef VIGIL_TESTS_SIMULATION_SEEDED_H_
 #define VIGIL_TESTS_SIMULATION_SEEDED_H_
 
+#include <cassert>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,5 +29,10 @@ inline std::string_view chosen;  // NOLINT: the one global, in tests only
 inline bool Is(std::string_view name) { return chosen == name; }
 
 }  // namespace vigil::seeded
+
+// The copies have this in place of assert. A seeded bug must be found by a checker, and a failed
+// assertion would end the whole test program before that.
+#define VIGIL_ASSERT_WITHOUT_BUG(...) \
+  assert(!::vigil::seeded::chosen.empty() || (__VA_ARGS__))
 
 #endif  // VIGIL_TESTS_SIMULATION_SEEDED_H_
