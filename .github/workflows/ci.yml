@@ -25,7 +25,7 @@ jobs:
         # For a change; or at night, and on request.
         suite: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["change", "arm64"]' || '["all", "fuzz", "arm64"]') }}
+          && '["change", "seeded", "newest", "arm64"]' || '["all", "fuzz", "newest", "arm64"]') }}
     runs-on: ${{ matrix.suite == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 300
     container:
@@ -54,6 +54,9 @@ jobs:
 
       - if: matrix.suite == 'change'
         run: .ci/run
+      # Each of these compiles much of the library once more, so they run beside .ci/run.
+      - if: matrix.suite == 'seeded' || matrix.suite == 'newest'
+        run: ./tests/run ${{ matrix.suite }}
       - if: matrix.suite == 'all'
         run: ./tests/run all
       - if: matrix.suite == 'fuzz'
