@@ -256,11 +256,14 @@ struct LimitRow {
   const char* name;
   uint64_t limit_mib;
   bool on_disk;
+  double times_max;
 };
+// A replica with a disk unloads its old data during a full sync. A replica without a disk holds
+// both data sets, so its bound is higher by one limit.
 constexpr LimitRow kLimitRows[] = {
-    {"memory_per_limit_128mib", 128, false},
-    {"memory_per_limit_128mib_on_disk", 128, true},
-    {"memory_per_limit_256mib_on_disk", 256, true}};
+    {"memory_per_limit_128mib", 128, false, 2.4},
+    {"memory_per_limit_128mib_on_disk", 128, true, 1.4},
+    {"memory_per_limit_256mib_on_disk", 256, true, 1.4}};
 
 // The members are programs that leave malloc as it is.
 void MemoryPerLimit(const LimitRow& row, const Settings& settings,
@@ -277,7 +280,7 @@ void MemoryPerLimit(const LimitRow& row, const Settings& settings,
   PeakMemory master = peak_of(getpid());
   PeakMemory replica = peak_of(group.replica(1).pid());
   PeakMemory synced = peak_of(away.pid());
-  // Without a disk these writes outrun the slower replica.
+  // Without a disk these writes can outrun both replicas.
   Fill(group.master(), 0, keys);
   group.AwaitInSync();
   kill(away.pid(), SIGSTOP);
@@ -306,7 +309,7 @@ Measurement MemoryPerLimitOf(const LimitRow& row) {
                             "divided by max_memory: "
                             "a full cache under full write load, then a full "
                             "sync under writes",
-                    .target = {Bound::kOursAtMost, 1.4}}},
+                    .target = {Bound::kOursAtMost, row.times_max}}},
           .measure = std::bind_front(MemoryPerLimit, row)};
 }
 
