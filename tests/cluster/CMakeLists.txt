@@ -40,6 +40,7 @@ set(operator_files "/(bad_input|cli|recipes)_test.cc$")
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$|${operator_files}"
   LINK vigil_live vigil_recipes
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
+    Chaos.FaultsDuringTheRecoveries*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
 vigil_program(older_node SOURCES older_node_main.cc LINK vigil_live)

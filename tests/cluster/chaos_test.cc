@@ -70,10 +70,16 @@ TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
                      /*seed=*/1, /*seconds=*/20, /*dropped_min=*/1);
 }
 
-TEST(Chaos, CutsInOneDirectionAndKillsDuringASyncLoseNothing) {
-  ExpectAllKeptUnder({"cut_one_way", "cut_between_two", "loss",
-                      "kill_in_full_sync", "kill_in_rewind"},
-                     /*seed=*/5, /*seconds=*/20);
+TEST(Chaos, CutsInOneDirectionAndFaultsDuringASyncLoseNothing) {
+  ExpectAllKeptUnder(
+      {"cut_one_way", "cut_between_two", "loss", "in_full_sync", "in_rewind"},
+      /*seed=*/5, /*seconds=*/20);
+}
+
+TEST(Chaos, FaultsDuringTheRecoveriesOfAFullGroupLoseNothing) {
+  ExpectAllKeptUnder({"in_unloaded_sync", "in_two_full_syncs", "in_rewind",
+                      "in_repair", "in_handover", "in_start"},
+                     /*seed=*/6, /*seconds=*/60);
 }
 
 TEST(Chaos, WithoutNamespacesProcessesAreKilledAllTheSame) {

@@ -205,6 +205,8 @@ void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number,
   } else if (write.promise == Promise::kMemory &&
              crashes_.Explains(write.epoch, write.index)) {
     ++verdict_.gone_with_process;
+  } else if (crashes_.LostWithDisk(write.epoch, write.index)) {
+    ++verdict_.gone_with_disk;
   } else {
     ++verdict_.measured;
     Violated(what + " is not there, and nobody said so");

@@ -3,14 +3,14 @@
 // dropped writes.
 //
 //   acknowledged  kQuorum, kCount  is in the data, or a later write of its key
-//                 kDisk            likewise, or is in a file
+//                 kDisk            likewise, or is in a file, or lost with a disk (crashes.h)
 //                 kMemory          likewise, or lost with a process (crashes.h)
 //   unknown       may be in the data, in a file, or nowhere
 //   refused       is nowhere
 //
 // Two numbers are counted independently and must be equal: *reported*, the
 // acknowledged writes that are in a file, and *measured*, the acknowledged
-// writes that the data lack and that no crash of a process explains. A dropped
+// writes that the data lack and that no crash and no lost disk explains. A dropped
 // write whose key was written again later cannot be measured, and is counted
 // separately. A file must contain exactly what was written: key, value and
 // position in the log.
@@ -68,6 +68,7 @@ struct Verdict {
   // In a file, but of unknown outcome, or a copy, or overwritten since.
   uint64_t reported_unknown = 0;
   uint64_t gone_with_process = 0;
+  uint64_t gone_with_disk = 0;
   uint64_t transactions = 0;            // in the data
   uint64_t messages = 0;                // heard, by all nodes together
   std::vector<std::string> violations;  // descriptions

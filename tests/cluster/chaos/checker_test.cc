@@ -296,6 +296,26 @@ TEST_F(ChaosCrashes, NotWhatWasSynced) {
   ExpectViolation("d: 1 (3, 50) is not there");
 }
 
+TEST_F(ChaosCrashes, ALostDiskTakesTheWritesThatNoQuorumHas) {
+  Acknowledge("d", 1, Promise::kDisk, 3, 51);
+  crashes_.OnDiskLost({kA, 0}, {.epoch = 3, .index = 49});
+  ExpectHolds();
+  EXPECT_EQ(Check().gone_with_disk, 2u);
+  Acknowledge("q", 1, Promise::kQuorum, 3, 52);
+  ExpectViolation("acknowledged by a quorum");
+}
+
+TEST_F(ChaosCrashes, ALostDiskExplainsNoWriteThatAllCopiesHad) {
+  crashes_.OnDiskLost({kA, 0}, {.epoch = 3, .index = 50});
+  ExpectViolation("nobody said so");
+}
+
+TEST_F(ChaosCrashes, ALostDiskExplainsNoWriteOfAnotherMasterOrEpoch) {
+  crashes_.OnDiskLost({kB, 0}, {.epoch = 3, .index = 49});
+  crashes_.OnDiskLost({kA, 0}, {.epoch = 4, .index = 49});
+  ExpectViolation("nobody said so");
+}
+
 TEST_F(ChaosCrashes, NotIfAnotherNodeDied) {
   crashes_.OnCrash({kB, 0});
   crashes_.OnLoaded({kB, 1}, 10);

@@ -1,4 +1,4 @@
-// Crashes: decides which writes may have been lost because a process died.
+// Crashes: decides which writes may have been lost because a process died, or a disk was lost.
 //
 // kMemory promises only that a write is in the master's memory. A moment later
 // it is handed to the operating system, and survives a SIGKILL from then on. So
@@ -7,6 +7,12 @@
 //   - the process that was master of e was killed, or its disk had failed, and
 //   - the log that its next process found on disk ends before i, and
 //   - the master never reported that it had handed over i.
+//
+// A lost disk also takes the kDisk writes of which it had the only copy. Such a write may be lost
+// without a report only if
+//
+//   - the node was master of e before it lost its disk, and
+//   - the write came after the last moment at which all copies were known to be whole.
 //
 // All other missing writes must be in some node's file of dropped writes.
 //
@@ -25,6 +31,11 @@ namespace vigil::chaos {
 
 // One process of a node: the node, and the number of the process.
 using Incarnation = std::pair<int, int>;
+
+struct LogPosition {
+  uint64_t epoch = 0;
+  uint64_t index = 0;
+};
 
 class Crashes {
  public:
@@ -52,6 +63,27 @@ class Crashes {
     loaded_[process] = log_end;
   }
 
+  // The node lost its disk after this process. All copies were whole when `whole` was committed.
+  void OnDiskLost(Incarnation process, LogPosition whole) {
+    lost_disks_[process] = whole;
+  }
+
+  bool LostWithDisk(uint64_t epoch, uint64_t index) const {
+    const auto found = epochs_.find(epoch);
+    if (found == epochs_.end()) return false;
+    const Epoch& known = found->second;
+    for (const auto& [last, whole] : lost_disks_) {
+      if (epoch < whole.epoch || index <= whole.index) continue;
+      if (known.masters.empty() && known.named.contains(last.first))
+        return true;
+      for (const Incarnation& master : known.masters) {
+        if (master.first == last.first && master <= last) return true;
+      }
+    }
+    return false;
+  }
+
+  // Whether the end of a process explains that this kMemory write is missing.
   bool Explains(uint64_t epoch, uint64_t index) const {
     const auto found = epochs_.find(epoch);
     if (found == epochs_.end()) return false;
@@ -88,6 +120,7 @@ class Crashes {
   std::map<uint64_t, Epoch> epochs_;
   std::set<Incarnation> crashed_;
   std::map<Incarnation, uint64_t> loaded_;
+  std::map<Incarnation, LogPosition> lost_disks_;
 };
 
 }  // namespace vigil::chaos

@@ -1,10 +1,6 @@
 #include "tests/cluster/chaos/faults.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <optional>
-
-#include "tests/cluster/chaos/message.h"
 
 namespace vigil::chaos {
 namespace {
@@ -14,9 +10,6 @@ constexpr absl::Duration kShort = absl::Milliseconds(100);
 // is not counted, and this is no error.
 constexpr absl::Duration kOpportunityTimeout = absl::Seconds(10);
 
-// Twice as much as the log on disk holds.
-constexpr uint64_t kFloodWrites = 2 * kLogBytes / kFloodBytes;
-
 bool TimedOut(const absl::Status& status) {
   return absl::IsDeadlineExceeded(status);
 }
@@ -24,13 +17,12 @@ bool TimedOut(const absl::Status& status) {
 }  // namespace
 
 Faults::Faults(Group& group, process::Network& network, const Disks& disks,
-               Results& results, std::mt19937_64& random,
-               absl::Duration longest)
+               Results& results, Dice dice, absl::Duration longest)
     : group_(group),
       network_(network),
       disks_(disks),
       results_(results),
-      random_(random),
+      dice_(dice),
       longest_(longest) {}
 
 const std::vector<Faults::Kind>& Faults::Catalog() {
@@ -40,7 +32,6 @@ const std::vector<Faults::Kind>& Faults::Catalog() {
       {"kill_all", Needs::kProcesses, &Faults::AllKilled},
       {"pause", Needs::kProcesses, &Faults::Paused},
       {"restart", Needs::kProcesses, &Faults::Restarted},
-      {"kill_in_full_sync", Needs::kProcesses, &Faults::KilledInFullSync},
       {"isolate", Needs::kNetwork, &Faults::Isolated},
       {"cut_one_way", Needs::kNetwork, &Faults::CutOneWay},
       {"cut_between_two", Needs::kNetwork, &Faults::CutBetweenTwo},
@@ -49,7 +40,6 @@ const std::vector<Faults::Kind>& Faults::Catalog() {
       {"slow_link", Needs::kNetwork, &Faults::Slowed},
       {"unplug", Needs::kNetwork, &Faults::Unplugged},
       {"clock_step", Needs::kNetwork, &Faults::ClockStepped},
-      {"kill_in_rewind", Needs::kNetwork, &Faults::KilledInRewind},
       {"full_disk", Needs::kDisk, &Faults::FullDisk},
   };
   return kinds;
@@ -74,39 +64,19 @@ std::vector<std::string> Faults::Kinds() const {
 absl::Status Faults::Inject(const std::string& name) {
   const auto kind = std::find_if(Catalog().begin(), Catalog().end(),
                                  [&](const Kind& k) { return k.name == name; });
-  absl::Status played = (this->*kind->play)();
-  if (!played.ok()) return played;
-  return network_.Heal();
+  return (this->*kind->play)();
 }
 
 // ---- chance -----------------------------------------------------------------
 
-absl::Duration Faults::Within(absl::Duration from, absl::Duration to) {
-  return from +
-         absl::Milliseconds(
-             Below(static_cast<int>(absl::ToInt64Milliseconds(to - from)) + 1));
-}
-
 int Faults::PickNode() {
-  const int any = Below(group_.size());
-  return Below(2) == 0 ? group_.master().value_or(any) : any;
-}
-
-int Faults::PickOther(int node) {
-  return (node + 1 + Below(group_.size() - 1)) % group_.size();
-}
-
-std::vector<int> Faults::Others(int node) const {
-  std::vector<int> others;
-  for (int other = 0; other < group_.size(); ++other) {
-    if (other != node) others.push_back(other);
-  }
-  return others;
+  const int any = dice_.Below(group_.size());
+  return dice_.Below(2) == 0 ? group_.master().value_or(any) : any;
 }
 
 absl::Status Faults::Hold(absl::Duration at_most) {
-  const absl::Duration time = Within(kShort, at_most);
-  if (Below(4) != 0) return group_.RunFor(time);
+  const absl::Duration time = dice_.Within(kShort, at_most);
+  if (dice_.Below(4) != 0) return group_.RunFor(time);
   if (absl::Status s = group_.RunFor(time / 2); !s.ok()) return s;
   if (absl::Status s = Killed(); !s.ok()) return s;
   return group_.RunFor(time / 2);
@@ -114,49 +84,34 @@ absl::Status Faults::Hold(absl::Duration at_most) {
 
 // ---- processes --------------------------------------------------------------
 
-absl::Status Faults::Kill(int node) {
-  group_.Kill(node);
-  return group_.AwaitExits();
-}
-
 absl::Status Faults::Quit(int node) {
   if (absl::Status s = group_.Quit(node); !s.ok()) return s;
   return group_.AwaitExits();
 }
 
-absl::Status Faults::KillAll(const std::vector<int>& nodes,
-                             absl::Duration down) {
-  for (const int node : nodes) {
-    if (absl::Status s = Kill(node); !s.ok()) return s;
-  }
-  if (absl::Status s = group_.RunFor(down); !s.ok()) return s;
-  for (const int node : nodes) {
-    if (absl::Status s = group_.Start(node); !s.ok()) return s;
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Faults::Killed() {
   Count("kill");
-  return KillAll({PickNode()}, Within(absl::ZeroDuration(), longest_ / 2));
+  return group_.Restart({PickNode()},
+                        dice_.Within(absl::ZeroDuration(), longest_ / 2));
 }
 
 absl::Status Faults::TwoKilled() {
   Count("kill_two");
-  return KillAll(Others(Below(group_.size())),
-                 Within(absl::ZeroDuration(), longest_ / 2));
+  return group_.Restart(group_.Others(dice_.Below(group_.size())),
+                        dice_.Within(absl::ZeroDuration(), longest_ / 2));
 }
 
 absl::Status Faults::AllKilled() {
   Count("kill_all");
-  return KillAll(Others(-1), Within(absl::ZeroDuration(), longest_ / 4));
+  return group_.Restart(group_.Others(-1),
+                        dice_.Within(absl::ZeroDuration(), longest_ / 4));
 }
 
 absl::Status Faults::Paused() {
   Count("pause");
   const int node = PickNode();
   group_.Pause(node);
-  if (absl::Status s = group_.RunFor(Within(kShort, longest_)); !s.ok())
+  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok())
     return s;
   group_.Resume(node);
   return absl::OkStatus();
@@ -168,7 +123,7 @@ absl::Status Faults::Restarted() {
   if (!group_.at(node).responsive()) return absl::OkStatus();
   if (absl::Status s = Quit(node); !s.ok()) return s;
   if (absl::Status s =
-          group_.RunFor(Within(absl::ZeroDuration(), longest_ / 2));
+          group_.RunFor(dice_.Within(absl::ZeroDuration(), longest_ / 2));
       !s.ok())
     return s;
   return group_.Start(node);
@@ -176,28 +131,19 @@ absl::Status Faults::Restarted() {
 
 // ---- network ----------------------------------------------------------------
 
-absl::Status Faults::Isolate(int node) {
-  for (const int other : Others(node)) {
-    for (absl::Status s :
-         {network_.Cut(node, other), network_.Cut(other, node)}) {
-      if (!s.ok()) return s;
-    }
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Faults::Isolated() {
   Count("isolate");
-  if (absl::Status s = Isolate(PickNode()); !s.ok()) return s;
+  if (absl::Status s = group_.Isolate(PickNode()); !s.ok()) return s;
   return Hold(longest_);
 }
 
 absl::Status Faults::CutOneWay() {
   Count("cut_one_way");
   const int node = PickNode();
-  const bool inbound = Below(2) == 0;  // else the others do not receive from it
-  std::vector<int> peers = Others(node);
-  if (Below(2) == 0) peers = {PickOther(node)};
+  const bool inbound =
+      dice_.Below(2) == 0;  // else the others do not receive from it
+  std::vector<int> peers = group_.Others(node);
+  if (dice_.Below(2) == 0) peers = {PickOther(node)};
   for (const int other : peers) {
     absl::Status s =
         inbound ? network_.Cut(other, node) : network_.Cut(node, other);
@@ -219,8 +165,9 @@ absl::Status Faults::CutBetweenTwo() {
 
 absl::Status Faults::Lossy() {
   Count("loss");
-  for (const int node : Others(Below(group_.size() + 1))) {
-    if (absl::Status s = network_.Lose(node, 2 + Below(30)); !s.ok()) return s;
+  for (const int node : group_.Others(dice_.Below(group_.size() + 1))) {
+    if (absl::Status s = network_.Lose(node, 2 + dice_.Below(30)); !s.ok())
+      return s;
   }
   return Hold(longest_);
 }
@@ -233,7 +180,7 @@ absl::Status Faults::Refused() {
 
 absl::Status Faults::Slowed() {
   Count("slow_link");
-  absl::Status s = network_.Slow(PickNode(), 64 << Below(6));
+  absl::Status s = network_.Slow(PickNode(), 64 << dice_.Below(6));
   if (!s.ok()) return s;
   return Hold(longest_);
 }
@@ -258,16 +205,16 @@ absl::Status Faults::ClockStepped() {
   if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
   if (absl::Status s = network_.Heal(); !s.ok()) return s;
   const int killed = group_.master().value_or(master);
-  if (absl::Status s = Kill(killed); !s.ok()) return s;
+  if (absl::Status s = group_.KillAndWait(killed); !s.ok()) return s;
   const absl::Status elected = group_.Await(
       "a master after a step of the clock", 3 * kOpportunityTimeout,
       [&] { return group_.master().value_or(killed) != killed; });
   if (!elected.ok()) return elected;
-  for (const int node : Others(killed)) {
-    if (absl::Status s = Kill(node); !s.ok()) return s;
+  for (const int node : group_.Others(killed)) {
+    if (absl::Status s = group_.KillAndWait(node); !s.ok()) return s;
   }
   clock_.SetAhead(absl::ZeroDuration());
-  for (const int node : Others(-1)) {
+  for (const int node : group_.Others(-1)) {
     if (absl::Status s = group_.Start(node); !s.ok()) return s;
   }
   return absl::OkStatus();
@@ -283,77 +230,11 @@ absl::Status Faults::FullDisk() {
   const bool opening = !target.responsive();
   target.may_fail = opening;
   if (absl::Status s = disk.Fill(); !s.ok()) return s;
-  if (absl::Status s = group_.RunFor(Within(kShort, longest_)); !s.ok())
+  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok())
     return s;
   if (absl::Status s = disk.Empty(); !s.ok()) return s;
   // A node that was open resumes by itself.
-  return opening ? KillAll({node}, kShort) : absl::OkStatus();
-}
-
-// ---- in the middle of taking over -------------------------------------------
-
-absl::Status Faults::KillWhileSyncing(int node) {
-  const process::SupervisedNode& target = group_.at(node);
-  const auto taken = [&] {
-    return target.state.full_syncs + target.state.rewinds;
-  };
-  const uint64_t before = taken();
-  bool syncing = false;
-  absl::Status met = group_.Await("sync", kOpportunityTimeout, [&] {
-    syncing = target.responsive() && target.state.syncing;
-    return syncing || taken() != before;
-  });
-  if (TimedOut(met)) return absl::OkStatus();
-  if (!met.ok() || !syncing) return met;
-  const absl::Duration into = Within(absl::ZeroDuration(), 3 * kShort);
-  if (absl::Status s = group_.RunFor(into); !s.ok()) return s;
-  if (target.state.syncing)
-    Count(target.state.in_full_sync ? "kill_in_full_sync" : "kill_in_rewind");
-  // Sometimes kill the master instead, from which the node gets the data.
-  const int victim = Below(4) == 0 ? group_.master().value_or(node) : node;
-  return KillAll({victim}, Within(absl::ZeroDuration(), 3 * kShort));
-}
-
-absl::Status Faults::KilledInFullSync() {
-  const auto in_sync = [&] { return group_.InSync(); };
-  absl::Status ready =
-      group_.Await("group in sync", kOpportunityTimeout, in_sync);
-  if (TimedOut(ready)) return absl::OkStatus();
-  if (!ready.ok()) return ready;
-  const int master = *group_.master();
-  const int node = PickOther(master);
-  if (absl::Status s = Kill(node); !s.ok()) return s;
-  group_.peer(master).flooding = true;
-  if (absl::Status s = group_.Send(master, Flood{kFloodWrites}); !s.ok())
-    return s;
-  absl::Status flooded =
-      group_.Await("end of a flood", kOpportunityTimeout,
-                   [&] { return !group_.peer(master).flooding; });
-  if (!flooded.ok() && !TimedOut(flooded)) return flooded;
-  // Wait until the log is cut.
-  if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
-  if (network_.has_faults()) {
-    absl::Status s = network_.Slow(master, 10'000);
-    if (!s.ok()) return s;
-  }
-  if (absl::Status s = group_.Start(node); !s.ok()) return s;
-  return KillWhileSyncing(node);
-}
-
-absl::Status Faults::KilledInRewind() {
-  const std::optional<int> master = group_.master();
-  if (!master) return absl::OkStatus();
-  if (absl::Status s = Isolate(*master); !s.ok()) return s;
-  // The isolated master keeps writing until the others have a new one.
-  absl::Status gone = group_.Await("another master", kOpportunityTimeout, [&] {
-    return group_.master().value_or(*master) != *master;
-  });
-  if (!gone.ok() && !TimedOut(gone)) return gone;
-  if (absl::Status s = network_.Heal(); !s.ok()) return s;
-  for (int node = 0; node < group_.size(); ++node) {
-    if (absl::Status s = network_.Slow(node, 2000); !s.ok()) return s;
-  }
-  return KillWhileSyncing(*master);
+  return opening ? group_.Restart({node}, kShort) : absl::OkStatus();
 }
 
 }  // namespace vigil::chaos

@@ -1,17 +1,50 @@
 #include "tests/cluster/chaos/group.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <optional>
 #include <string>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "tests/cluster/chaos/message.h"
 #include "tests/support/process/line_codec.h"
 #include "vigil/dropped_writes.h"
 
 namespace vigil::chaos {
+namespace {
+
+bool IsFinal(const std::string& dropped_file) {
+  return dropped_file.ends_with(".log");
+}
+
+absl::Status AppendDropped(int node, const std::string& file,
+                           std::vector<Dropped>& dropped) {
+  return ReadDroppedWrites(file, [&](const DroppedWrite& write) {
+    if (write.database != 0) return;
+    dropped.push_back({node, write.key, write.value, write.position.epoch,
+                       write.position.index});
+  });
+}
+
+absl::Status RemovePath(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  return error ? absl::InternalError(path.string() + ": " + error.message())
+               : absl::OkStatus();
+}
+
+}  // namespace
+
+void PrintEvent(const std::string& line) {
+  std::fprintf(
+      stderr, "%s %s\n",
+      absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::LocalTimeZone())
+          .c_str(),
+      line.c_str());
+}
 
 bool Group::InSync() const {
   const std::optional<int> leading = master();
@@ -32,22 +65,99 @@ bool Group::Converged() const {
          });
 }
 
-absl::StatusOr<std::vector<Dropped>> Group::ReadDropped() const {
-  std::vector<Dropped> dropped;
+bool Group::Whole() const {
+  if (!InSync()) return false;
   for (int node = 0; node < size(); ++node) {
-    std::error_code none;
-    for (const auto& file : std::filesystem::directory_iterator(
-             DataDir(node) + "/dropped", none)) {
-      const std::string path = file.path().string();
-      if (!path.ends_with(".log"))
-        return absl::UnavailableError(path + " is not final yet");
-      const absl::Status read =
-          ReadDroppedWrites(path, [&](const DroppedWrite& write) {
-            if (write.database != 0) return;
-            dropped.push_back({node, write.key, write.value,
-                               write.position.epoch, write.position.index});
-          });
-      if (!read.ok()) return read;
+    const process::NodeState& state = at(node).state;
+    if (!state.member || !state.formed ||
+        !std::ranges::all_of(DroppedFiles(node), IsFinal))
+      return false;
+  }
+  return true;
+}
+
+// ---- faults -----------------------------------------------------------------
+
+std::vector<int> Group::Others(int node) const {
+  std::vector<int> others;
+  for (int other = 0; other < size(); ++other) {
+    if (other != node) others.push_back(other);
+  }
+  return others;
+}
+
+absl::Status Group::KillAndWait(int node) {
+  Kill(node);
+  return AwaitExits();
+}
+
+absl::Status Group::Restart(const std::vector<int>& nodes,
+                            absl::Duration down) {
+  for (const int node : nodes) {
+    if (absl::Status s = KillAndWait(node); !s.ok()) return s;
+  }
+  if (absl::Status s = RunFor(down); !s.ok()) return s;
+  for (const int node : nodes) {
+    if (absl::Status s = Start(node); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Group::Isolate(int node) {
+  absl::Status status;
+  for (const int other : Others(node)) {
+    status.Update(network_.Cut(node, other));
+    status.Update(network_.Cut(other, node));
+  }
+  return status;
+}
+
+absl::Status Group::EraseDisk(int node, LogPosition whole) {
+  if (absl::Status s = WriteOff(node, whole); !s.ok()) return s;
+  return RemovePath(DataDir(node));
+}
+
+absl::Status Group::DamageDisk(int node, LogPosition whole) {
+  absl::Status status = WriteOff(node, whole);
+  std::error_code none;
+  for (const auto& file :
+       std::filesystem::directory_iterator(DataDir(node), none)) {
+    if (file.path().extension() == ".log") status.Update(RemovePath(file));
+  }
+  return status;
+}
+
+absl::Status Group::WriteOff(int node, LogPosition whole) {
+  crashes_.OnDiskLost({node, at(node).incarnation}, whole);
+  absl::Status status;
+  for (const std::string& file : DroppedFiles(node)) {
+    if (IsFinal(file)) status.Update(AppendDropped(node, file, on_lost_disks_));
+    status.Update(RemovePath(file));
+  }
+  // The node may have been killed just before it could hand them back.
+  handed_back_.insert(on_lost_disks_.begin(), on_lost_disks_.end());
+  return status;
+}
+
+// ---- reports ----------------------------------------------------------------
+
+std::vector<std::string> Group::DroppedFiles(int node) const {
+  std::vector<std::string> files;
+  std::error_code none;
+  for (const auto& file :
+       std::filesystem::directory_iterator(DataDir(node) + "/dropped", none))
+    files.push_back(file.path().string());
+  return files;
+}
+
+absl::StatusOr<std::vector<Dropped>> Group::ReadDropped() const {
+  std::vector<Dropped> dropped = on_lost_disks_;
+  for (int node = 0; node < size(); ++node) {
+    for (const std::string& file : DroppedFiles(node)) {
+      if (!IsFinal(file))
+        return absl::UnavailableError(file + " is not final yet");
+      if (absl::Status s = AppendDropped(node, file, dropped); !s.ok())
+        return s;
     }
   }
   return dropped;
@@ -100,6 +210,7 @@ absl::Status Group::OnReport(int node, std::string_view line) {
         handed_back_.insert({node, r.key, r.value, r.epoch, r.index});
       },
       [&](const UnreadableDrops& r) {
+        if (r.records <= unreadable_[node]) return;
         results_.wrong.push_back(
             absl::StrCat("node ", name, " could not hand back ", r.records,
                          " records that it dropped"));
@@ -110,6 +221,7 @@ absl::Status Group::OnReport(int node, std::string_view line) {
         results_.equal = false;
         results_.wrong.push_back(absl::StrCat("node ", name, ": ", r.wrong));
       },
+      [&](const HandoverEnded&) { peer(node).handing_over = false; },
       [&](const Flooded&) { peer(node).flooding = false; });
 }
 

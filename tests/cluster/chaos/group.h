@@ -4,13 +4,16 @@
 #define VIGIL_TESTS_CLUSTER_CHAOS_GROUP_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "tests/cluster/chaos/checker.h"
 #include "tests/cluster/chaos/crashes.h"
 #include "tests/cluster/chaos/lock_checker.h"
@@ -22,10 +25,14 @@
 
 namespace vigil::chaos {
 
+// Prints a line to stderr, with the time.
+void PrintEvent(const std::string& line);
+
 // What the application in one process has reported.
 struct Peer {
   bool storage_failed = false;
   bool flooding = false;
+  bool handing_over = false;
   bool comparing = false;
   uint64_t quorum_writes = 0;  // acknowledged
 };
@@ -36,6 +43,7 @@ class Group : public process::Supervisor {
   Group(process::EventLoop& loop, process::Network& network,
         process::SupervisorOptions options, Results& results)
       : Supervisor(loop, network, std::move(options)),
+        network_(network),
         results_(results),
         peers_(nodes().size()) {}
 
@@ -45,6 +53,28 @@ class Group : public process::Supervisor {
   bool InSync() const;
   // Whether they are also at the same, committed index.
   bool Converged() const;
+  // Whether they are in sync, all count for a failover, and none is still writing a file of dropped
+  // writes. The group can then afford to lose one disk.
+  bool Whole() const;
+
+  // All nodes but `node`.
+  std::vector<int> Others(int node) const;
+  absl::Status KillAndWait(int node);
+  // Kills the nodes, and starts them again after `down`.
+  absl::Status Restart(const std::vector<int>& nodes, absl::Duration down);
+  // Drops all packets between the node and the others.
+  absl::Status Isolate(int node);
+  // These remove the node's whole directory, and only the files of its log. `whole` was committed
+  // when Whole() last held. REQUIRES: the node is down.
+  absl::Status EraseDisk(int node, LogPosition whole);
+  absl::Status DamageDisk(int node, LogPosition whole);
+
+  // The node has written so many records of padding without a quorum, which is more than its log
+  // holds. It may report that it cannot hand them back, until ForgetUnreadable().
+  void ExpectUnreadable(int node, uint64_t records) {
+    unreadable_[node] += records;
+  }
+  void ForgetUnreadable() { unreadable_.clear(); }
 
   const Checker& checker() const { return checker_; }
   const Crashes& crashes() const { return crashes_; }
@@ -60,12 +90,19 @@ class Group : public process::Supervisor {
   absl::Status OnReport(int node, std::string_view line) override;
   void OnExit(int node) override;
 
+  std::vector<std::string> DroppedFiles(int node) const;
+  // Tells the checks that the node's copy is lost. Its dropped writes so far remain known to them.
+  absl::Status WriteOff(int node, LogPosition whole);
+
+  process::Network& network_;
   Results& results_;
   std::vector<Peer> peers_;
   Checker checker_;
   LockChecker locks_;
   Crashes crashes_;
   std::set<Dropped> handed_back_;
+  std::vector<Dropped> on_lost_disks_;
+  std::map<int, uint64_t> unreadable_;  // by node
 };
 
 }  // namespace vigil::chaos

@@ -17,7 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "tests/cluster/chaos/faults.h"
+#include "tests/cluster/chaos/disk.h"
 #include "tests/cluster/chaos/group.h"
 #include "tests/cluster/chaos/scenario.h"
 #include "tests/cluster/chaos/writers.h"
@@ -57,10 +57,11 @@ process::FlagSet Declare(Flags& f) {
             "Runs until there were this many failovers; 0: no such limit.");
   flags.Add("seed", &f.seed,
             "Determines the faults, their targets and their order, but not "
-            "their exact timing; 0: random.");
+            "their exact timing; 0: random. With an even seed the group has a "
+            "memory limit, and is nearly full.");
   flags.Add("faults", &f.faults, "NAME,...",
             absl::StrCat("Only these, and each at least once, of ",
-                         absl::StrJoin(Faults::AllKinds(), ", "), "."));
+                         absl::StrJoin(Scenario::AllKinds(), ", "), "."));
   flags.Add(
       "longest", &f.longest, absl::Milliseconds(200), absl::Minutes(10),
       "Limit for each fault. Nodes consider each other down after 0.5 s.");
@@ -109,7 +110,7 @@ void PrintWrong(const Results& results) {
 
 absl::Status CheckFaults(const Flags& flags) {
   if (flags.faults.empty()) return absl::OkStatus();
-  const std::vector<std::string> known = Faults::AllKinds();
+  const std::vector<std::string> known = Scenario::AllKinds();
   const std::vector<std::string> wanted = absl::StrSplit(flags.faults, ',');
   for (const std::string& name : wanted) {
     if (std::find(known.begin(), known.end(), name) != known.end()) continue;
@@ -143,13 +144,14 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
   }
   Results results{
       .network = (*network)->has_faults() ? "namespaces" : "loopback",
-      .seed = flags.seed};
-  Group group(
-      loop, **network,
-      {.folder = folder,
-       .data_dir = "disk/data",
-       .application = process::Encode(WriterOptions{flags.writes_per_second})},
-      results);
+      .seed = flags.seed,
+      .memory_limit = flags.seed % 2 == 0};
+  Group group(loop, **network,
+              {.folder = folder,
+               .data_dir = "disk/data",
+               .application = process::Encode(WriterOptions{
+                   flags.writes_per_second, results.memory_limit})},
+              results);
 
   ScenarioOptions options{.time = absl::Seconds(flags.seconds),
                           .longest = flags.longest};

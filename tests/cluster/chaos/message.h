@@ -16,7 +16,8 @@ namespace vigil::chaos {
 struct WriterOptions {
   static constexpr std::string_view kVerb = "writers";
   int writes_per_second = 0;
-  auto Fields() { return std::tie(writes_per_second); }
+  bool memory_limit = false;
+  auto Fields() { return std::tie(writes_per_second, memory_limit); }
 };
 
 // ---- Commands ---------------------------------------------------------------
@@ -27,6 +28,22 @@ struct Flood {
   static constexpr std::string_view kVerb = "flood";
   uint64_t writes = 0;
   auto Fields() { return std::tie(writes); }
+};
+
+// Overwrites that many keys of the padding (write.h), without waiting for a quorum. The answer is
+// Flooded.
+struct Pad {
+  static constexpr std::string_view kVerb = "pad";
+  uint64_t writes = 0;
+  bool checkpoint = false;  // afterwards, so that the log is trimmed
+  auto Fields() { return std::tie(writes, checkpoint); }
+};
+
+// Admin::Failover. The answer is HandoverEnded, whether it succeeds or not.
+struct HandOver {
+  static constexpr std::string_view kVerb = "hand_over";
+  std::string successor;
+  auto Fields() { return std::tie(successor); }
 };
 
 // For the master: Admin::Check. The answer is CopiesCompared.
@@ -113,6 +130,10 @@ struct CopiesCompared {
   static constexpr std::string_view kVerb = "compared";
   std::string wrong;  // empty: all were compared, and are equal
   auto Fields() { return std::tie(wrong); }
+};
+
+struct HandoverEnded {
+  static constexpr std::string_view kVerb = "handover_ended";
 };
 
 struct Flooded {

@@ -6,7 +6,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -18,11 +17,14 @@ namespace vigil::chaos {
 struct Results {
   std::string network;
   uint64_t seed = 0;
+  bool memory_limit = false;          // whether the group has one
   double seconds = 0;                 // with faults
   std::map<std::string, int> faults;  // by kind
-  Verdict verdict;                    // of the last check
-  uint64_t reads = 0;                 // correct linearizable reads
-  uint64_t stale = 0;                 // incorrect ones
+  // What has struck in the faults that hit a recovery (aimed_faults.h).
+  std::map<std::string, int> second_faults;
+  Verdict verdict;     // of the last check
+  uint64_t reads = 0;  // correct linearizable reads
+  uint64_t stale = 0;  // incorrect ones
   uint64_t locks = 0;  // how often the lock or the lead was acquired
   uint64_t checks = 0;
   uint64_t epochs = 0;          // the highest epoch number
@@ -43,13 +45,14 @@ struct Results {
   }
 };
 
+inline std::string JsonMembers(const std::map<std::string, int>& counts) {
+  return absl::StrJoin(counts, ",", [](std::string* out, const auto& count) {
+    absl::StrAppend(out, "\"", count.first, "\":", count.second);
+  });
+}
+
 // Without its newline.
 inline std::string Json(const Results& t) {
-  const std::string faults =
-      absl::StrJoin(t.faults, ",",
-                    [](std::string* out, const std::pair<std::string, int>& f) {
-                      absl::StrAppend(out, "\"", f.first, "\":", f.second);
-                    });
   const Verdict& b = t.verdict;
   return absl::StrCat(
       "{\"operations\":", b.operations, ",\"acknowledged\":", b.acknowledged,
@@ -57,14 +60,17 @@ inline std::string Json(const Results& t) {
       ",\"lost\":", b.lost, ",\"dropped\":{\"reported\":", b.reported,
       ",\"measured\":", b.measured, ",\"others\":", b.reported_unknown,
       "},\"gone_with_process\":", b.gone_with_process,
+      ",\"gone_with_disk\":", b.gone_with_disk,
       ",\"transactions\":", b.transactions, ",\"messages\":", b.messages,
       ",\"locks\":", t.locks, ",\"reads\":", t.reads, ",\"stale\":", t.stale,
-      ",\"faults\":{", faults, "},\"checks\":", t.checks,
+      ",\"faults\":{", JsonMembers(t.faults), "},\"second_faults\":{",
+      JsonMembers(t.second_faults), "},\"checks\":", t.checks,
       ",\"equal\":", t.equal ? "true" : "false",
       ",\"wrong\":", t.wrong.size() + b.violations.size(),
       ",\"epochs\":", t.epochs, ",\"failovers\":", t.failovers(),
       ",\"full_syncs\":", t.full_syncs, ",\"rewinds\":", t.rewinds,
       ",\"recovery_seconds_max\":", t.recovery_seconds_max,
+      ",\"memory_limit\":", t.memory_limit ? "true" : "false",
       ",\"seconds\":", t.seconds, ",\"network\":\"", t.network,
       "\",\"seed\":", t.seed, "}");
 }

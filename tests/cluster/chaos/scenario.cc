@@ -1,7 +1,6 @@
 #include "tests/cluster/chaos/scenario.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <iterator>
 #include <set>
 #include <utility>
@@ -22,30 +21,36 @@ constexpr absl::Duration kConvergence = absl::Seconds(20);
 // A fault that was asked for may miss its moment: a rewind can be over before
 // the kill. The run goes on for it, up to so many rounds of all faults.
 constexpr size_t kChances = 5;
+// A run of this length fails unless a fault has hit each kind of recovery.
+constexpr absl::Duration kLongRun = absl::Minutes(2);
+
+std::vector<std::string> Joined(std::vector<std::string> first,
+                                const std::vector<std::string>& second) {
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
 
 }  // namespace
-
-void PrintEvent(const std::string& line) {
-  std::fprintf(
-      stderr, "%s %s\n",
-      absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::LocalTimeZone())
-          .c_str(),
-      line.c_str());
-}
 
 Scenario::Scenario(Group& group, process::Network& network, const Disks& disks,
                    Results& results, uint64_t seed,
                    const ScenarioOptions& options)
     : group_(group),
+      network_(network),
       results_(results),
       options_(options),
       random_(seed),
-      faults_(group, network, disks, results, random_, options.longest) {
+      faults_(group, network, disks, results, Dice(random_), options.longest),
+      aimed_(group, network, results, Dice(random_), options.longest) {
   results_.equal = true;
 }
 
+std::vector<std::string> Scenario::AllKinds() {
+  return Joined(Faults::AllKinds(), AimedFaults::AllKinds());
+}
+
 absl::Status Scenario::Run() {
-  kinds_ = faults_.Kinds();
+  kinds_ = Joined(faults_.Kinds(), aimed_.Kinds());
   const std::vector<std::string>& wanted = options_.kinds;
   std::erase_if(kinds_, [&](const std::string& kind) {
     return !wanted.empty() &&
@@ -53,11 +58,7 @@ absl::Status Scenario::Run() {
   });
   if (kinds_.empty())
     return absl::UnavailableError("none of these faults is possible here");
-  for (int node = 0; node < group_.size(); ++node) {
-    if (absl::Status s = group_.Start(node); !s.ok()) return s;
-  }
-  if (absl::Status s = AwaitInSync(); !s.ok()) return s;
-  if (absl::Status s = group_.SetRunning(true); !s.ok()) return s;
+  if (absl::Status s = Form(); !s.ok()) return s;
 
   const absl::Time begin = absl::Now();
   absl::Time check_at = begin + options_.check_period;
@@ -70,16 +71,11 @@ absl::Status Scenario::Run() {
     if (!is_over()) {
       kind = NextKind();
     } else {
-      const auto missing = std::ranges::find_if(kinds_, [&](const auto& each) {
-        return !results_.faults.contains(each);
-      });
-      if (wanted.empty() || missing == kinds_.end() ||
-          ++overtime > kChances * kinds_.size())
-        break;
-      kind = *missing;
+      const std::vector<std::string> missing = MissingKinds();
+      if (missing.empty() || ++overtime > kChances * kinds_.size()) break;
+      kind = missing[overtime % missing.size()];
     }
-    PrintEvent(absl::StrCat(kind, ": ", group_.Describe()));
-    if (absl::Status s = faults_.Inject(kind); !s.ok()) return s;
+    if (absl::Status s = Inject(kind); !s.ok()) return s;
     // Sometimes the next fault follows at once.
     if (random_() % 3 != 0) {
       if (absl::Status s = AwaitInSync(); !s.ok()) return s;
@@ -94,7 +90,51 @@ absl::Status Scenario::Run() {
   }
   results_.seconds = absl::ToDoubleSeconds(absl::Now() - begin);
   if (absl::Status s = Check(); !s.ok()) return s;
+  for (const std::string& kind : MissingKinds())
+    results_.wrong.push_back("the run has never injected the fault " + kind);
   return CompareDigests();
+}
+
+absl::Status Scenario::Form() {
+  for (int node = 0; node < group_.size(); ++node) {
+    if (absl::Status s = group_.Start(node); !s.ok()) return s;
+  }
+  if (absl::Status s = AwaitInSync(); !s.ok()) return s;
+  if (results_.memory_limit) {
+    const int master = *group_.master();
+    group_.peer(master).flooding = true;
+    absl::Status padded = group_.Send(master, Pad{kPaddingKeys});
+    if (padded.ok()) {
+      padded = group_.Await("padding", kRecovery, [&] {
+        return !group_.peer(master).flooding && group_.Converged();
+      });
+    }
+    if (!padded.ok()) return padded;
+  }
+  return group_.SetRunning(true);
+}
+
+absl::Status Scenario::Inject(const std::string& kind) {
+  PrintEvent(absl::StrCat(kind, ": ", group_.Describe()));
+  const bool aimed = std::ranges::count(AimedFaults::AllKinds(), kind) > 0;
+  const absl::Status status =
+      aimed ? aimed_.Inject(kind) : faults_.Inject(kind);
+  return status.ok() ? network_.Heal() : status;
+}
+
+std::vector<std::string> Scenario::MissingKinds() const {
+  const bool long_run =
+      options_.time >= kLongRun && options_.time != absl::InfiniteDuration();
+  std::vector<std::string> kinds;
+  if (!options_.kinds.empty()) {
+    kinds = kinds_;
+  } else if (long_run) {
+    kinds = aimed_.Kinds();
+  }
+  std::erase_if(kinds, [&](const std::string& kind) {
+    return results_.faults.contains(kind);
+  });
+  return kinds;
 }
 
 // Unlike the dumps, they have the pages of collections, and the node's own keys.
@@ -162,13 +202,15 @@ absl::Status Scenario::Check() {
   const auto dropped = AwaitDropped();
   if (!dropped.ok()) return dropped.status();
 
+  group_.ForgetUnreadable();
   results_.verdict = group_.checker().Check(*data, *dropped, group_.crashes());
   ++results_.checks;
   const Verdict& b = results_.verdict;
-  PrintEvent(absl::StrCat(
-      "checked: ", b.acknowledged, " acknowledged, ", b.lost, " lost, ",
-      b.reported, " reported as dropped, ", b.measured, " measured, ",
-      b.gone_with_process, " gone with a process, ", data->size(), " keys"));
+  PrintEvent(
+      absl::StrCat("checked: ", b.acknowledged, " acknowledged, ", b.lost,
+                   " lost, ", b.reported, " reported as dropped, ", b.measured,
+                   " measured, ", b.gone_with_process, " gone with a process, ",
+                   b.gone_with_disk, " with a disk, ", data->size(), " keys"));
   return b.holds() && results_.equal ? absl::OkStatus()
                                      : absl::DataLossError("the check failed");
 }

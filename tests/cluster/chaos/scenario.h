@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "tests/cluster/chaos/aimed_faults.h"
 #include "tests/cluster/chaos/faults.h"
 #include "tests/cluster/chaos/group.h"
 #include "tests/cluster/chaos/results.h"
@@ -34,9 +35,6 @@ struct ScenarioOptions {
   std::vector<std::string> kinds;  // of faults; empty: all
 };
 
-// Prints a line to stderr, with the time.
-void PrintEvent(const std::string& line);
-
 class Scenario {
  public:
   // All references must outlive this object.
@@ -48,7 +46,14 @@ class Scenario {
   // machine lacks something.
   absl::Status Run();
 
+  // The names of all kinds of faults.
+  static std::vector<std::string> AllKinds();
+
  private:
+  // Starts the nodes and their writers. A group with a memory limit is filled first.
+  absl::Status Form();
+  // Injects a fault and repairs it. The group may not have recovered yet.
+  absl::Status Inject(const std::string& kind);
   // Waits until all nodes follow one master, and, while the writers run, until
   // a quorum has acknowledged a new write of each node.
   absl::Status AwaitInSync();
@@ -64,12 +69,16 @@ class Scenario {
   absl::StatusOr<std::vector<StoredEntry>> CompareData();
   // Returns the next kind of fault: all kinds in random order, then again.
   std::string NextKind();
+  // Returns the kinds that the run must inject, and has not injected so far.
+  std::vector<std::string> MissingKinds() const;
 
   Group& group_;
+  process::Network& network_;
   Results& results_;
   const ScenarioOptions options_;
   std::mt19937_64 random_;
   Faults faults_;
+  AimedFaults aimed_;
   std::vector<std::string> kinds_;
   std::vector<std::string> left_;
 };

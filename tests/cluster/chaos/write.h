@@ -52,6 +52,15 @@ inline constexpr uint64_t kLogBytes = 4 << 20;
 inline constexpr char kFloodPrefix[] = "flood:";
 inline constexpr size_t kFloodBytes = 32 << 10;
 
+// The padding consists of large values in a database of their own. It fills the memory and the log,
+// and only the comparison of the digests looks at it.
+inline constexpr int kPaddingDatabase = 9;
+inline constexpr uint64_t kPaddingKeys = 160;  // of kFloodBytes each
+
+// The memory limit with which a group begins, if it has one. The padding and the writers' large
+// values take three quarters of it.
+inline constexpr size_t kFirstMemoryLimitBytes = 9 << 20;
+
 // The value is unique and contains its key, so that a value under a wrong key
 // is noticed. Its size differs from write to write.
 inline std::string ValueOf(std::string_view key, uint64_t number) {

@@ -165,6 +165,10 @@ int RunNodeProcess(const process::NodeConfig& config,
   o.value_bytes_max = 1 << 20;
   o.log_memory_bytes = kLogBytes;
   o.log_disk_bytes = kLogBytes;
+  if (options.memory_limit) {
+    o.max_memory = kFirstMemoryLimitBytes;
+    o.eviction = Eviction::kNoEviction;
+  }
   // One node is often killed in a checkpoint. The others can still rewind after a cut, which
   // a node cannot if its snapshot has the writes that are to be dropped.
   o.checkpoint_period =
@@ -187,6 +191,7 @@ Writers::Writers(Node& node, process::NodeConfig config, WriterOptions options)
       config_(std::move(config)),
       // Four threads share the rate.
       period_(absl::Seconds(4) / options.writes_per_second),
+      memory_limit_(options.memory_limit),
       totals_(ReportTotals(node)) {
   for (ThreadState* state : {&memory_, &quorum_, &flood_})
     state->hot.resize(kSlots);
@@ -214,6 +219,9 @@ void Writers::Start() {
   threads_.emplace_back(CompeteForLead, &node_);
   threads_.emplace_back(PushJobs, &node_);
   threads_.emplace_back(WorkOffJobs, &node_);
+  if (!memory_limit_) return;
+  threads_.emplace_back(
+      [this](const std::stop_token& stop) { KeepNearlyFull(stop); });
 }
 
 absl::Status Writers::Execute(std::string_view command) {
@@ -222,6 +230,17 @@ absl::Status Writers::Execute(std::string_view command) {
       [this](const Flood& flood) {
         threads_.emplace_back([this, flood](const std::stop_token& stop) {
           WriteFlood(stop, flood.writes);
+        });
+      },
+      [this](const Pad& pad) {
+        threads_.emplace_back([this, pad](const std::stop_token& stop) {
+          WritePadding(stop, pad);
+        });
+      },
+      [this](const HandOver& handover) {
+        threads_.emplace_back([this, handover] {
+          node_.admin().Failover(handover.successor).IgnoreError();
+          process::SendReport(HandoverEnded{});
         });
       },
       [this](const CompareCopies&) {
@@ -272,6 +291,33 @@ void Writers::WriteFlood(const std::stop_token& stop, uint64_t writes) {
   // The log on disk is only cut after a checkpoint. Without one, there is just no full sync.
   node_.admin().Checkpoint().IgnoreError();
   process::SendReport(Flooded{});
+}
+
+void Writers::WritePadding(const std::stop_token& stop, const Pad& pad) {
+  for (uint64_t i = 0; i < pad.writes && !stop.stop_requested(); ++i) {
+    const std::string key = absl::StrCat(kFloodPrefix, i % kPaddingKeys);
+    node_
+        .Set(key, ValueOf(key, i),
+             {.ack = Ack::kMemory,
+              .timeout = kTimeout,
+              .database = kPaddingDatabase})
+        .IgnoreError();
+  }
+  if (pad.checkpoint) node_.admin().Checkpoint().IgnoreError();
+  process::SendReport(Flooded{});
+}
+
+// The checker needs every key, so nothing may be evicted, and the data grow as long as the run
+// lasts. The master raises the limit with them, so that they take between 75 and 90 % of it.
+void Writers::KeepNearlyFull(const std::stop_token& stop) {
+  while (Pause(stop, absl::Milliseconds(250))) {
+    if (node_.role().role != NodeRole::kMaster) continue;
+    const MemoryStatus memory = node_.status().memory;
+    if (memory.used_bytes < memory.limit_bytes / 10 * 9) continue;
+    node_.admin()
+        .SetOptions({.max_memory = memory.used_bytes / 3 * 4})
+        .IgnoreError();
+  }
 }
 
 Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot,

@@ -71,6 +71,8 @@ class Writers : public process::Application {
   void Count(const std::stop_token& stop);
   void Transact(const std::stop_token& stop);
   void WriteFlood(const std::stop_token& stop, uint64_t writes);
+  void WritePadding(const std::stop_token& stop, const Pad& pad);
+  void KeepNearlyFull(const std::stop_token& stop);
   // Writes the next value to an overwritten key.
   Outcome WriteHot(const char* prefix, Promise promise, size_t slot,
                    ThreadState& state);
@@ -83,6 +85,7 @@ class Writers : public process::Application {
   Node& node_;
   const process::NodeConfig config_;
   const absl::Duration period_;  // between two writes of a thread
+  const bool memory_limit_;
   ThreadState memory_;
   ThreadState quorum_;
   ThreadState flood_;

@@ -65,7 +65,9 @@ NodeState StateOf(const Node& node) {
           .health = s.health.ok() ? "" : s.health.ToString(),
           .unavailable_reason = absl::StrCat(
               s.refusal, s.refusal.empty() ? "" : "; ", s.unavailable_reason),
-          .member = s.kind == MemberKind::kMember};
+          .member = s.kind == MemberKind::kMember,
+          .formed = s.formed,
+          .loading = s.loading};
 }
 
 int RunNode(const Options& options, absl::Duration state_period,

@@ -106,11 +106,13 @@ struct NodeState {
   std::string
       unavailable_reason;  // why it is refused, or why there is no master
   bool member = false;     // not a newcomer
+  bool formed = false;     // it counts for a failover
+  bool loading = false;    // it has no data to serve
   auto Fields() {
     return std::tie(master, epoch, master_name, last_index, persisted_index,
                     commit_index, lag, linked, syncing, in_full_sync,
                     full_syncs, rewinds, dropped_writes, keys, health,
-                    unavailable_reason, member);
+                    unavailable_reason, member, formed, loading);
   }
 
   // Whether it is a replica that follows its master.
