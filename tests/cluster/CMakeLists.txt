@@ -80,6 +80,17 @@ if(VIGIL_BUILD_REDIS)
   if(NOT VIGIL_SANITIZE)
     server_test(monitoring_test integration monitoring_test.py Names)
     server_test(alerts_test integration alerts_test.py)
+    server_test(server_chaos_test integration server_chaos_test.py
+      --server quorum-durable --seed 2 --seconds 0 --recoveries two_full_syncs
+      --second-fault lose_master_disk)
+    # Each mode with and without disks, and with and without a memory limit (an even seed).
+    function(long_server_chaos name)
+      server_test(server_chaos_test.${name} slow server_chaos_test.py --seconds 120 ${ARGN})
+    endfunction()
+    long_server_chaos(strict --server quorum-durable --seed 4)
+    long_server_chaos(strict_no_disks --server quorum --no-disks --seed 5)
+    long_server_chaos(available --server memory --seed 7)
+    long_server_chaos(available_no_disks --server memory --no-disks --seed 8)
     server_test(monitoring_test.slow slow monitoring_test.py InPrometheus)
     # The allocators of the sanitizers are not safe across a fork.
     server_test(rdb_files_test integration rdb_files_test.py)

@@ -6,6 +6,7 @@ They mostly wait, so several run at a time, each in a process and on ports of it
 """
 
 import concurrent.futures
+import ctypes
 import os
 import pathlib
 import socket
@@ -27,6 +28,7 @@ PORTS = ALL_PORTS[NUMBER::COUNT]
 AT_A_TIME = 4
 MAY_FORK = not os.environ.get("VIGIL_SANITIZE")  # the sanitizers' allocators may hang in a child
 SKIPPED = 77  # an exit status, which ctest knows as SKIP_RETURN_CODE
+CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
 
 
 class TestDeployment(Deployment):
@@ -83,6 +85,18 @@ class Test(unittest.TestCase):
         self.addCleanup(thread.join)
         self.addCleanup(ended.set)
         return ports
+
+
+def enter_sandbox(more_namespaces=0):
+    """Gives this process a network of its own, in which it is root. False: that is not allowed."""
+    user, group = os.getuid(), os.getgid()
+    if ctypes.CDLL(None).unshare(CLONE_NEWNET | more_namespaces | (CLONE_NEWUSER if user else 0)) != 0:
+        return False
+    if user:
+        pathlib.Path("/proc/self/uid_map").write_text(f"0 {user} 1")
+        pathlib.Path("/proc/self/setgroups").write_text("deny")
+        pathlib.Path("/proc/self/gid_map").write_text(f"0 {group} 1")
+    return True
 
 
 def votes(server):

@@ -6,20 +6,16 @@ Each test has a network namespace, in which STRANGER is an address that is not l
 """
 
 import base64
-import ctypes
 import http.client
-import os
-import pathlib
 import socket
 import subprocess
 
 import redis
 
-from server_fixture import Test, main, votes
+from server_fixture import Test, enter_sandbox, main, votes
 from deployment import until
 
 STRANGER = "192.0.2.7"
-CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SETTINGS = 4  # the type of the first frame of HTTP/2
 
 
@@ -33,13 +29,8 @@ def greet(server, host="127.0.0.1"):
 
 class Ports(Test):
     def setUp(self):
-        user, group = os.getuid(), os.getgid()
-        if ctypes.CDLL(None).unshare(CLONE_NEWNET | (CLONE_NEWUSER if user else 0)) != 0:
+        if not enter_sandbox():
             self.skipTest("this machine allows no network namespace")
-        if user:
-            pathlib.Path("/proc/self/uid_map").write_text(f"0 {user} 1")
-            pathlib.Path("/proc/self/setgroups").write_text("deny")
-            pathlib.Path("/proc/self/gid_map").write_text(f"0 {group} 1")
         subprocess.run(["ip", "-batch", "-"], text=True, check=True,
                        input=f"link set lo up\naddress add {STRANGER}/32 dev lo\n")
         super().setUp()
