@@ -22,6 +22,7 @@
 
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/hooks.h"
+#include "vigil/internal/log_writes.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
@@ -155,6 +156,7 @@ class NodeImpl final : public HookedNode {
  private:
   // Its own methods are not virtual, and work on these members.
   friend class Node;
+  friend bool MayHaveWrites(const Node& node);
 
   static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
   static const NodeImpl& Of(const Node& node) {
