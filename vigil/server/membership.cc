@@ -7,25 +7,11 @@
 #include "engine/base/reason.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/hooks.h"
+#include "vigil/internal/log_writes.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
-
-namespace {
-
-using OldData = NodeFolder::OldData;
-
-ServerFacts FactsOf(Service& service, const NodeStatus& status) {
-  const RedisFollowerStatus following = service.follower->status();
-  const HookedNode::GroupFacts group = Hooks(*service.node()).group_facts();
-  ServerFacts facts = ServerFacts::Of(status, following.source);
-  facts.source_lost = !following.linked;
-  facts.standing = {.named = group.witnessed, .founded_ms = group.founded_ms};
-  return facts;
-}
-
-}  // namespace
 
 Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
                        const Process& process, OpenNode open)
@@ -89,8 +75,7 @@ Options Membership::OptionsFor(const Config& config) {
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
   // A replica that is promoted before its first sync has not loaded them yet.
-  const bool reads_redis_files =
-      !placement_ || (move_ && move_->old == OldData::kNone);
+  const bool reads_redis_files = !placement_ || (move_ && !move_->forks);
   if (absl::Status s = placement_ ? absl::OkStatus() : Place(config); !s.ok())
     return s;
   const PlacementState& placement_state = placement_->state();
@@ -102,10 +87,10 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const std::optional<Move> move = std::exchange(move_, std::nullopt);
   port_->set_founding_protocol(move ? move->protocol : std::nullopt);
   if (move) {
-    const auto aside = folder_.Replace(placement_state, options, move->old);
+    const auto aside = folder_.Replace(placement_state, options, move->forks);
     if (!aside.ok()) return aside.status();
     if (!aside->empty())
-      process_.Warn("This server joins another group. Its former data are in " +
+      process_.Warn("This server has left its group. Its former data are in " +
                     *aside + ", which you may remove");
   }
   // A server that has data must start on a full disk. Advance saves it later.
@@ -160,22 +145,34 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
   if (!dump.empty()) started = LoadIntoMemory(**node, dump, loading);
   if (started.ok()) started = access_.Start(**node);
   if (!started.ok()) return started;
-  placement_->OnOpened((*node)->status().keys != 0, SystemClock().Mono());
+  placement_->OnOpened(MayHaveWrites(**node), SystemClock().Mono());
   return node;
 }
 
 void Membership::BeforeClose(Node& node) {
   if (!is_private()) access_.BeforeClose(node);
   const MutexLock lock(mutex_);
-  if (!move_ || move_->old != OldData::kSetAside) return;
-  if (node.status().keys == 0) {
-    move_->old = OldData::kNone;
-  } else if (move_->unless_empty) {  // a write was under way
+  // A write was in flight when the server decided to leave.
+  if (move_ && move_->unless_empty && MayHaveWrites(node))
     placement_ = std::exchange(move_, std::nullopt)->unless_empty;
-  }
 }
 
 // --- Running
+
+ServerFacts Membership::FactsOf(Service& service, const NodeStatus& status) {
+  Node& node = *service.node();
+  // The placement remembers a write, which spares reading the log.
+  ServerFacts facts =
+      ServerFacts::Of(status, placement_->state().history != History::kEmpty ||
+                                  MayHaveWrites(node));
+  const RedisFollowerStatus following = service.follower->status();
+  facts.source = following.source;
+  facts.source_lost = !following.linked;
+  const HookedNode::GroupFacts group = Hooks(node).group_facts();
+  facts.standing.named = group.witnessed;
+  facts.standing.founded_ms = group.founded_ms;
+  return facts;
+}
 
 std::optional<ServerFacts> Membership::Look(const std::string& address) {
   const std::optional<Endpoint> server = Endpoint::Parse(address);
@@ -274,7 +271,7 @@ absl::Status Membership::ReplicaOf(Service& service,
     return absl::UnavailableError("this server is changing its role already");
   const Placement before = *placement_;
   placement_->OnOrder(target, SystemClock().Mono(), watched);
-  // In this order: no write that Show refuses may come after the keys are counted.
+  // In this order: no write that Show refuses may come after the log is read.
   Show(service, service.node()->status());
   const absl::Status done =
       Advance(service, service.node()->status(), std::nullopt, before);
@@ -320,7 +317,7 @@ absl::Status Membership::Advance(Service& service, const NodeStatus& status,
 }
 
 absl::Status Membership::Fork(Node& node) {
-  Move move{OldData::kTakeAlong};
+  Move move{.forks = true};
   if (const uint64_t protocol = node.status().protocol; protocol != 0)
     move.protocol = static_cast<uint32_t>(protocol);
   if (folder_.data_dir().empty()) {
@@ -361,7 +358,7 @@ absl::Status Membership::Execute(const Placement::Step& step,
       break;
     case kReplace:
     case kReplaceIfEmpty:
-      move_ = Move{OldData::kSetAside};
+      move_ = Move{};
       break;
     case kFork:
       if (absl::Status s = Fork(node); !s.ok()) return s;

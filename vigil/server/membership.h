@@ -59,9 +59,9 @@ class Membership {
  private:
   // To another directory.
   struct Move {
-    NodeFolder::OldData old;
-    std::optional<Placement> unless_empty =
-        {};                     // it stays, with this, if it has keys
+    bool forks = false;  // it takes its data along
+    // It stays, with this placement, if its log has writes.
+    std::optional<Placement> unless_empty = {};
     Descriptor snapshot{-1};    // what a server that stores nothing takes along
     LimitsInForce limits = {};  // within which the snapshot lies
     std::optional<uint32_t> protocol =
@@ -80,6 +80,8 @@ class Membership {
   absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options,
                                                  const std::string& dump,
                                                  const LoadContext& loading)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  ServerFacts FactsOf(Service& service, const NodeStatus& status)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Fork(Node& node) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::optional<ServerFacts> Look(const std::string& address);

@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "vigil/backup.h"
+#include "vigil/internal/log_writes.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
@@ -26,8 +27,9 @@ absl::Status FileStatus(const fs::path& path, const std::error_code& error) {
   return absl::UnavailableError(path.string() + ": " + error.message());
 }
 
-// What cannot be removed makes a later step fail, with its own error.
-void RemoveFolder(const fs::path& path) {
+// For a temporary copy, whose original is in place. What cannot be removed makes a later step
+// fail, with its own error.
+void RemoveCopy(const fs::path& path) {
   std::error_code ignored;
   fs::remove_all(path, ignored);
 }
@@ -56,7 +58,27 @@ bool IsLocked(const fs::path& folder) {
          whole.l_type != F_UNLCK;
 }
 
+// A node keeps dropped writes and damaged files in folders of its data_dir.
+bool MayHaveKeptFiles(const fs::path& data_dir) {
+  for (const std::string& name : NamesIn(data_dir)) {
+    std::error_code error;
+    if (fs::is_directory(data_dir / name, error) &&
+        !fs::is_empty(data_dir / name, error))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+bool RemoveIfRedundant(const fs::path& folder, uint64_t copied_index) {
+  const fs::path data_dir = folder / "data";
+  if (MayHaveKeptFiles(data_dir) || MayHaveWritesAfter(copied_index, data_dir))
+    return false;
+  std::error_code error;
+  fs::remove_all(folder, error);
+  return !error;
+}
 
 fs::path AsideOf(const fs::path& folder) {
   return folder.string() + absl::FormatTime(".replaced-%Y%m%d-%H%M%E3S",
@@ -148,8 +170,8 @@ bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
   constexpr uint64_t kBlankBytesMax = 1 << 20;
   if (other.DataBytes() > kBlankBytesMax) return false;
   const fs::path copy = Sibling(".probe");
-  RemoveFolder(copy);
-  const absl::Cleanup remove = [&] { RemoveFolder(copy); };
+  RemoveCopy(copy);
+  const absl::Cleanup remove = [&] { RemoveCopy(copy); };
   std::error_code error;
   fs::copy(other.data_dir(), copy, fs::copy_options::recursive, error);
   if (error) return false;
@@ -215,20 +237,24 @@ absl::Status NodeFolder::Save(const PlacementState& placement_state) {
 }
 
 absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
-  RemoveFolder(Sibling(".backup"));
-  RemoveFolder(Sibling(".backup.tmp"));
+  RemoveCopy(Sibling(".backup"));
+  RemoveCopy(Sibling(".backup.tmp"));
   return node.admin().Backup(Sibling(".backup"), work);
 }
 
 absl::StatusOr<std::string> NodeFolder::Replace(
-    const PlacementState& placement_state, Options options, OldData old) {
+    const PlacementState& placement_state, Options options, bool restores) {
   if (!stores_) return "";
   NodeFolder next(Sibling(".new"));
-  RemoveFolder(next.path_);
+  RemoveCopy(next.path_);
   absl::Status made = next.Create();
   options.data_dir = next.data_dir();
-  if (made.ok() && old == OldData::kTakeAlong)
-    made = RestoreBackup(Sibling(".backup"), options).status();
+  uint64_t copied_index = 0;
+  if (made.ok() && restores) {
+    const auto restored = RestoreBackup(Sibling(".backup"), options);
+    made = restored.status();
+    if (made.ok()) copied_index = restored->position.index;
+  }
   if (made.ok()) made = next.Save(placement_state);
   if (!made.ok()) return made;
 
@@ -240,10 +266,8 @@ absl::StatusOr<std::string> NodeFolder::Replace(
   lock_ = std::move(next.lock_);
   // The renames are on the disk before the old data leave it.
   if (absl::Status s = SyncDirectory(path_.parent_path()); !s.ok()) return s;
-  RemoveFolder(Sibling(".backup"));
-  if (old == OldData::kSetAside) return aside.string();
-  RemoveFolder(aside);
-  return "";
+  RemoveCopy(Sibling(".backup"));
+  return RemoveIfRedundant(aside, copied_index) ? "" : aside.string();
 }
 
 }  // namespace vigil::redis

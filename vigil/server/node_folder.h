@@ -7,6 +7,8 @@
 // The running server holds a lock on the folder. By that a new server tells the
 // data of a neighbour from its own, which it has stored under another port.
 //
+// Only RemoveIfRedundant removes such a folder.
+//
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_NODE_FOLDER_H_
 #define VIGIL_SERVER_NODE_FOLDER_H_
@@ -26,6 +28,13 @@ namespace vigil::redis {
 
 // Where the data that are in `folder` now stay when they are replaced.
 std::filesystem::path AsideOf(const std::filesystem::path& folder);
+
+// Removes a server's `folder` unless it holds something that its replacement lacks: a write above
+// `copied_index`, dropped writes, or damaged files that were kept for the operator. It reads the
+// folder itself, and keeps what it cannot read. Returns whether the folder is gone.
+// REQUIRES: the replacement is synced, and has the folder's log up to `copied_index`.
+bool RemoveIfRedundant(const std::filesystem::path& folder,
+                       uint64_t copied_index = 0);
 
 // For a store without a group in `data_dir`, which has the limits of `node`.
 Options OptionsAlone(const std::string& data_dir, const Options& node);
@@ -55,11 +64,10 @@ class NodeFolder {
   // A node cannot change its group, so these two replace the folder. In between,
   // close the node. First, to take its data along:
   absl::Status BackUp(Node& node, const WorkOptions& work) const;
-  // `options` are the new node's. Returns where the old folder is now; empty: it
-  // was removed.
-  enum class OldData { kTakeAlong, kSetAside, kNone };
+  // `options` are the new node's. `restores`: the new folder gets the data of BackUp. Returns
+  // where the old folder is now; empty: it was redundant.
   absl::StatusOr<std::string> Replace(const PlacementState& placement_state,
-                                      Options options, OldData old);
+                                      Options options, bool restores);
 
  private:
   explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}

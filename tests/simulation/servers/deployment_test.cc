@@ -24,17 +24,24 @@ class Deployment : public testing::TestWithParam<int>,
  protected:
   using Site::Run;
 
-  explicit Deployment(bool strict = false, bool stores = true)
-      : Site(seed, strict, stores, traced != nullptr) {}
+  explicit Deployment(bool strict = false, bool stores = true,
+                      bool always_tight = false)
+      : Site(seed, strict, stores, always_tight || seed % 2 == 1,
+             traced != nullptr) {}
 
   // Ends with the key "old" on all servers.
   void Deploy(bool watched = true) {
     stranger().Start();
+    DeployWithoutStranger(watched);
+    ASSERT_TRUE(stranger().Set("strange"));
+    Run(0.1);  // until that write is on its disk
+  }
+  void DeployWithoutStranger(bool watched = true) {
     StartAll();
     if (watched) StartSentinels();
     Run(8);
     ASSERT_TRUE(a().Set("old"));
-    ASSERT_TRUE(stranger().Set("strange"));
+    Fill(a());
     ASSERT_TRUE(BecomesOneGroupWith("old"));
   }
   void DrawFiles() {
@@ -295,6 +302,22 @@ TEST_P(Deployment, AnOutdatedReplicaIsPromotedOnlyAfterARestartAsInRedis) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
+  stranger().Start();
+  StartAll();
+  StartSentinels();
+  Run(8);
+  // No server sees the key between two of its decisions.
+  ASSERT_TRUE(a().Set("gone") && a().Delete("gone") &&
+              stranger().Set("strange"));
+  Run(1);
+  const std::string lineage = a().facts().lineage;
+  BeginAnew();
+  StartAll();
+  ASSERT_TRUE(BecomesOneGroup());
+  EXPECT_EQ(a().facts().lineage, lineage);
+}
+
 // Servers that store nothing.
 class Caches : public Deployment {
  protected:
@@ -337,6 +360,91 @@ TEST_P(Caches, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(); }
 
 TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
   WipeTwoAtOnce();
+}
+
+TEST_P(Caches, ReplicasDoNotFollowAMasterThatIsBackEmpty) {
+  Deploy(/*watched=*/false);
+  a().Kill();
+  a().Start();
+  Run(90);
+  ASSERT_TRUE(b().Has("old") && c().Has("old"));
+  Operate(b());
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+// A second fault strikes while replicas with nearly full memory are in a full sync. The parameter's
+// bits say whether the group is strict, and whether its servers store nothing.
+class FullSyncs : public Deployment {
+ protected:
+  FullSyncs()
+      : Deployment(is_strict(), /*stores=*/(GetParam() & 2) == 0,
+                   /*always_tight=*/true) {}
+
+  void TearDown() override {}
+
+  static bool is_strict() { return (GetParam() & 1) != 0; }
+
+  // So that no replica has joined through the master that it has now.
+  void DeployAndHandOverToB() {
+    DeployWithoutStranger();
+    ASSERT_TRUE(b().Order(""));
+    Run(3);
+    ASSERT_TRUE(BecomesOneGroupWith("old"));
+    ASSERT_EQ(Master(), &b());
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(Seeds, FullSyncs, testing::Range(0, 8));
+
+TEST_P(FullSyncs, BothReplicasKeepTheirDataIfTheMasterLosesItsDisk) {
+  ASSERT_NO_FATAL_FAILURE(DeployAndHandOverToB());
+  ASSERT_TRUE(StallFullSyncs(b(), {&a(), &c()}));
+  Run(1);
+  b().Wipe();
+  world_.network.Mend();
+  RunUpTo(20);
+  b().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(FullSyncs, AReplicaThatIsPromotedByHandHasItsOldData) {
+  DeployWithoutStranger(/*watched=*/false);
+  ASSERT_TRUE(StallFullSyncs(a(), {&b()}));
+  Run(1);
+  if (Toss()) a().Kill();
+  RunUpTo(3);
+  ASSERT_TRUE(b().Order("", /*watched=*/false));
+  Run(2);
+  world_.network.Mend();
+  Run(20);
+  EXPECT_TRUE(b().Has("old"));
+  // A strict voter needs the others for that.
+  EXPECT_TRUE(is_strict() || b().Set("new"));
+}
+
+TEST_P(FullSyncs, AnyOneFaultLosesNoData) {
+  DrawFiles();
+  DeployWithoutStranger();
+  for (int round = 0; round < 3; ++round) {
+    Server& master = *Master();
+    std::vector<Server*> replicas = all();
+    std::erase(replicas, &master);
+    if (Toss()) replicas.erase(replicas.begin() + Toss());
+    ASSERT_TRUE(StallFullSyncs(master, replicas));
+    RunUpTo(2);
+    Server& victim = Toss() ? master : Any();
+    const uint64_t fault = world_.random.Uniform(4);
+    if (fault == 0) victim.Kill();
+    if (fault == 1) victim.Terminate();
+    if (fault == 2) victim.Wipe();
+    if (fault == 3) victim.Order("");
+    RunUpTo(20);
+    world_.network.Mend();
+    StartAll();
+    ASSERT_TRUE(BecomesOneGroupWith("old"));
+    Run(4);  // until all vote
+    ASSERT_NE(Master(), nullptr);
+  }
 }
 
 // The stranger is a new server that names a, while a is back without its disk. Both are cut off

@@ -72,7 +72,7 @@ class Restart : Site {
  public:
   Restart(uint64_t number, bool traced)
       : Site(number, Combination(number).strict, Combination(number).stores,
-             traced),
+             /*tight=*/number % 2 == 1, traced),
         given_(number) {}
 
   // How it has ended. What is wrong begins with "BAD".
@@ -98,6 +98,7 @@ class Restart : Site {
     StartSentinels();
     Run(8);
     const bool is_written = a().Set("old");
+    if (is_written) Fill(a());
     Run(1);
     return is_written && Master() == &a() && AllHave("old");
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/storage/log_search.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/placement/found_files.h"
 
@@ -86,8 +87,13 @@ bool Server::AdmitsWrites() const {
          placement_->Refusal().empty();
 }
 
-bool Server::Set(const std::string& key) {
-  return AdmitsWrites() && Write(key);
+bool Server::Set(const std::string& key, const std::string& value) {
+  return AdmitsWrites() && Write({.key = key, .value = value});
+}
+
+bool Server::Delete(const std::string& key) {
+  return AdmitsWrites() &&
+         Write({.kind = engine::Mutation::Kind::kDelete, .key = key});
 }
 
 std::string Server::Explanation() const {
@@ -95,11 +101,10 @@ std::string Server::Explanation() const {
   return why.empty() ? node_.monitor().status().unavailable_reason : why;
 }
 
-bool Server::Write(const std::string& key) {
+bool Server::Write(const engine::Mutation& mutation) {
   return node_.writes()
       .Write(
-          {{.key = key, .value = "v"}},
-          world_.profile.memory_only ? Ack::kMemory : Ack::kDisk,
+          {mutation}, world_.profile.memory_only ? Ack::kMemory : Ack::kDisk,
           absl::Seconds(1), [](const auto&) {}, [](const auto&) {})
       .ok();
 }
@@ -112,42 +117,55 @@ ServerFacts Server::facts() const {
   ServerFacts facts = placement_->Describe(NodeFacts());
   facts.pending |=
       step_.kind == Step::kReplace || step_.kind == Step::kReplaceIfEmpty;
-  if (facts.has_keys)
-    facts.standing.history =
-        std::max(facts.standing.history, redis::History::kYoung);
   return facts;
 }
 
-ServerFacts Server::NodeFacts() const {
+// The fields that ServerFacts::Of reads, as vigil/internal/node/node_status.cc fills them.
+NodeStatus Server::Status() const {
   const replication::MemberView view = node_.member().view();
-  ServerFacts facts{
-      .name = view.name,
-      .address = address(),
-      .lineage = view.position.index > 0 ? ToString(view.lineage) : "",
-      .members_version = view.configuration.version,
-      .epoch = view.promise.number,
-      .has_keys = node_.engine().status().keys > 0,
-      .strict = view.configuration.Is(replication::Mode::kStrict),
-      .standing = {.named = named_,
-                   .founded_ms =
-                       view.configuration.policy.value_or(replication::Policy{})
-                           .founded_ms}};
-  if (view.linked || node_.member().core().is_settled_master())
-    facts.master = view.master;
-  if (facts.has_master())
-    facts.master_address = world_.network.AddressOf(facts.master[0] - 'a');
-  else
-    facts.master_address = placement_->state().master;
+  NodeStatus status{.role = {.epoch = view.promise.number},
+                    .linked = view.linked,
+                    .syncing = node_.member().core().replica().replacing(),
+                    .loading = node_.engine().loading(),
+                    .members_version = view.configuration.version,
+                    .server = {.node_id = view.name, .address = address()}};
+  static_cast<StoreStatus&>(status) = node_.engine().status();
+  if (view.lineage) status.lineage = ToString(view.lineage);
+  status.retired = view.old_copy;
+  status.failover_mode = view.configuration.Is(replication::Mode::kStrict)
+                             ? "strict"
+                             : "available";
+  const bool is_master = node_.member().core().is_settled_master();
+  if (is_master) status.role.role = NodeRole::kMaster;
+  if (is_master || view.linked) {
+    status.role.master = view.master;
+    status.role.master_address = world_.network.AddressOf(view.master[0] - 'a');
+  } else {
+    status.role.master_address = placement_->state().master;
+  }
   for (const replication::Member& member : view.configuration.everybody()) {
-    facts.members.push_back({member.name, member.address,
-                             view.configuration.IsReader(member.id)
-                                 ? MemberKind::kReadReplica
-                                 : MemberKind::kMember});
+    status.members.push_back({member.name, member.address,
+                              view.configuration.IsReader(member.id)
+                                  ? MemberKind::kReadReplica
+                                  : MemberKind::kMember});
     const Server* const other = find_(member.address);
     if (other != nullptr && other != this && other->serves() &&
         other->follows_ == view.name)
-      facts.replicas.push_back(member.address);
+      status.replicas.push_back({.address = member.address, .linked = true});
   }
+  return status;
+}
+
+ServerFacts Server::NodeFacts() const {
+  const bool has_writes =
+      placement_->state().history != redis::History::kEmpty ||
+      engine::MayHaveWritesAfter(0, [&](uint64_t from, size_t bytes_max) {
+        return node_.engine().ReadLog(from, bytes_max);
+      });
+  ServerFacts facts = ServerFacts::Of(Status(), has_writes);
+  facts.standing.named = named_;
+  if (const auto policy = node_.member().view().configuration.policy)
+    facts.standing.founded_ms = policy->founded_ms;
   return facts;
 }
 
@@ -175,12 +193,15 @@ const Server* Server::YieldsTo() const {
 void Server::Tick() {
   node_.Post(absl::Milliseconds(200), [this] { Tick(); });
   if (step_.kind != Step::kStay) return;
-  std::erase_if(loading_, std::bind_front(&Server::Write, this));
+  std::erase_if(loading_, [this](const std::string& key) {
+    return Write({.key = key, .value = "v"});
+  });
   if (!loading_.empty()) return;
   const MonoTime now = world_.scheduler.now();
   named_ = node_.monitor().status().witnessed;
   const ServerFacts node = NodeFacts();
-  if (!std::exchange(is_open_, true)) placement_->OnOpened(node.has_keys, now);
+  if (!std::exchange(is_open_, true))
+    placement_->OnOpened(node.has_history(), now);
   follows_ = node.master;
   has_group_ = node.members.size() > 1;
   if (!node_.placed->claimed_by.empty())

@@ -31,8 +31,9 @@ class Server {
   bool Order(const std::string& master, bool watched = true);
   // In the available mode it then takes writes, even without a quorum.
   bool AdmitsWrites() const;
-  // Returns whether it took the write.
-  bool Set(const std::string& key);
+  // Both return whether it took the write.
+  bool Set(const std::string& key, const std::string& value = "v");
+  bool Delete(const std::string& key);
   bool Has(const std::string& key) const;
 
   bool serves() const { return node_.alive(); }
@@ -68,7 +69,8 @@ class Server {
 
   std::optional<redis::ServerFacts> Look(const std::string& address) const;
   void Open(bool forks = false);
-  bool Write(const std::string& key);
+  bool Write(const engine::Mutation& mutation);
+  NodeStatus Status() const;
   redis::ServerFacts NodeFacts() const;
   void RewriteFile();
   void Tick();

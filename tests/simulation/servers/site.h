@@ -23,7 +23,8 @@ class Site {
  public:
   static constexpr absl::Duration kDownAfter = absl::Seconds(12);
 
-  Site(uint64_t seed, bool strict, bool stores, bool traced);
+  // `tight`: the servers have a memory limit and short logs.
+  Site(uint64_t seed, bool strict, bool stores, bool tight, bool traced);
   ~Site() { world_.scheduler.Clear(); }
 
   Server& a() { return servers_[0]; }
@@ -40,6 +41,14 @@ class Site {
   void Run(double seconds);
   void RunUpTo(int seconds);
 
+  bool tight() const { return world_.profile.max_memory != 0; }
+  // In a tight site, fills most of the memory, and writes more than the logs hold.
+  void Fill(Server& master);
+  // Makes `replicas` miss more than the log holds. Returns in the middle of their full syncs, which
+  // hang until the network is mended. REQUIRES: tight
+  testing::AssertionResult StallFullSyncs(Server& master,
+                                          const std::vector<Server*>& replicas);
+
   // The master of all servers that run, and of all sentinels; nullptr: there is no such.
   Server* Master();
   bool AllHave(const std::string& key);
@@ -47,6 +56,10 @@ class Site {
   testing::AssertionResult BecomesOneGroupWith(const std::string& key);
 
  protected:
+  Process& NodeOf(const Server& server) {
+    return nodes_[static_cast<size_t>(server.machine())];
+  }
+
   TempDir dir_;
   World world_;
   Calls calls_{world_};

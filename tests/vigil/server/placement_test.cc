@@ -25,6 +25,13 @@ ServerFacts Server(const char* name, const char* lineage, const char* master,
 
 ServerFacts WithKeys(ServerFacts facts) {
   facts.has_keys = true;
+  facts.standing.history = History::kYoung;
+  return facts;
+}
+
+// Or it has unloaded its keys for a full sync.
+ServerFacts Flushed(ServerFacts facts) {
+  facts.standing.history = History::kYoung;
   return facts;
 }
 
@@ -60,7 +67,7 @@ void Check(void (*happen)(Placement&), std::vector<Case> cases,
     const std::string line = each.settings.replicaof =
         each.own.is_master() ? "" : "a";
     Placement placement({"b", "b", line, line}, each.settings);
-    placement.OnOpened(each.own.has_keys, {});
+    placement.OnOpened(each.own.has_history(), {});
     placement.SetDownAfter(absl::Seconds(30));
     happen(placement);
     std::pair<Kind, int> first(Kind::kStay, 0);
@@ -144,6 +151,7 @@ TEST(Placement, AFollowerJoinsTheServerThatHasTakenItsRedisPlace) {
       {"Redis is down", follower, {}, kStay},
       {"Redis is back", follower, {{.name = "c", .address = "c", .is_redis = true}}, kStay},
       {"a server with keys", follower, {WithKeys(kOther)}, kReplace},
+      {"a server that was flushed", follower, {Flushed(kOther)}, kReplace},
       {"an empty one", follower, {kOther}, kStay}});
 }
 
@@ -153,6 +161,7 @@ TEST(Placement, ALesserMasterStopsBeforeItFollows) {
       {"it is empty", kAlone, {former}, kReplaceIfEmpty, 1},
       {"a replica leads to the rival", kAlone, {Server("c", "2", "d", "BCD"), WithKeys(Server("d", "2", "d", "BCD"))}, kReplaceIfEmpty, 1},
       {"the nodes of a lineage get time", kAlone, {WithKeys(Server("c", "1", "c", "C"))}, kReplaceIfEmpty, 11},
+      {"a flush is history, too", Flushed(kAlone), {Server("c", "2", "c", "BC")}, kTell},
       {"the other is about to yield", kAlone, {Pending(former)}, kStay},
       {"the other is the lesser", WithKeys(kAlone), {Server("c", "2", "c", "BC")}, kTell},
       {"its master decides", kVoter, {Server("a", "1", "a", "ABC"), former}, kStay}},
@@ -171,7 +180,9 @@ TEST(Placement, TheLineInTheFile) {
       {"a failover comes first", kLostVoter, moved, kReplace, 40},
       {"strict", WithKeys(kLostVoter), moved, kStay, 0, {.strict = true}},
       {"its master is back empty", WithKeys(kLostReader), {wiped}, kStay},
-      {"as a cache always is", WithKeys(kLostReader), {wiped}, kReplace, 5, {.stores = false}},
+      {"also in a cache", WithKeys(kLostReader), {wiped}, kStay, 0, {.stores = false}},
+      {"also under another name", WithKeys(Server("b", "1", "", "Xbc")), {wiped}, kStay},
+      {"also if no key is left", Flushed(kLostReader), {wiped}, kStay},
       {"only the link is down", kLostReader, {Server("a", "1", "a", "Abc")}, kStay},
       {"its seed is empty, too", kEmpty, {{.name = "a", .address = "a", .master_address = "c"}, kOther}, kReplace},
       {"a hint knows the group", kEmpty, {Server("c", "1", "c", "AC")}, kReplace, 0, {.hints = {"a", "b", "c"}}},
@@ -198,7 +209,7 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
                         absl::Duration waited = {}, bool strict = false) {
     Placement b({"b", "b"}, {.strict = strict, .hints = hints});
     b.Begin(Among({}));
-    b.OnOpened(/*has_keys=*/false, {});
+    b.OnOpened(/*has_writes=*/false, {});
     b.Decide(kEmpty, {}, Among({}), {});
     b.Decide(kEmpty, {}, Among(others), MonoTime{} + waited);
     return b.state().intent == PlacementState::Intent::kUndecided
@@ -218,7 +229,7 @@ TEST(Placement, AnEmptyServerFoundsAGroupUnlessAHintKnowsOne) {
 TEST(Placement, AReplicaWithABackupFollowsOnlyAMasterThatHasKeys) {
   Placement b({"b", "b"}, {.replicaof = "c", .files = History::kRestored});
   b.Begin(Among({kOther}));
-  b.OnOpened(/*has_keys=*/false, {});
+  b.OnOpened(/*has_writes=*/false, {});
   EXPECT_EQ(b.Decide(kEmpty, {}, Among({kOther}), {}).kind, kStay);
   EXPECT_NE(b.Refusal(), "");
   EXPECT_EQ(b.Decide(kEmpty, {}, Among({WithKeys(kOther)}), {}).kind, kReplace);
@@ -234,7 +245,7 @@ TEST(Placement, TheSecondReplicaOfARedisDoesNotJoinTheFirst) {
     Placement b({"b", "b"},
                 {.replicaof = "a", .hints = {"a", "b", "c"}, .files = files});
     b.Begin(Among({redis, first}));
-    b.OnOpened(/*has_keys=*/false, {});
+    b.OnOpened(/*has_writes=*/false, {});
     EXPECT_EQ(b.Decide(kEmpty, {}, Among({first}), {}).kind, kStay)
         << "Redis is slow";
     EXPECT_EQ(b.state().master, "a");
@@ -275,12 +286,21 @@ TEST(Placement, AnEditIsAnOrderButNotToAVoter) {
 
 TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
   Placement b({"b", "b", "a", "a"}, {.replicaof = "a"});
-  b.OnOpened(/*has_keys=*/false, {});
+  b.OnOpened(/*has_writes=*/false, {});
   b.OnOrder("a", {});
   b.Decide(kLostVoter, {}, Among({}), {});
   EXPECT_TRUE(b.pending());
   b.Decide(kAlone, {}, Among({}), {});
   EXPECT_FALSE(b.pending());
+}
+
+TEST(ServerFacts, ANodeThatHasUnloadedItsKeysStillHasItsData) {
+  NodeStatus status{.loading = true, .lineage = "1"};
+  EXPECT_EQ(ServerFacts::Of(status).lineage, "") << "its log has no record";
+  status.last_index = 7;
+  const ServerFacts facts = ServerFacts::Of(status, /*has_writes=*/true);
+  EXPECT_EQ(facts.lineage, "1");
+  EXPECT_TRUE(facts.has_history());
 }
 
 TEST(PlacementState, IsReadAsItWasWritten) {

@@ -17,7 +17,6 @@ ServerFacts Master(const std::string& name, Standing standing) {
           .lineage = name,
           .master = name,
           .members = {{name, name + ":1"}},
-          .has_keys = standing.history != kEmpty,
           .standing = standing};
 }
 

@@ -163,7 +163,7 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
 Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
                           const std::string& address) const {
   // No master yet. Probes tell by this address that a replica has not been placed.
-  if (name.empty() && status.loading)
+  if (name.empty() && status.last_index == 0)
     return host.config.replicaof().value_or(Endpoint{});
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
   return RedisAddressOf(

@@ -98,9 +98,9 @@ bool Placement::FindMaster(Look look) {
   });
 }
 
-void Placement::OnOpened(bool has_keys, MonoTime now) {
+void Placement::OnOpened(bool has_writes, MonoTime now) {
   seed_ = state_.seed();
-  if (has_keys && state_.history == History::kEmpty && state_.founds())
+  if (has_writes && state_.history == History::kEmpty && state_.founds())
     state_.history = std::max(settings_.files, History::kYoung);
   if (auto* const obeying = std::get_if<Obeying>(&phase_)) {
     obeying->order = Order(now);
@@ -129,9 +129,8 @@ ServerFacts Placement::Describe(ServerFacts node) const {
   node.pending = pending();
   node.stores = settings_.stores;
   Standing& standing = node.standing;
-  standing.history = state_.history;
-  standing.promised =
-      node.strict && state_.voted() && state_.history != History::kEmpty;
+  standing.history = std::max(standing.history, state_.history);
+  standing.promised = node.strict && state_.voted() && node.has_history();
   standing.detached = state_.company == Company::kDetached;
   standing.peers = state_.peers;
   standing.hints = settings_.hints;
@@ -156,7 +155,11 @@ std::string Placement::Refusal() const {
            "stop the other group, and send these servers REPLICAOF NO ONE and "
            "all sentinels SENTINEL REMOVE and MONITOR";
   }
-  if (pending()) return "this server is about to follow " + state_.master;
+  if (pending()) {
+    return "this server is about to follow " + state_.master +
+           ". If this lasts, send it REPLICAOF with another address, or "
+           "REPLICAOF NO ONE";
+  }
   if (std::holds_alternative<Suspecting>(phase_)) {
     return "a sentinel knows an older group that has a server of this name, "
            "and that is out of reach. If it is gone for good, send all "
@@ -164,7 +167,8 @@ std::string Placement::Refusal() const {
   }
   if (state_.intent == Intent::kUndecided && !state_.master.empty()) {
     return "this server has a backup in its dir, and follows " + state_.master +
-           " only when that has keys. To restore the backup, send this server "
+           " only when that has had a write. To restore the backup, send this "
+           "server "
            "REPLICAOF NO ONE, and the others REPLICAOF with its address. To "
            "pass the backup over, send "
            "it REPLICAOF with its master's address";
@@ -174,8 +178,10 @@ std::string Placement::Refusal() const {
            "name. If they are gone for good, send it REPLICAOF NO ONE";
   }
   // A founder beside which nobody has voted yet may be a member without its disk.
-  if (settings_.strict && state_.master.empty() && !state_.voted())
-    return "this server waits for a replica, because it has write-ack quorum";
+  if (settings_.strict && state_.master.empty() && !state_.voted()) {
+    return "this server waits for a replica, because it has write-ack quorum. "
+           "Start another server with replicaof and this server's address";
+  }
   return {};
 }
 
@@ -192,8 +198,7 @@ Step Placement::Decide(const ServerFacts& node, const std::optional<Lead>& lead,
 
 void Placement::Remember(const ServerFacts& node) {
   if (node.lineage.empty()) return;
-  if (node.has_keys && state_.history == History::kEmpty)
-    state_.history = History::kYoung;
+  state_.history = std::max(state_.history, node.standing.history);
   if (node.SharesVotes()) {
     state_.company = Company::kVoted;
   } else if (state_.company == Company::kDetached ? node.standing.named
@@ -255,10 +260,11 @@ Step Placement::Join(const std::string& master) {
 }
 
 Step Placement::Fork() {
+  const History history = std::min(state_.history, History::kYoung);
   Join("");
   state_.intent = Intent::kNone;
   state_.company = Company::kDetached;
-  state_.history = History::kYoung;
+  state_.history = history;
   state_.peers.clear();
   return {Step::kFork};
 }
@@ -327,7 +333,7 @@ Step Placement::FoundOrJoin(const ServerFacts& own, Look look,
   if (const auto hint = HintedGroup(own, look)) return Join(*hint);
   if (!state_.master.empty()) {
     const auto source = SourceOf(look(state_.master), look);
-    const bool is_safe = source && (source->has_keys || source->is_redis);
+    const bool is_safe = source && (source->has_history() || source->is_redis);
     return is_safe ? Join(state_.master) : Step{};
   }
   const std::vector<std::string>& hints = settings_.hints;
@@ -387,8 +393,8 @@ Placement::Next Placement::In(Member& phase, const Turn& turn) {
   if (own.lineage.empty() || !own.has_master() || FollowsRedis(own))
     return Settle(turn, phase.master);
   ForgetRemoved(std::exchange(phase.members, own.members), own);
-  if (!own.has_keys) phase.keys_since = turn.now;
-  if (turn.now - phase.keys_since >= kEstablishedAfter)
+  if (!own.has_history()) phase.history_since = turn.now;
+  if (turn.now - phase.history_since >= kEstablishedAfter)
     state_.history = History::kEstablished;
   // The operator's spelling stays until the master changes.
   const std::string former = std::exchange(phase.master, own.master);
@@ -426,7 +432,8 @@ Placement::Next Placement::In(Orphaned& phase, const Turn& turn) {
 Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
   const ServerFacts& own = turn.own;
   const bool votes = own.HasVoter(own.name);
-  if (state_.master.empty() || (own.strict && votes && own.has_keys)) return {};
+  if (state_.master.empty() || (own.strict && votes && own.has_history()))
+    return {};
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience =
       votes ? state_.down_after + 2 * kGracePeriod : kGracePeriod;
@@ -440,11 +447,11 @@ Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
   }
   // Its node may be about to find that master, which has only just appeared.
   if (is_kin && turn.now - phase.apart_since < kGracePeriod) return {};
-  // A master that has lost its data takes along no replica that has more. But where nothing is
-  // stored, a master that restarts is meant to be empty.
-  const bool has_more = !is_kin && own.Lists(master->name) && own.has_keys &&
-                        (settings_.stores || own.SharesVotes()) &&
-                        Outranks(own, *master);
+  // A master that has lost its data takes along no replica that has more.
+  const bool is_outranked =
+      !is_kin && own.Lists(master->name) && Outranks(own, *master);
+  const bool has_more =
+      own.has_history() && (!master->has_history() || is_outranked);
   return has_more ? Step{} : Join(state_.master);
 }
 
@@ -552,7 +559,7 @@ Placement::Next Placement::In(Superseded& phase, const Turn& turn) {
       break;
   }
   Join(rival->address);
-  return Step{own.has_keys ? Step::kReplace : Step::kReplaceIfEmpty};
+  return Step{own.has_history() ? Step::kReplace : Step::kReplaceIfEmpty};
 }
 
 // --- Orders
@@ -613,7 +620,7 @@ Placement::Next Placement::In(Promoting phase, const Turn& turn) {
   if (own.HasVoter(own.name) && !detaches) return Step{};  // it elects itself
   // A takeover spares a second copy in memory. But it would depose a master that lives,
   // which Redis leaves alone.
-  if (!settings_.stores && !own.has_master() && !own.strict)
+  if (!settings_.stores && !own.has_master() && !own.syncing && !own.strict)
     return Step{Step::kTakeOver};
   return Fork();
 }
@@ -623,7 +630,8 @@ Placement::Next Placement::In(Promoting phase, const Turn& turn) {
 Step Placement::ObeyRedis(const Turn& turn, bool from_file) {
   const ServerFacts& own = turn.own;
   if (IsNew(own)) return FoundForRedis();
-  // After a migration, that Redis has old data, and its Sentinels may still give orders.
+  // After a migration, that Redis has old data, and its Sentinels may still give orders. An
+  // operator who wants to follow it deletes the keys first.
   if (!own.is_master() || (own.has_keys && own.source.empty())) {
     const std::string why =
         "that is a Redis, which only a master without keys of its own can "
@@ -662,7 +670,7 @@ Placement::Next Placement::In(FollowingRedis& phase, const Turn& turn) {
   const auto master = MasterBehind(turn.look(own.source), turn.look);
   const bool joins = master && master->lineage != own.lineage &&
                      !master->lineage.empty() &&
-                     (master->has_keys || !own.has_keys);
+                     (master->has_history() || !own.has_history());
   return joins ? Join(own.source) : Step{};
 }
 

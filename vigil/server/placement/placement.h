@@ -20,8 +20,10 @@
 // their group. Members claim a server that has the name of one of theirs. And a master looks at the
 // servers that it misses, one in each grace period. Who finds a lesser rival tells that one.
 //
-// Invariant: two servers never yield to each other. A server shows that it is pending() before
-// it looks at the other for the last time, and yields to none that is pending (Dekker's algorithm).
+// Invariants:
+// - Two servers never yield to each other. A server shows that it is pending() before it looks at
+//   the other for the last time, and yields to none that is pending (Dekker's algorithm).
+// - A server whose log has writes follows neither a rival nor its line to a master whose log has none.
 //
 // Pure. Thread-compatible. To undo a step that has failed, go back to a copy.
 #ifndef VIGIL_SERVER_PLACEMENT_PLACEMENT_H_
@@ -87,7 +89,7 @@ class Placement {
   Placement(PlacementState state, Settings settings);
   // For a server without data, before its node is opened.
   void Begin(Look look);
-  void OnOpened(bool has_keys, MonoTime now);
+  void OnOpened(bool has_writes, MonoTime now);
   // For a server whose directory is damaged, and that names no master through which its node could
   // find its group. Returns whether it names one now.
   bool FindMaster(Look look);
@@ -123,7 +125,7 @@ class Placement {
   struct Member {
     std::string
         master;  // the name of the one that `replicaof` means; empty: any
-    MonoTime keys_since;
+    MonoTime history_since;
     MonoTime next_look;
     size_t looks = 0;
     std::vector<MemberStatus> members = {};  // at the last turn

@@ -74,7 +74,7 @@ bool CanFollow(const ServerFacts& own, const ServerFacts& other) {
 bool WouldLoseTooMuch(const ServerFacts& own, const ServerFacts& other) {
   const History theirs = other.standing.history;
   if (own.standing.promised) return true;
-  if (own.has_keys && !other.has_keys) return true;
+  if (own.has_history() && !other.has_history()) return true;
   // A server that stores nothing loads its file at each start, also while its group lives on.
   const bool is_outlived =
       !own.stores && other.is_master() && Knows(other, own.name);

@@ -9,12 +9,13 @@
 //      it may hold a quorum's writes     of two, the older group
 //      it is established (History)       of two, the one that sentinels name; else the younger,
 //                                        to which the application has moved on
-//      it has had keys                   of two, the older group
-//      it has never had a key            likewise
+//      its log has writes                of two, the older group
+//      its log has no write              likewise
 //      an operator has detached it
 //
 // 3. The other one follows it. But if that could lose a quorum's write or a restored backup, or
-//    would replace keys by nothing, it refuses all writes until an operator has decided.
+//    would replace a log with writes by one without, it refuses all writes until an operator has
+//    decided.
 #ifndef VIGIL_SERVER_PLACEMENT_RIVALRY_H_
 #define VIGIL_SERVER_PLACEMENT_RIVALRY_H_
 

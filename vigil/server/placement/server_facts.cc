@@ -9,14 +9,14 @@
 
 namespace vigil::redis {
 
-ServerFacts ServerFacts::Of(const NodeStatus& status,
-                            const std::string& followed) {
+ServerFacts ServerFacts::Of(const NodeStatus& status, bool has_writes) {
   const bool has_master =
       status.linked || status.role.role == NodeRole::kMaster;
   ServerFacts facts{
       .name = status.server.node_id,
       .address = status.server.address,
-      .lineage = status.loading && followed.empty() ? "" : status.lineage,
+      // Also while it is loading: it may only have unloaded its keys for a full sync.
+      .lineage = status.last_index > 0 ? status.lineage : "",
       .master = has_master ? status.role.master : "",
       .master_address = status.role.master_address,
       .members = status.members,
@@ -24,8 +24,9 @@ ServerFacts ServerFacts::Of(const NodeStatus& status,
       .epoch = status.role.epoch,
       .has_keys = status.keys != 0,
       .strict = status.failover_mode == "strict",
-      .source = followed,
-      .retired = status.retired};
+      .standing = {.history = has_writes ? History::kYoung : History::kEmpty},
+      .retired = status.retired,
+      .syncing = status.syncing};
   for (const ReplicaStatus& replica : status.replicas) {
     if (replica.linked) facts.replicas.push_back(replica.address);
   }

@@ -22,12 +22,12 @@ inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
 
 // What a server has held in its present group.
 enum class History {
-  kEmpty,  // never a key
-  kYoung,  // keys
-  kLoaded,  // those of its RDB or append-only file, with which it has founded the group
+  kEmpty,  // its log has no write
+  kYoung,  // its log has writes, even if no key is left of them
+  kLoaded,  // the keys of its RDB or append-only file, with which it has founded the group
   kRestored,  // likewise, and somebody has put that file there: it is a backup
-  // Keys, which the group has served for a minute. If a member that lost its disk has founded it,
-  // the application has gone on without the old data.
+  // The group has been up for a minute since its first write. If a member that lost its disk has
+  // founded the group, the application has gone on without the old data.
   kEstablished,
 };
 // In files and in INFO.
@@ -52,7 +52,7 @@ struct Standing {
 struct ServerFacts {
   std::string name = {};
   std::string address = {};
-  std::string lineage = {};  // empty: it has no data yet
+  std::string lineage = {};  // empty: its log has no record yet
   // Itself, or the one to which its link is up. Empty: it has none.
   std::string master = {};
   std::string master_address = {};  // without a master: that of its replicaof
@@ -61,6 +61,7 @@ struct ServerFacts {
   uint64_t epoch = 0;
   bool pending = false;   // it is about to follow another server
   bool is_redis = false;  // a real one; only its address is known
+  // In memory, at this moment. To find out whether it has data, ask has_history().
   bool has_keys = false;
   bool strict = false;  // the mode of its group
   Standing standing = {};
@@ -69,12 +70,14 @@ struct ServerFacts {
   bool source_lost = false;  // its link to that Redis is down
   bool stores = true;
   bool retired = false;  // see NodeStatus
+  bool syncing = false;  // likewise; it has no `master` until the sync ends
   std::vector<std::string> replicas =
       {};  // the addresses of those that are linked
 
-  static ServerFacts Of(const NodeStatus& status,
-                        const std::string& followed = {});
+  // `has_writes`: in the node's log. Placement::Describe adds the rest of the standing.
+  static ServerFacts Of(const NodeStatus& status, bool has_writes = false);
 
+  bool has_history() const { return standing.history != History::kEmpty; }
   bool has_master() const { return !master.empty(); }
   bool is_master() const { return master == name; }
   bool Lists(const std::string& node) const;
