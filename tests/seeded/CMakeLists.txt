@@ -28,7 +28,9 @@ add_dependencies(tidy_tests seeded_copies)
 
 # Each translation unit that has a bug is linked as an object: what it defines is not looked for
 # in the libraries.
-add_library(vigil_seeded OBJECT ${copies} ${seeded}/seeded_bugs.cc)
+set(library_copies ${copies})
+list(FILTER library_copies EXCLUDE REGEX "/copies/vigil/server/")
+add_library(vigil_seeded OBJECT ${library_copies} ${seeded}/seeded_bugs.cc)
 foreach(layer IN ITEMS vigil_engine vigil_replication vigil_sentinel vigil_front)
   get_target_property(sources ${layer} SOURCES)
   foreach(source IN LISTS sources)
@@ -112,6 +114,25 @@ must_find(node_model own_writes_unseen proposal_forgets_the_expiry ack_of_the_bo
 set(chaos chaos_seeded --loopback --seconds=1 --seed=1 --faults=restart)
 set(chaos_complaint "WRONG (a transaction is torn|node . heard the total)")
 must_find(chaos proposal_is_not_checked proposal_publishes_twice)
+
+# The deployments of vigil-server, with the bugs of its placement.
+if(TARGET vigil-server)
+  file(GLOB placement CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/server/placement/*.cc)
+  set(placement_copies ${copies})
+  list(FILTER placement_copies INCLUDE REGEX "/copies/vigil/server/")
+  string(REPLACE ${seeded} ${PROJECT_SOURCE_DIR} replaced "${placement_copies}")
+  list(REMOVE_ITEM placement ${replaced})
+  vigil_program(deployment_seeded PCH vigil_test_pch
+    SOURCES chosen_bug.cc ${placement} ${simulation}/servers/deployment_test.cc
+      ${simulation}/servers/server.cc ${simulation}/servers/site.cc
+    LINK vigil_simulation vigil_redis_config GTest::gtest_main)
+  target_sources(deployment_seeded PRIVATE ${placement_copies})
+  add_dependencies(deployment_seeded seeded_copies)
+
+  set(deployment deployment_seeded --gtest_filter=*FullSyncs.BothReplicasKeep*)
+  set(deployment_complaint "they have no common master|old is lost")
+  must_find(deployment unloaded_server_has_no_lineage)
+endif()
 
 # The copies by themselves are not what is found.
 vigil_run(seeded.none seeded models_seeded
