@@ -117,6 +117,7 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
       Eventually([&] { return !master.status().unavailable_reason.empty(); }));
   EXPECT_TRUE(master.Set("k", "v").ok());
   EXPECT_THAT(Run({"explain"}), Ends(0, "TAKES NO QUORUM WRITES"));
+  EXPECT_THAT(Run({"explain"}), Ends(0, "run `vigil-cli recover`"));
 }
 
 TEST_F(Cli, ChangesMembers) {

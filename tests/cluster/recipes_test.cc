@@ -326,7 +326,7 @@ TEST_F(Recipe, ANodeIsRefused) {
     group_.Close(kC);
     make(group_.options(kC) = right);
     group_.Open(kC);
-    Await("status", Says(reason));
+    Await("status", Says(reason, 1));
   }
   group_.Close(kC);
   group_.options(kC) = right;

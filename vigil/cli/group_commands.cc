@@ -19,6 +19,7 @@
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/internal/dashboard/http_server.h"
+#include "vigil/internal/dashboard/remedies.h"
 #include "vigil/internal/dashboard/status_page.h"
 #include "vigil/internal/dashboard/survey.h"
 #include "vigil/metrics.h"
@@ -119,6 +120,23 @@ std::string Headline(const Survey& survey, const std::string& trouble) {
           ? ": TAKES NO " + absl::AsciiStrToUpper(survey.Refused())
           : ": STATE UNKNOWN",
       ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
+}
+
+// The reasons of single nodes come first. Those of a vigil-server name their own commands.
+std::string RemediesText(const Survey& survey) {
+  std::string text;
+  for (const auto& [name, status] : survey.nodes) {
+    if (status.ok() && !status->unavailable_reason.empty() &&
+        status->unavailable_reason != survey.unavailable_reason())
+      absl::StrAppend(&text, name, ": ", status->unavailable_reason, "\n\n");
+  }
+  const std::vector<std::string> remedies = dashboard::Remedies(survey);
+  if (!remedies.empty()) text += "What to do, if this lasts:\n";
+  for (const std::string& remedy : remedies) {
+    absl::StrAppend(&text, "- ", absl::StrReplaceAll(remedy, {{". ", ".\n  "}}),
+                    "\n");
+  }
+  return remedies.empty() ? text : text + "\n";
 }
 
 std::string StatusText(const Survey& survey) {
@@ -268,8 +286,7 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
   std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
-  return survey.unavailable_reason().empty() && survey.Rivals().empty() &&
-         DifferingCopies(survey.LastCheck()).empty();
+  return dashboard::Remedies(survey).empty();
 }
 
 Answer ShowInfo(Client& client, const Arguments& arguments) {
@@ -331,7 +348,8 @@ Answer Explain(Client& client, const Arguments&) {
   }
   if (judge == nullptr)
     return absl::UnavailableError(survey.unavailable_reason());
-  std::cout << Headline(survey, survey.unavailable_reason());
+  std::cout << Headline(survey, survey.unavailable_reason())
+            << RemediesText(survey);
   const Topology& group = survey.topology;
   if (newest == nullptr) {
     std::cout << "No reachable node has a record of a failover.\n";

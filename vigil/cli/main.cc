@@ -25,8 +25,8 @@ constexpr char kFooter[] =
 
 Exit status:
   0  done
-  1  no: the key is missing, nothing was applied, (status) the group takes no writes,
-     or (config) some node was left out
+  1  no: the key is missing, nothing was applied, (status) the group or a node takes no
+     writes or needs an operator, or (config) some node was left out
   2  a bad argument, or --yes is needed
   3  no node or no master was in reach, or it was busy; nothing was changed; try again
   4  the secret or certificate was refused, or does not allow this
@@ -251,7 +251,8 @@ class CommandLine {
     Add(app_, "queues", "Show the job queues that have jobs", ShowQueues);
     Add(app_, "locks", "Show who holds the locks, and who leads", ShowLocks);
     Add(app_, "explain",
-        "Explain the last failover, and who could be master next", Explain);
+        "Say what to do, why the last failover happened, and who could be next",
+        Explain);
     CLI::App& metrics =
         Add(app_, "metrics",
             "Print a node's metrics in Prometheus' text format", ShowMetrics);

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "vigil/internal/dashboard/remedies.h"
+
 namespace vigil::dashboard {
 namespace {
 
@@ -75,6 +77,54 @@ TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
   survey.nodes.erase("b");
   survey.nodes.at("a")->peers[0].refusal.clear();
   EXPECT_THAT(survey.Advice(), HasSubstr("b is down. Start it"));
+}
+
+// The master a, and b, which follows it.
+Survey GroupOfTwo() {
+  NodeStatus a = MasterNamed("a", "b");
+  a.lineage = "1";
+  a.last_index = 5;
+  Survey survey(a);
+  NodeStatus& b = *(survey.nodes["b"] = a);
+  b.role.role = NodeRole::kReplica;
+  b.linked = true;
+  return survey;
+}
+
+TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {
+  using Node = NodeStatus&;
+  // clang-format off
+  const std::pair<const char*, void (*)(Node, Node)> states[] = {
+      {"`vigil-cli recover`", [](Node a, Node b) { a.unavailable_reason = "no quorum", b.formed = false; }},
+      {"damaged data_dir, run `mv", [](Node a, Node b) { a.unavailable_reason = "no quorum", b.linked = false; }},
+      {"`vigil-cli member add NAME`", [](Node a, Node) { a.unavailable_reason = "too few replicas"; }},
+      {"`vigil-cli config set priority", [](Node a, Node) { a.unavailable_reason = "interim", a.role = {}, a.candidates = {{"a"}}; }},
+      {"`vigil-cli dropped`", [](Node, Node b) { b.role.role = NodeRole::kMaster; }},
+      {"`vigil-cli del", [](Node, Node b) { b.health = absl::ResourceExhaustedError("full"); }},
+      {"restart its process", [](Node, Node b) { b.health = absl::InternalError("I/O error"); }},
+      {"restart its process", [](Node a, Node) { a.health = absl::InternalError("I/O error"); }},
+      {"`vigil-cli member add b`", [](Node, Node b) { b.retired = true; }},
+      {"stop b, run `mv", [](Node, Node b) { b.lineage = "2"; }},
+      {"`REPLICAOF NO ONE`", [](Node, Node b) { b.lineage = "2"; }},
+      {"Correct its options", [](Node a, Node b) { a.peers[0].refusal = "another secret", b.linked = false; }},
+      {"`vigil-cli member move b", [](Node, Node b) { b.refusal = "another address", b.linked = false; }},
+      {"`vigil-cli failover`, then stop a", [](Node a, Node) { a.last_check = {3, {{"a", true, true}}}; }}};
+  // clang-format on
+  EXPECT_THAT(Remedies(GroupOfTwo()), IsEmpty());
+  for (const auto& [command, enter] : states) {
+    Survey survey = GroupOfTwo();
+    enter(*survey.nodes["a"], *survey.nodes["b"]);
+    EXPECT_THAT(Remedies(survey), Contains(HasSubstr(command)));
+  }
+}
+
+TEST(Remedies, ANodeThatIsUnavailableNeedsOneButANodeThatIsDownDoesNot) {
+  Survey survey = GroupOfTwo();
+  survey.nodes["b"]->unavailable_reason = "it hangs";
+  EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("restart its process")));
+  EXPECT_THAT(survey.Remarks(), ElementsAre("b: it hangs"));
+  survey.nodes["b"] = absl::UnavailableError("down");
+  EXPECT_THAT(Remedies(survey), IsEmpty());
 }
 
 }  // namespace

@@ -228,6 +228,10 @@ std::vector<std::string> Survey::Remarks() const {
     }
     if (!status->health.ok()) remark(status->health.message());
     if (!status->refusal.empty()) remark(status->refusal);
+    // If the whole group is unavailable, every node has a reason of that kind.
+    if (!status->unavailable_reason.empty() && unavailable_reason().empty() &&
+        status->unavailable_reason != status->refusal)
+      remark(status->unavailable_reason);
     if (!status->members_change.empty())
       remark("change of members: ", status->members_change);
     if (status->dropped_writes != 0)

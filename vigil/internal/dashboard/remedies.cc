@@ -1,0 +1,126 @@
+#include "vigil/internal/dashboard/remedies.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil::dashboard {
+namespace {
+
+// It is renamed, not removed: it may have writes that no other node has.
+std::string StartEmpty(const std::string& name) {
+  return absl::StrCat("stop ", name,
+                      ", run `mv DATA_DIR DATA_DIR.old` on its machine, and "
+                      "start it again");
+}
+
+std::string RemedyOfGroup(const Survey& survey) {
+  if (!survey.Rivals().empty()) {
+    return "The group has two masters. Restore the network between them, and "
+           "one of them steps down. Then run `vigil-cli dropped` to see the "
+           "writes that were lost.";
+  }
+  if (survey.unavailable_reason().empty()) return {};
+  const NodeStatus* const master = survey.Find(survey.topology.master);
+  if (master != nullptr && !master->health.ok()) return {};  // see the node's
+  const auto is_missing = [&](const TopologyNode& node) {
+    return survey.StateOf(node) != "ok";
+  };
+  if (master != nullptr &&
+      std::ranges::none_of(survey.topology.nodes, is_missing)) {
+    return "If the master has too few replicas, add one with `vigil-cli member "
+           "add NAME`, or lower min_replicas_to_write with `vigil-cli config "
+           "set`. If its machine or its network is at fault, run `vigil-cli "
+           "failover`.";
+  }
+  return "Start the members that are down, and mount any volume that is "
+         "missing. If a member cannot open its damaged data_dir, run `mv "
+         "DATA_DIR DATA_DIR.old` on its machine, and start it. If too many "
+         "members or their disks are gone for good, run `vigil-cli recover`. "
+         "If only nodes without a vote have the data, run `vigil-cli backup` "
+         "on one and `vigil-cli restore`; a vigil-server needs only `REPLICAOF "
+         "NO ONE`.";
+}
+
+// The first match counts, because one fault shows in several fields.
+std::string RemedyOfNode(const Survey& survey, const std::string& name) {
+  const NodeStatus* const node = survey.Find(name);
+  const NodeStatus* const master = survey.Find(survey.topology.master);
+  if (node != nullptr && absl::IsResourceExhausted(node->health)) {
+    return " lacks disk space or descriptors. Free some on its machine, or "
+           "delete keys with `vigil-cli del KEY`.";
+  }
+  if (node != nullptr && !node->health.ok()) {
+    return " has a failed disk, or has run out of memory. Repair that, and "
+           "restart its process. If you stop it before its disk works again, "
+           "run `touch DATA_DIR/DISK_FAILED` before you start it.";
+  }
+  if (node != nullptr && node->retired) {
+    return absl::StrCat(
+        " has an outdated data_dir. Copy the keys that you need. Then ",
+        StartEmpty(name),
+        ". If it has no vote then, run `vigil-cli member add ", name, "`.");
+  }
+  if (node != nullptr && master != nullptr && !node->lineage.empty() &&
+      node->lineage != master->lineage && node->last_index > 0) {
+    return absl::StrCat(
+        " has the data of another group than the master ",
+        survey.topology.master, ". To keep the master's data, ",
+        StartEmpty(name), ". To keep those of ", name,
+        ", stop the master and run `vigil-cli recover`; a vigil-server needs "
+        "only `REPLICAOF NO ONE`.");
+  }
+  std::string refusal = survey.RefusalOf(name);
+  if (refusal.empty() && node != nullptr && master != nullptr && !node->linked)
+    refusal = node->refusal;
+  if (!refusal.empty()) {
+    return absl::StrCat(
+        " is refused: ", refusal,
+        ". Correct its options or its version, and restart its process. If it "
+        "has a new address, run `vigil-cli member move ",
+        name, " ADDRESS`. If its data_dir belongs to another group, ",
+        StartEmpty(name), ".");
+  }
+  if (std::ranges::count(DifferingCopies(survey.LastCheck()), name) > 0) {
+    return absl::StrCat(
+        " has a copy that differs. Run `vigil-cli check`. If the difference "
+        "stays and this copy is the wrong one, ",
+        name == survey.topology.master ? "run `vigil-cli failover`, then " : "",
+        StartEmpty(name), ".");
+  }
+  if (node != nullptr && !node->unavailable_reason.empty() &&
+      survey.unavailable_reason().empty()) {
+    return " takes no writes, although the group does. If a transaction or a "
+           "thread of it hangs, restart its process.";
+  }
+  return {};
+}
+
+// Whether a node without a master knows a member with priority 0.
+bool KnowsPriorityZero(const Survey& survey) {
+  return std::ranges::any_of(survey.nodes, [](const auto& each) {
+    if (!each.second.ok() || !each.second->role.master.empty()) return false;
+    return std::ranges::count(each.second->candidates, 0,
+                              &Candidate::priority) > 0;
+  });
+}
+
+}  // namespace
+
+std::vector<std::string> Remedies(const Survey& survey) {
+  std::vector<std::string> remedies;
+  for (const TopologyNode& node : survey.topology.nodes) {
+    if (std::string text = RemedyOfNode(survey, node.name); !text.empty())
+      remedies.push_back(node.name + text);
+  }
+  if (std::string text = RemedyOfGroup(survey); !text.empty())
+    remedies.push_back(text);
+  if (!survey.unavailable_reason().empty() && KnowsPriorityZero(survey)) {
+    remedies.push_back(
+        "If the members that could be master have priority 0, run `vigil-cli "
+        "config set priority 100 --node NAME`.");
+  }
+  return remedies;
+}
+
+}  // namespace vigil::dashboard
