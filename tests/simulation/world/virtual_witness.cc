@@ -1,4 +1,5 @@
 #include "tests/simulation/world/virtual_witness.h"
+
 #include <utility>
 
 namespace vigil::simulation {

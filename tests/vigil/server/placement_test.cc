@@ -294,6 +294,31 @@ TEST(Placement, AFailoverOverrulesTheOrderToFollowADeadMaster) {
   EXPECT_FALSE(b.pending());
 }
 
+TEST(Placement, AServerKeepsItsDataWhileItSyncsFromItsOwnGroup) {
+  const ServerFacts master{.name = "a",
+                           .address = "a",
+                           .lineage = "1",
+                           .master = "a",
+                           .master_address = "a",
+                           .members = {{"a", "a"}}};
+  const ServerFacts own{
+      .name = "b",
+      .address = "b",
+      .lineage = "1",
+      .members = {{"a", "a"}, {"b", "b", MemberKind::kReadReplica}},
+      .standing = {.history = History::kYoung},
+      .syncing = true};
+  const auto look = [&](const std::string&) { return std::optional(master); };
+  for (const bool is_ordered : {false, true}) {
+    Placement b({"b", "b", "a", "a"}, {.stores = false, .replicaof = "a"});
+    b.OnOpened(/*has_writes=*/true, {});
+    if (is_ordered) b.OnOrder("a", {});
+    for (MonoTime now; now < MonoTime{} + absl::Minutes(1);
+         now = now + absl::Seconds(1))
+      ASSERT_EQ(b.Decide(own, {}, look, now).kind, kStay) << is_ordered;
+  }
+}
+
 TEST(ServerFacts, ANodeThatHasUnloadedItsKeysStillHasItsData) {
   NodeStatus status{.loading = true, .lineage = "1"};
   EXPECT_EQ(ServerFacts::Of(status).lineage, "") << "its log has no record";

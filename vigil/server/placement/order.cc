@@ -13,7 +13,8 @@ Order::Outcome Order::Decide(const ServerFacts& own,
   const bool together =
       is_kin && own.has_master() &&
       (target->master == own.master || target->name == own.master);
-  if (was_pending && !together) {
+  // A server has no `master` during a full sync, which may well come from the target's master.
+  if (was_pending && !together && !(is_kin && own.syncing)) {
     if (const auto master = MasterBehind(target, look))
       return Approach(own, *master, can_reseed, now);
   }

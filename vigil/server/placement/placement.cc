@@ -441,7 +441,7 @@ Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
                           ? std::nullopt
                           : MasterBehind(turn.look(state_.master), turn.look);
   const bool is_kin = master && master->lineage == own.lineage;
-  if (!master || (is_kin && master->Lists(own.name))) {
+  if (!master || (is_kin && (master->Lists(own.name) || own.syncing))) {
     phase.apart_since = turn.now;
     return {};
   }
