@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "engine/base/out_of_memory.h"
+#include "replication/core/stall_detector.h"
 
 namespace vigil::replication {
 namespace {
@@ -21,11 +22,9 @@ constexpr std::chrono::milliseconds kRetryWithoutMemory{10};
 // For so long a replica that applies `message` counts neither as silent nor as hanging. It is
 // zero for all but large records.
 absl::Duration TimeToApply(const Message& message) {
-  // Far less than a busy machine applies.
-  constexpr size_t kBytesPerSecond = 1 << 20;
   const Records* const log = std::get_if<Records>(&message);
   if (log == nullptr) return absl::ZeroDuration();
-  return absl::Seconds(log->records.size() / kBytesPerSecond);
+  return absl::Seconds(log->records.size() / kReplicatedBytesPerSecondMin);
 }
 
 }  // namespace

@@ -66,8 +66,11 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   if (!replica.formed)
     replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
-  if (!ack.formed || ack.held > replica.held || ack.held >= local_held_)
-    replica.fruitless_streams = 0;
+  // In a full sync, the first Records message comes after the first entries.
+  const bool receives = ack.formed
+                            ? ack.held > replica.held || ack.held >= local_held_
+                            : ack.seen > 0;
+  if (receives) replica.fruitless_streams = 0;
   if (!ack.formed) return false;
   reads_.OnEcho(from, ack.round);
   if (ack.held > replica.held && Votes(from) &&
@@ -85,8 +88,16 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
   replica.formed = replica.formed && continues;
-  replica.fruitless_streams = continues ? replica.fruitless_streams + 1 : 0;
   replica.heard = now;
+}
+
+void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience,
+                             MonoTime now) {
+  ReplicaProgress& replica = replicas_.at(id);
+  const absl::Duration lasted = now - std::exchange(replica.linked_at, now);
+  // A replica that is not formed could not help to elect another master.
+  if (!formed || lasted < patience) replica.fruitless_streams = 0;
+  ++replica.fruitless_streams;
 }
 
 void MasterCore::OnUnlinked(NodeId id, bool silent) {

@@ -43,8 +43,9 @@ struct ReplicaProgress {
   // The newest index that it was among the first to hold (QuickReplicas).
   uint64_t first_at = 0;
   MonoTime heard;  // its last sign of life
-  // The streams that it has opened since it last received a record, or lacked none.
+  // The streams that it has opened since it last received anything, or lacked nothing.
   int fruitless_streams = 0;
+  MonoTime linked_at;
 
   // The present stream is one of them, so at least one whole stream has failed.
   bool streams_fail() const { return fruitless_streams >= 2; }
@@ -72,6 +73,11 @@ class MasterCore {
   // `continues`: it needs no resync, so a replica that was formed still
   // is. Otherwise it is not formed until it says so on this link.
   void OnLinked(NodeId id, MonoTime now, bool continues = false);
+  // Counts the stream that OnLinked() has just added, of a replica that is formed or not. The
+  // stream before it counts as failed only if it lasted for `patience`. A replica that gives up
+  // sooner has a fault of its own, such as a full disk.
+  void CountStream(NodeId id, bool formed, absl::Duration patience,
+                   MonoTime now);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.

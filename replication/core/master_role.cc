@@ -99,6 +99,8 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
+  // A replica that finds its master silent waits twice as long on its next stream.
+  core_.CountStream(hello.id, hello.formed, options_.link_timeout * 3 / 2, now);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }
 

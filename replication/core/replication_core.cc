@@ -209,8 +209,8 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
 
 void ReplicationCore::DetectStall(MonoTime now) {
   const bool resigned = resigns();
-  stall_.Update(master(), log_.last, /*may_resign=*/master_ && is_strict(),
-                options_, now);
+  stall_.Update(master(), log_, /*may_resign=*/master_ && is_strict(), options_,
+                now);
   if (resigned || !resigns()) return;
   actions_.push_back(Report{
       .warning = true,

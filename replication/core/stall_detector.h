@@ -4,15 +4,16 @@
 // healthy master, while each stream stops at its first large message. The replica then finds the
 // master silent, and dials again without having received a record.
 //
-//   working ── no commit for the patience, and ──▶ stalled ── the streams of a majority ──▶ resigns
-//              too few streams deliver records                of other members keep failing
+//   working ── records wait, and the commit ──▶ stalled ── the streams of a majority ──▶ resigns
+//              index does not move                         of other members keep failing
 //
 // A stalled master only reports that. A master that resigns also calls itself unhealthy, so that
 // the other members elect one of themselves. The master goes on until it is fenced. It returns to
 // working as soon as the streams deliver again.
 //
-// A large record does not look like this, because its parts keep the stream alive. Nor do replicas
-// with slow disks, or replicas that are down or in a full sync: a failover would not help them.
+// A large record gets more time, and its parts keep the stream alive. Replicas that are down, that
+// have slow disks, or that are receiving a full sync can stall a master, but it does not resign: a
+// failover would not help them.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_STALL_DETECTOR_H_
@@ -23,9 +24,13 @@
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "replication/core/master_core.h"
+#include "replication/protocol/action.h"
 #include "replication/protocol/options.h"
 
 namespace vigil::replication {
+
+// Far less than a network carries and a busy replica applies. It bounds the time for a large record.
+inline constexpr uint64_t kReplicatedBytesPerSecondMin = 1 << 20;
 
 // FailoverBackOff: the patience of a master: how long it may fail to do its work before it asks
 // to be replaced.
@@ -53,11 +58,11 @@ class FailoverBackOff {
 
 class StallDetector {
  public:
-  // Call it at each tick. `master` is null on a replica. `last` is the end of the log.
+  // Call it at each tick. `master` is null on a replica.
   // `may_resign`: the group is strict. In the available mode the witnesses choose the master, and
   // clients that reach it must not lose their writes because its replicas do not.
-  void Update(const MasterCore* master, uint64_t last, bool may_resign,
-              const Options& options, MonoTime now);
+  void Update(const MasterCore* master, const LogProgressed& log,
+              bool may_resign, const Options& options, MonoTime now);
   // This process has stood still: the wait so far means nothing.
   void Restart(MonoTime now) { committed_at_ = now; }
 
@@ -68,6 +73,7 @@ class StallDetector {
   uint64_t commit_ = 0;
   MonoTime
       committed_at_;  // when the commit index last moved, or nothing waited
+  uint64_t waiting_bytes_ = 0;  // at the beginning of the wait
   bool stalled_ = false;
   bool resigns_ = false;
   FailoverBackOff back_off_;

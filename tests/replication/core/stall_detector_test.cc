@@ -26,18 +26,24 @@ class WaitingMaster : public testing::Test {
     hello.formed = true;
     hello.position = {E(2), 11};
     hello.history = H({{1, 1}, {2, 11}});
+    hello.damaged = needs_full_syncs;
     master.Receive(links_[name] = ++opened_, hello);
     Acknowledge(name, 11);
   }
   void Acknowledge(const std::string& name, uint64_t held) {
-    master.Receive(links_[name], ReplicaAck{E(2), held, held, /*formed=*/true});
+    master.Receive(links_[name], ReplicaAck{.epoch = E(2),
+                                            .held = held,
+                                            .formed = !needs_full_syncs,
+                                            .seen = seen});
   }
-  // In each second the replicas in `dialling` dial again, and those in `waiting` only answer.
+  // The replicas in `dialling` dial again and again, and those in `waiting` only answer.
   void Pass(int seconds, const std::vector<std::string>& dialling,
             const std::vector<std::string>& waiting = {}) {
     for (int i = 0; i < seconds; ++i) {
       master.now = At(ms_ += 1000);
-      for (const std::string& name : dialling) Dial(name);
+      for (const std::string& name : dialling) {
+        if (ms_ / 1000 % seconds_per_stream == 0) Dial(name);
+      }
       for (const std::string& name : waiting) Acknowledge(name, 11);
       master.TickAt(ms_);
     }
@@ -45,6 +51,9 @@ class WaitingMaster : public testing::Test {
   bool Resigns() const { return !master.view().healthy; }
 
   TestMember master;
+  bool needs_full_syncs = false;
+  uint64_t seen = 0;  // as in ReplicaAck
+  int seconds_per_stream = 2;
 
  private:
   static MemberState StateIn(Mode mode) {
@@ -63,14 +72,14 @@ class WaitingMaster : public testing::Test {
 TEST_F(WaitingMaster, ResignsIfTheStreamsOfAMajorityKeepFailing) {
   Pass(2, {"b", "c"});
   EXPECT_FALSE(master->is_stalled());
-  Pass(2, {"b", "c"});
+  Pass(3, {"b", "c"});
   EXPECT_TRUE(master->is_stalled());
   EXPECT_TRUE(Resigns());
   EXPECT_TRUE(master->is_master()) << "only an election replaces it";
 }
 
 TEST_F(WaitingMaster, ThatResignsPromisesButDoesNotCount) {
-  Pass(4, {"b", "c"});
+  Pass(5, {"b", "c"});
   EXPECT_FALSE(master.Fence(E(3)));
   EXPECT_FALSE(master->is_master());
   EXPECT_EQ(master.on_disk.promise, E(3));
@@ -78,16 +87,40 @@ TEST_F(WaitingMaster, ThatResignsPromisesButDoesNotCount) {
 }
 
 TEST_F(WaitingMaster, GoesOnWhenARecordArrives) {
-  Pass(4, {"b", "c"});
+  Pass(5, {"b", "c"});
   Acknowledge("b", 12);
   Pass(1, {"c"});
   EXPECT_FALSE(master->is_stalled());
   EXPECT_FALSE(Resigns());
 }
 
-TEST_F(WaitingMaster, WaitsForALargeRecordWhileItsStreamsLive) {
-  Pass(600, {}, {"b", "c"});
+TEST_F(WaitingMaster, GivesALargeRecordMoreTime) {
+  master.Step(
+      LogProgressed{.last = 13, .held = 13, .durable = 13, .bytes = 256 << 20});
+  Pass(200, {}, {"b", "c"});
   EXPECT_FALSE(master->is_stalled());
+}
+
+TEST_F(WaitingMaster, OnlyReportsIfTheStreamsLiveAndADiskHangs) {
+  Pass(5, {}, {"b", "c"});
+  EXPECT_TRUE(master->is_stalled());
+  Pass(600, {}, {"b", "c"});
+  EXPECT_FALSE(Resigns());
+}
+
+TEST_F(WaitingMaster, ResignsIfNoPieceOfItsFullSyncsArrives) {
+  needs_full_syncs = true;
+  Pass(5, {"b", "c"});
+  EXPECT_TRUE(Resigns());
+  seen = 1;
+  Pass(1, {}, {"b"});
+  EXPECT_FALSE(Resigns());
+}
+
+TEST_F(WaitingMaster, OnlyReportsIfTheReplicasGiveUpAtOnce) {
+  seconds_per_stream = 1;
+  Pass(600, {"b", "c"});
+  EXPECT_TRUE(master->is_stalled());
   EXPECT_FALSE(Resigns());
 }
 
@@ -98,8 +131,11 @@ TEST_F(WaitingMaster, OnlyReportsIfTheOthersAreNoMajority) {
 }
 
 TEST_F(WaitingMaster, DoesNotResignWhenItsReplicasReturn) {
-  Pass(600, {});
-  Pass(1, {"b", "c"});
+  Pass(1, {}, {"b", "c"});
+  for (const char* name : {"b", "c"}) Acknowledge(name, 12);
+  master.Progress(13);
+  Pass(599, {});
+  Pass(2, {"b", "c"});
   Pass(600, {}, {"b", "c"});
   EXPECT_FALSE(Resigns());
 }

@@ -122,14 +122,19 @@ std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
         " good replicas; needed: ", options.min_replicas_to_write,
         " (min_replicas_to_write)");
   }
-  if (from.isolated)
-    return "this node is master, but too few members follow it for a quorum";
-  return from.stalled
-             ? "this node is master, but cannot commit its writes: too "
-               "few members receive them. Unless those members are in "
-               "a full sync, check whether the network drops large "
-               "packets (MTU)"
+  return from.isolated
+             ? "this node is master, but too few members follow it for a quorum"
              : "";
+}
+
+// A stalled master still serves reads and takes writes without a quorum, so it stays ready.
+void ReportStall(const replication::ReplicatorStatus& from,
+                 std::string& unavailable_reason) {
+  if (!from.stalled || !unavailable_reason.empty()) return;
+  unavailable_reason =
+      "this node is master, but cannot commit its writes. Unless its replicas "
+      "are in a full sync, a disk hangs or the network drops large packets; "
+      "try `ping -M do -s 1472` between the members";
 }
 
 // REQUIRES: `to` has the sentinel's part.
@@ -269,6 +274,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportProfiles(monitor, *options, to);
   if (parts.network) to.server.port = parts.network->port();
   ReportUnavailability(parts, from, *options, to);
+  ReportStall(from, to.unavailable_reason);
   return to;
 }
 
@@ -300,6 +306,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
       .command_bytes_max = CommandBytesMax(parts.engine->limits()),
       .leads = from.view.role == replication::Role::kMaster,
       .protocol = replication::OwnProtocol()};
+  ReportStall(from, to.unavailable_reason);
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);
   }
