@@ -30,8 +30,8 @@ std::string RemedyOfGroup(const Survey& survey) {
       std::ranges::none_of(survey.topology.nodes, is_missing)) {
     return "If the master has too few replicas, add one with `vigil-cli member "
            "add NAME`, or lower min_replicas_to_write with `vigil-cli config "
-           "set`. If its machine or its network is at fault, run `vigil-cli "
-           "failover`.";
+           "set`. If it cannot commit its writes, check the disks with "
+           "`vigil-cli info persistence --node NAME`, and the network's MTU.";
   }
   return "Start the members that are down, and mount any volume that is "
          "missing. If a member cannot open its damaged data_dir, run `mv "
@@ -87,6 +87,10 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
         "stays and this copy is the wrong one, ",
         name == survey.topology.master ? "run `vigil-cli failover`, then " : "",
         StartEmpty(name), ".");
+  }
+  if (node != nullptr && node->repairs > 0 && !node->formed) {
+    return " is copying the group's data after a repair. If that does not end, "
+           "free space on its volume, or run `rm -r DATA_DIR/damaged*` there.";
   }
   if (node != nullptr && !node->unavailable_reason.empty() &&
       survey.unavailable_reason().empty()) {
