@@ -34,17 +34,18 @@ void Gossip::SendPings(const Opinion& opinion,
         watched ? now + options_.ping_period() : MonoTime::InfiniteFuture();
     peer.ping.sent_at = now;
     peer.ping.sent = topology_.NextPing();
-    outbox_.AskFor(peer, peer.ping.sent,
-                   Ping{.epoch = election_.voter().epoch(),
-                        .opinion = opinion,
-                        .introduction = topology_.IntroductionFor(peer),
-                        .awaited = awaited,
-                        .handover = handover,
-                        .reported = last_failover_.report.epoch,
-                        .founders = topology_.founders(),
-                        .address = address,
-                        .claimed_by = claimed_by},
-                   options_.ping_timeout());
+    outbox_.AskFor(
+        peer, peer.ping.sent,
+        Ping{.epoch = election_.voter().epoch(),
+             .opinion = opinion,
+             .introduction = topology_.IntroductionFor(peer, recovers_),
+             .awaited = awaited,
+             .handover = handover,
+             .reported = last_failover_.report.epoch,
+             .founders = topology_.founders(),
+             .address = address,
+             .claimed_by = claimed_by},
+        options_.ping_timeout());
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),
                          .opinion = opinion,

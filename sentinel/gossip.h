@@ -46,6 +46,8 @@ class Gossip {
 
   // This node has a stream, and no reason to doubt the master from which that comes.
   void set_fed(bool fed) { fed_ = fed; }
+  // An operator has asked this node for a forced recovery, which has not ended yet.
+  void set_recovers(bool recovers) { recovers_ = recovers; }
   // Sends the pings that are due. A member tells the others at once if `opinion` has changed.
   void SendPings(const Opinion& opinion,
                  const std::optional<HandoverRequest>& handover,
@@ -88,6 +90,7 @@ class Gossip {
   Outbox& outbox_;
   Opinion last_sent_;
   bool fed_ = false;
+  bool recovers_ = false;
   // The last turns.
   MonoTime member_turn_{INT64_MIN};
   MonoTime reader_turn_{INT64_MIN};

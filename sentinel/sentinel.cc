@@ -177,6 +177,8 @@ void Sentinel::Evaluate(MonoTime now) {
   EvaluatePeers(now);
   EvaluateMaster(now);
   quorum_loss_.Update(now);
+  const UncleanPlan* const plan = quorum_loss_.plan();
+  gossip_.set_recovers(plan != nullptr && plan->consent == Consent::kOperator);
   takeover_.Update(quorum_loss_.lost(), now);
   EvaluateStream(now);
   if (!established_) established_ = IsEstablished(topology_, now);

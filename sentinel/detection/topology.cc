@@ -271,8 +271,8 @@ void Topology::Adopt(const MemberView& view) {
   ChooseConfiguration();
 }
 
-std::optional<MemberView> Topology::IntroductionFor(
-    const Instance& peer) const {
+std::optional<MemberView> Topology::IntroductionFor(const Instance& peer,
+                                                    bool recovers) const {
   const Member* const recorded = configuration_.Find(options_.name);
   if (!peer.view.has_value() || recorded == nullptr) return std::nullopt;
   const Configuration& theirs = peer.view->configuration;
@@ -280,9 +280,10 @@ std::optional<MemberView> Topology::IntroductionFor(
   if (theirs.version > 0)
     return known != nullptr && *known == *recorded ? std::nullopt : own().view;
   // The peer has only its options. What remains of a group without a majority
-  // leaves it alone: it may be meant to form a new group.
+  // leaves it alone: it may be meant to form a new group. But a forced recovery must fence
+  // the peer, which obeys only nodes that it knows.
   const bool asks = known != nullptr && known->address == recorded->address;
-  return !asks && LeadsAMajority() ? own().view : std::nullopt;
+  return !asks && (recovers || LeadsAMajority()) ? own().view : std::nullopt;
 }
 
 std::optional<MemberView> Topology::IntroductionForStrangers() const {
@@ -309,7 +310,8 @@ bool Topology::IsMeantBy(const MemberView& introduction) const {
   const auto is_here = [&](const Member& member) {
     return member.name == options_.name && member.address == options_.address;
   };
-  return !own().view->lineage && introduction.role == Role::kMaster &&
+  return !own().view->lineage &&
+         (introduction.role == Role::kMaster || seeking()) &&
          std::ranges::any_of(configuration.everybody(), is_here);
 }
 

@@ -131,12 +131,14 @@ class Topology {
   // This node's view, if the configuration that `peer` knows does not name this
   // node as the newest one does. The peer was away or has lost its data, and
   // may know none of the present members, so this node has to introduce itself.
-  std::optional<replication::MemberView> IntroductionFor(
-      const Instance& peer) const;
+  // `recovers`: an operator has asked this node for a forced recovery.
+  std::optional<replication::MemberView> IntroductionFor(const Instance& peer,
+                                                         bool recovers) const;
   // After a takeover: the other side may be content, and then does not search for this one.
   std::optional<replication::MemberView> IntroductionForStrangers() const;
   // Whether the introduction's configuration names this node. For a node without
-  // data, its name and address in that of a master are enough.
+  // data, its name and address in that of a master are enough. If the node seeks a group, they are
+  // enough in that of any node.
   bool IsMeantBy(const replication::MemberView& introduction) const;
   // For Ping::founders, and from it.
   std::vector<replication::Member> founders() const;

@@ -37,6 +37,28 @@ TEST_F(TopologyTest, AMasterStandsUnlessAReachableMemberPromisedMore) {
   EXPECT_FALSE(topology_.PromiseIsUnused());
 }
 
+// "b" has lost its directory, and none of the nodes that it joins knows the members.
+TEST_F(TopologyTest, AForcedRecoveryTellsAWipedMemberWhoTheMembersAre) {
+  Options joins = OptionsFor("b");
+  joins.members.clear();
+  joins.join = {AddressOf("c")};
+  joins.address = AddressOf("b");
+  joins.id = NodeId{99};
+  replication::MemberView empty = Empty("b");
+  empty.id = joins.id;
+  empty.configuration = {};
+  Topology wiped(joins, At(0));
+  wiped.Learn(wiped.own(), empty, At(1));
+  Learn(Formed("a", {kOne, 5}));
+  Learn(empty);
+
+  const Instance& b = *topology_.Find("b");
+  EXPECT_FALSE(topology_.IntroductionFor(b, /*recovers=*/false).has_value());
+  const auto introduction = topology_.IntroductionFor(b, /*recovers=*/true);
+  ASSERT_TRUE(introduction.has_value());
+  EXPECT_TRUE(wiped.IsMeantBy(*introduction));
+}
+
 // It took part in the founding, and has no record yet.
 TEST(Topology, AVoterOfAStrictGroupHoldsNoUncleanElectionForItsTakeovers) {
   Options options = OptionsFor("a");
