@@ -219,9 +219,10 @@ void ReplicationSection(Facts& facts, Fields& fields) {
     fields.Add("master_port", at.port);
     const Options options = facts.service.node()->admin().GetOptions();
     // In Redis the link is down until the first sync has ended. Rolling updates go on when it is
-    // up, so here it must also count for a failover.
+    // up, so here the replica must also have caught up, and count for a failover.
     const bool up =
-        status.linked && !status.syncing && (status.formed || status.chained) &&
+        status.linked && (status.formed || status.chained) &&
+        facts.service.node()->WaitUntilReady(absl::ZeroDuration()).ok() &&
         !WaitsForItsVote(status.members, status.server.node_id, status.kind) &&
         !(options.autopilot && WaitsForItsFirstVote(status));
     fields.Add("master_link_status", up ? "up" : "down");
