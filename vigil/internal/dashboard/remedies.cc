@@ -47,8 +47,9 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   const NodeStatus* const node = survey.Find(name);
   const NodeStatus* const master = survey.Find(survey.topology.master);
   if (node != nullptr && absl::IsResourceExhausted(node->health)) {
-    return " lacks disk space or descriptors. Free some on its machine, or "
-           "delete keys with `vigil-cli del KEY`.";
+    return " lacks disk space or descriptors. Free some on its machine. "
+           "If its own data have filled the volume, `vigil-cli del KEY` helps, "
+           "too.";
   }
   if (node != nullptr && !node->health.ok()) {
     return " has a failed disk, or has run out of memory. Repair that, and "
@@ -94,8 +95,11 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   }
   if (node != nullptr && !node->unavailable_reason.empty() &&
       survey.unavailable_reason().empty()) {
-    return " takes no writes, although the group does. If a transaction or a "
-           "thread of it hangs, restart its process.";
+    return " takes no writes, although the group does. Check that it reaches "
+           "the "
+           "master. Only if a transaction or a thread of it hangs, restart its "
+           "process; "
+           "a node without a disk loses its copy by that.";
   }
   return {};
 }
