@@ -340,13 +340,15 @@ std::string ReplicationCore::RefusalToPromote(
                                      ? *request.next_configuration
                                  : recorded.version > 0 ? recorded
                                                         : request.configuration;
-  // Only its own log may have the record that removes it. It then commits that record, and steps
+  // The leader may know a joint configuration that names this node, while the node's own log ends
+  // before that record, or after the one that removes it. The node then commits its log, and steps
   // down (Ongaro's dissertation, 4.2.2).
   const Configuration& leaders = request.configuration;
-  const bool is_leaving = !request.next_configuration && leaders.joint() &&
-                          leaders.version + 1 == recorded.version &&
-                          leaders.Find(state_.id) != nullptr;
-  if (members.Find(state_.id) == nullptr && !is_leaving)
+  const bool is_changing = !request.next_configuration && leaders.joint() &&
+                           leaders.Find(state_.id) != nullptr &&
+                           (recorded.version == leaders.version + 1 ||
+                            recorded.version + 1 == leaders.version);
+  if (members.Find(state_.id) == nullptr && !is_changing)
     return "the configuration does not name it with its identity";
   return {};
 }

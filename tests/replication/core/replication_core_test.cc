@@ -222,6 +222,21 @@ TEST(Promotion, OfAMemberThatAloneHasTheRecordOfItsRemovalIsAccepted) {
   EXPECT_EQ(core.Promote(request), "");
 }
 
+// Regression test: it tied for the greatest position, and had the lowest identity.
+TEST(Promotion, OfANewcomerThatLacksTheRecordOfItsAdmissionIsAccepted) {
+  Configuration old = Group(2), joint = Group(3);
+  joint.before = old.members;
+  joint.version = old.version + 1;
+  MemberState joining = Formed("c", H({{1, 1}}), E(1));
+  joining.configurations = old;
+  TestMember core(joining, 10);
+  ASSERT_TRUE(core.Fence(E(2)));
+  PromoteRequest request = core.RequestFor(E(2));
+  EXPECT_NE(core.Promote(request), "");
+  request.configuration = joint;
+  EXPECT_EQ(core.Promote(request), "");
+}
+
 TEST(Promotion, OfAMemberThatTheGroupKnowsUnderAnotherIdentityIsRefused) {
   MemberState wiped = Formed("a", H({{1, 1}}), E(1));
   wiped.id = NodeId{99};

@@ -1,5 +1,6 @@
 #include "tests/simulation/world/virtual_witness.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace vigil::simulation {
@@ -31,6 +32,12 @@ void VirtualWitness::InjectFault() {
       world_.Fault("witness_cut_off", "*");
       Lose(static_cast<int>(world_.random.Uniform(world_.profile.members)));
   }
+}
+
+bool VirtualWitness::KnowsAnAddress() const {
+  return std::ranges::any_of(report().nodes, [this](const auto& node) {
+    return world_.network.MachineAt(node.address) < world_.profile.members;
+  });
 }
 
 void VirtualWitness::ForceFailover() {

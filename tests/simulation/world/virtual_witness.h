@@ -24,6 +24,8 @@ class VirtualWitness {
   void InjectFault();
   void ForceFailover();
   void Lose(int machine) { world_.network.Cut(machine_, machine); }
+  // Whether it watches an address at which a member is now.
+  bool KnowsAnAddress() const;
   WitnessReport report() const { return core_->report(); }
   std::string master() const { return core_->report().master; }
 
