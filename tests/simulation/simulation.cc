@@ -472,6 +472,12 @@ void Simulation::Heal() {
   clients_.Stop();
   if (!witnesses_.empty())
     RunFor(5 * world_.profile.down_after);  // until their orders have expired
+  // If all nodes have moved, only an operator can tell a witness where they are.
+  for (VirtualWitness& witness : witnesses_) {
+    if (!world_.profile.moves || witness.KnowsAnAddress()) continue;
+    world_.Operate("all_nodes_moved", "*");
+    witness.Restart();
+  }
   Healing(world_, processes_, clients_).Run();
 }
 
