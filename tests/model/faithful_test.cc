@@ -35,6 +35,8 @@ History HistoryOf(const Log& log) {
 // epochs in between belong to the other branch.
 Log Grown(Log log, Epoch first, std::mt19937& random) {
   for (Epoch epoch = first; epoch <= kEpochs; epoch += 2) {
+    // The epochs of a log never fall.
+    if (log.size() > 0 && epoch < log.At(log.size()).epoch) continue;
     for (int n = Below(random, 3); n > 0 && log.size() < kRecords; --n) {
       log.Append({.epoch = epoch, .kind = Kind::kWrite});
     }
