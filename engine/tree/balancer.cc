@@ -174,6 +174,8 @@ bool Balancer::Merge(const Pages::Ref& parent, size_t left) {
 
 void Balancer::ShrinkRoot() {
   while (root_.page != 0) {
+    // The lower numbers are the leaves in the head, one of which is written below.
+    if (root_.page < Head::kFirstPage) return pages_.FailAsDamaged();
     const std::string_view page = pages_.Read(root_.page);
     uint64_t next = 0;
     if (const InnerPage inner(page); inner.size() == 1) {

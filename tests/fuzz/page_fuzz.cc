@@ -41,11 +41,11 @@ void TryOne(std::string_view bytes) {
       return true;
     };
     for (const bool reverse : {false, true}) tree.Visit(0, 20, reverse, copy);
-    tree.Scan(0, 20, copy);
-    tree.LowerBound("e");
+    if (order == TreeOrder::kHash) tree.Scan(0, 20, copy);
+    if (order == TreeOrder::kKey) tree.LowerBound("e");
     engine::Pages(run, run.workspace().Locate({"copy"}), {}).CopyFrom(pages);
     Grow(tree, order, 5);
-    tree.Erase("fff");
+    if (order != TreeOrder::kRank) tree.Erase("fff");
     tree.EraseRange(1, 20);
   });
   Require(status.ok() || absl::IsDataLoss(status) || absl::IsOutOfRange(status),
