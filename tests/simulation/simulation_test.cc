@@ -174,7 +174,7 @@ TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {
 TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
   uint64_t recoveries = 0;
   const auto add = [&](const Outcome& outcome) {
-    recoveries += Count(outcome, "recovery");
+    recoveries += Count(outcome, "operator_for_majority_lost");
   };
   constexpr uint64_t kRuns = kSlow ? 3 : 10;
   RunSeeds(kRuns, {"memory_only", "wipes_of_many"}, add);
