@@ -130,8 +130,12 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
   if (!core.is_master() || core.is_interim())
     status.view.application_healthy &= engine_.shortage().ok();
   reported_settled_ = status.settled_master;
+  // If the disk has failed in the switch of a sync, the core has the history of a log that never
+  // arrived. The history that was published last is that of the log which subscribers read.
+  const bool has_failed = !core.is_master() && !status.view.healthy;
   const StatusSnapshot::Changes changes = snapshot_.SetStatus(
-      std::move(status), role_reason_, core.state().history);
+      std::move(status), role_reason_,
+      has_failed ? snapshot_.history() : core.state().history);
   if (changes.log) NotifyLog();
   return changes.role || changes.check;
 }

@@ -171,6 +171,12 @@ TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {
       1, {}, [](const Outcome&) {}, /*first=*/5801786);
 }
 
+TEST(Simulation, ANodeWhoseDiskFailsInTheSwitchKeepsTheHistoryOfItsLog) {
+  RunSeeds(
+      1, {"small_messages", "tiny_logs", "bursts", "slow_network"},
+      [](const Outcome&) {}, /*first=*/69);
+}
+
 TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
   uint64_t recoveries = 0;
   const auto add = [&](const Outcome& outcome) {
