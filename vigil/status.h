@@ -546,6 +546,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::optional<absl::Time> certificate_expiry = {};
   // When this node last completed an Admin::Backup. nullopt: never.
   std::optional<absl::Time> last_backup = {};
+  // A state that needs an operator although this node takes writes, and what to do about it. Only
+  // vigil-server raises one. Empty: there is none.
+  std::string alarm = {};
 };
 
 }  // namespace vigil

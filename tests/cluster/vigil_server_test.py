@@ -331,6 +331,21 @@ class WithoutSentinels(Test):
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
 
+    def test_status_fails_at_an_emptied_master_until_an_operator_decides(self):
+        master = self.server().start().ready()
+        replica = self.replica(master).start()
+        master.redis.set("old", "data")
+        until(lambda: replica.redis.get("old"))
+        master.stop()
+        wipe(master.folder)
+        master.start()
+        until(lambda: master.redis.set("new", "data"))
+        until(lambda: "older data" in cli(master, "explain").stdout)
+        self.assertEqual([cli(each, "status").returncode for each in (master, replica)], [1, 1])
+        self.assertEqual(replica.redis.mget("old", "new"), ["data", None])
+        replica.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
+        until(lambda: replica.redis.mget("old", "new") == [None, "data"])
+
     def test_replicaof_keeps_the_connections_that_wait_for_nothing(self):
         master, server = (self.server(password="p").start().ready() for _ in range(2))
         server.redis.execute_command("ACL", "SETUSER", "app", "on", ">q", "~*", "+@all", "-echo")

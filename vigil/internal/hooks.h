@@ -84,6 +84,8 @@ class HookedNode : public Node {
   // Unless `reason` is empty, a master refuses all other writes, through whichever port they come
   // (Reason::kNoReplicas), and it is the node's NodeStatus::unavailable_reason.
   virtual void SuspendWrites(std::string reason) = 0;
+  // Sets NodeStatus::alarm. The node keeps each distinct text in memory. Thread-compatible.
+  virtual void SetAlarm(const std::string& alarm) = 0;
 
   // What decides between two groups of one name.
   struct GroupFacts {

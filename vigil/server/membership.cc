@@ -210,14 +210,15 @@ void Membership::Show(Service& service, const NodeStatus& status) {
   if (why.empty() && leaves) why = "this server is about to follow " + master;
   if (why.empty() && access_.is_shut_out())
     why = "most servers of the group have another password";
-  service.SetStandby(
-      {.master = master,
-       .refusal = placement_->pending() || leaves ? Reason::kNotMaster
-                  : why.empty()                   ? Reason::kNone
-                                                  : Reason::kNoReplicas,
-       .explanation = why,
-       .info =
-           placement_->Describe(FactsOf(service, status)).standing.ToInfo()});
+  const ServerFacts facts = FactsOf(service, status);
+  Hooks(*service.node()).SetAlarm(placement_->Alarm(facts));
+  service.SetStandby({.master = master,
+                      .refusal = placement_->pending() || leaves
+                                     ? Reason::kNotMaster
+                                 : why.empty() ? Reason::kNone
+                                               : Reason::kNoReplicas,
+                      .explanation = why,
+                      .info = placement_->Describe(facts).standing.ToInfo()});
 }
 
 void Membership::Tick(Service& service) {

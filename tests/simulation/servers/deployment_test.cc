@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/simulation/servers/site.h"
 
@@ -76,6 +77,30 @@ class Deployment : public testing::TestWithParam<int>,
     const bool taken = a().Set("new");
     EXPECT_TRUE(BecomesOneGroupWith("old"));
     EXPECT_TRUE(!taken || AllHave("new"));
+  }
+
+  // The master restarts empty, and its clients go on writing.
+  void WaitForAnOperator() {
+    DrawFiles();
+    Deploy(/*watched=*/false);
+    a().Wipe();
+    a().Start();
+    Run(6);
+    for (int i = 0; i < 30; ++i, Run(5)) {
+      a().Set("new");
+      if (i == 20) c().Kill(), c().Start();
+    }
+    ASSERT_TRUE(b().Has("old"));
+    // If its files have led it to its replicas, the wiped master takes no writes.
+    const bool has_begun_anew = a().Has("new");
+    if (has_begun_anew) {
+      EXPECT_THAT(a().Alarm(), testing::HasSubstr("REPLICAOF NO ONE"));
+    }
+    const bool keeps_old = !has_begun_anew || Toss();
+    Operate(keeps_old ? b() : a());
+    EXPECT_TRUE(BecomesOneGroupWith(keeps_old ? "old" : "new"));
+    Run(15);
+    EXPECT_EQ(a().Alarm(), "");
   }
 
   // All stop, and a returns empty and takes writes.
@@ -318,6 +343,28 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   EXPECT_EQ(a().facts().lineage, lineage);
 }
 
+TEST_P(Deployment, WithoutSentinelsOnlyAnOperatorDecidesForAWipedMaster) {
+  WaitForAnOperator();
+}
+
+TEST_P(Deployment, AMasterThatHasTakenOverReportsThatItsSentinelsAreGone) {
+  Deploy();
+  b().Kill(), c().Kill();
+  Run(30);
+  EXPECT_EQ(a().Alarm(), "");
+  for (VirtualWitness& sentinel : sentinels_) {
+    for (Server* server : all()) sentinel.Lose(server->machine());
+  }
+  a().Terminate();
+  StartAll();
+  Run(30);
+  EXPECT_THAT(a().Alarm(), testing::HasSubstr("SENTINEL MONITOR"));
+  world_.network.Mend();
+  ASSERT_TRUE(BecomesOneGroupWith("old"));
+  Run(5);
+  EXPECT_EQ(a().Alarm(), "");
+}
+
 // Servers that store nothing.
 class Caches : public Deployment {
  protected:
@@ -363,13 +410,7 @@ TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
 }
 
 TEST_P(Caches, ReplicasDoNotFollowAMasterThatIsBackEmpty) {
-  Deploy(/*watched=*/false);
-  a().Kill();
-  a().Start();
-  Run(90);
-  ASSERT_TRUE(b().Has("old") && c().Has("old"));
-  Operate(b());
-  EXPECT_TRUE(BecomesOneGroupWith("old"));
+  WaitForAnOperator();
 }
 
 // A second fault strikes while replicas with nearly full memory are in a full sync. The parameter's

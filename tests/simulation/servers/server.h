@@ -47,6 +47,8 @@ class Server {
 
   // Why it takes no writes, as vigil-cli explain says. REQUIRES: serves
   std::string Explanation() const;
+  // As NodeStatus::alarm. REQUIRES: serves
+  std::string Alarm() const { return placement_->Alarm(NodeFacts()); }
 
   // Its files.
   struct File {

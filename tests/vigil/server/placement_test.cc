@@ -174,15 +174,19 @@ TEST(Placement, ALesserMasterStopsBeforeItFollows) {
 TEST(Placement, TheLineInTheFile) {
   const std::vector moved = {Server("a", "2", "d", "Da"), Server("d", "2", "d", "Da")};
   const ServerFacts wiped = Server("a", "2", "a", "A");
+  const auto with = [&](History history) { ServerFacts master = wiped; master.standing.history = history; return master; };
   Check(Nothing, {
       {"it has a master", kReader, moved, kStay},
       {"its master has changed groups", kLostReader, moved, kReplace, 5},
       {"a failover comes first", kLostVoter, moved, kReplace, 40},
       {"strict", WithKeys(kLostVoter), moved, kStay, 0, {.strict = true}},
-      {"its master is back empty", WithKeys(kLostReader), {wiped}, kStay},
-      {"also in a cache", WithKeys(kLostReader), {wiped}, kStay, 0, {.stores = false}},
-      {"also under another name", WithKeys(Server("b", "1", "", "Xbc")), {wiped}, kStay},
-      {"also if no key is left", Flushed(kLostReader), {wiped}, kStay},
+      {"its master is back empty", WithKeys(kLostReader), {wiped}, kTell, 5},
+      {"also in a cache", WithKeys(kLostReader), {wiped}, kTell, 5, {.stores = false}},
+      {"also if no key is left", Flushed(kLostReader), {wiped}, kTell, 5},
+      {"also under another name, with writes", WithKeys(Server("b", "1", "", "Xbc")), {WithKeys(wiped)}, kTell, 5},
+      {"also long after", WithKeys(kLostReader), {with(History::kEstablished)}, kTell, 5},
+      {"also with an old dump of its own", WithKeys(kLostReader), {with(History::kLoaded)}, kTell, 5},
+      {"an operator has given it a backup", WithKeys(kLostReader), {with(History::kRestored)}, kReplace, 5},
       {"only the link is down", kLostReader, {Server("a", "1", "a", "Abc")}, kStay},
       {"its seed is empty, too", kEmpty, {{.name = "a", .address = "a", .master_address = "c"}, kOther}, kReplace},
       {"a hint knows the group", kEmpty, {Server("c", "1", "c", "AC")}, kReplace, 0, {.hints = {"a", "b", "c"}}},

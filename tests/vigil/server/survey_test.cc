@@ -108,6 +108,7 @@ TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {
       {"`REPLICAOF NO ONE`", [](Node, Node b) { b.lineage = "2"; }},
       {"Correct its options", [](Node a, Node b) { a.peers[0].refusal = "another secret", b.linked = false; }},
       {"`vigil-cli member move b", [](Node, Node b) { b.refusal = "another address", b.linked = false; }},
+      {"a: send `REPLICAOF`", [](Node a, Node) { a.alarm = "send `REPLICAOF`"; }},
       {"`vigil-cli failover`, then stop a", [](Node a, Node) { a.last_check = {3, {{"a", true, true}}}; }}};
   // clang-format on
   EXPECT_THAT(Remedies(GroupOfTwo()), IsEmpty());

@@ -93,6 +93,7 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
     return " is copying the group's data after a repair. If that does not end, "
            "free space on its volume, or run `rm -r DATA_DIR/damaged*` there.";
   }
+  if (node != nullptr && !node->alarm.empty()) return ": " + node->alarm;
   if (node != nullptr && !node->unavailable_reason.empty() &&
       survey.unavailable_reason().empty()) {
     return " takes no writes, although the group does. Check that it reaches "

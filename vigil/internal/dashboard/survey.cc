@@ -228,6 +228,7 @@ std::vector<std::string> Survey::Remarks() const {
     }
     if (!status->health.ok()) remark(status->health.message());
     if (!status->refusal.empty()) remark(status->refusal);
+    if (!status->alarm.empty()) remark(status->alarm);
     // If the whole group is unavailable, every node has a reason of that kind.
     if (!status->unavailable_reason.empty() && unavailable_reason().empty() &&
         status->unavailable_reason != status->refusal)

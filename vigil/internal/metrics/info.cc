@@ -205,6 +205,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddWords("failover_mode", s.failover_mode);
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("limits_warning", s.limits_warning);
+  lines.AddWords("alarm", s.alarm);
   lines.AddWords("failover_obstacle", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
   lines.AddWords("differing_copies",

@@ -284,6 +284,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("failover_mode", s.failover_mode);
   row("failover_mode_warning", s.failover_mode_warning);
   row("limits_warning", s.limits_warning);
+  row("alarm", s.alarm);
 }
 
 void VisitFields(MaybeConst<NodeStatus> auto& s, auto&& row) {

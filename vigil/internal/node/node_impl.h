@@ -106,6 +106,9 @@ class NodeImpl final : public HookedNode {
   void SuspendWrites(std::string reason) override {
     if (!guard_.refuses()) parts_->commands->Suspend(std::move(reason));
   }
+  void SetAlarm(const std::string& alarm) override {
+    if (!guard_.refuses()) parts_->alarm.Set(alarm);
+  }
   GroupFacts group_facts() const override;
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status ReasonToRestart() const override {

@@ -27,6 +27,7 @@
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/executor.h"
 #include "engine/concurrency/limit.h"
+#include "engine/concurrency/published.h"
 #include "engine/concurrency/signal.h"
 #include "engine/engine.h"
 #include "engine/storage/shortage.h"
@@ -146,6 +147,7 @@ class NodeParts {
   const SystemClock system_clock{};
   const Clock& clock;
   NodeCallbacks callbacks;
+  Published<std::string> alarm{""};  // see HookedNode::SetAlarm
   // Calls the parts below only once the node is open.
   admin::AdminServer admin_server{[this] { return CollectReport(*this); },
                                   [this] { return IsReadyForProbes(*this); }};

@@ -254,6 +254,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
                     parts.commands->admission().suspension().empty() &&
                     !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
+  to.alarm = parts.alarm.get();
   to.certificate_expiry = parts.security->certificate_expiry();
   to.last_backup = LastBackupOf(*parts.engine);
   to.newest_protocol = replication::OwnProtocol();

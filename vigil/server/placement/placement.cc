@@ -185,6 +185,30 @@ std::string Placement::Refusal() const {
   return {};
 }
 
+std::string Placement::Alarm(const ServerFacts& node) const {
+  const auto* const member = std::get_if<Member>(&phase_);
+  if (member == nullptr || !node.is_master()) return {};
+  if (!member->older_data_at.empty()) {
+    return "its replica " + member->older_data_at +
+           " has older data that this master lacks, and does not follow it. "
+           "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
+           "the other servers `REPLICAOF` with its address. To give them up, "
+           "send each replica `REPLICAOF` with this master's address.";
+  }
+  // After a takeover, the servers that return get their votes back on the sentinels' word.
+  const auto has_lost_vote = [&](const MemberStatus& each) {
+    return !Votes(each.kind) && std::ranges::count(state_.peers, each.name) > 0;
+  };
+  if (node.standing.named || node.SharesVotes() ||
+      std::ranges::none_of(node.members, has_lost_vote))
+    return {};
+  return "its replicas have lost their votes and no sentinel watches it, so "
+         "it would not be replaced if it failed. Start the sentinels. If the "
+         "servers have new addresses, send each sentinel `SENTINEL REMOVE`, "
+         "and `SENTINEL MONITOR` with this master's address. Without "
+         "sentinels, run `vigil-cli member add NAME` for each replica.";
+}
+
 Step Placement::Decide(const ServerFacts& node, const std::optional<Lead>& lead,
                        Look look, MonoTime now) {
   Remember(node);
@@ -402,6 +426,7 @@ Placement::Next Placement::In(Member& phase, const Turn& turn) {
       own.is_master() != state_.master.empty())
     state_.master = own.is_master() ? "" : own.master_address;
 
+  NoteOlderData(phase, turn);
   if (turn.lead)
     return own.is_master() ? Meet(*turn.lead, turn)
                            : MeetAsReplica(*turn.lead, turn);
@@ -410,6 +435,16 @@ Placement::Next Placement::In(Member& phase, const Turn& turn) {
   const std::vector<std::string> missing = MissingServers(own, settings_.hints);
   if (!own.is_master() || missing.empty()) return Step{};
   return Meet({missing[phase.looks++ % missing.size()]}, turn);
+}
+
+void Placement::NoteOlderData(Member& phase, const Turn& turn) {
+  if (turn.now >= phase.older_data_until) phase.older_data_at.clear();
+  if (!turn.lead || turn.lead->claimed) return;
+  const auto teller = turn.look(turn.lead->address);
+  if (!teller || !AwaitsDecision(*teller, turn.own)) return;
+  phase.older_data_at = teller->address;
+  // The server tells its master once in each grace period, and one message may be lost.
+  phase.older_data_until = turn.now + 2.5 * kGracePeriod;
 }
 
 Placement::Next Placement::In(Orphaned& phase, const Turn& turn) {
@@ -423,13 +458,12 @@ Placement::Next Placement::In(Orphaned& phase, const Turn& turn) {
         return Join(master->address);
     }
   }
-  if (IsDue(phase.next_look, turn.now)) {
-    if (const Next step = LeaveIfCopy(turn)) return step;
-  }
-  return turn.lead ? Meet(*turn.lead, turn) : FollowLine(phase, turn);
+  const bool is_due = IsDue(phase.next_look, turn.now);
+  if (const Next step = is_due ? LeaveIfCopy(turn) : std::nullopt) return step;
+  return turn.lead ? Meet(*turn.lead, turn) : FollowLine(phase, turn, is_due);
 }
 
-Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
+Step Placement::FollowLine(Orphaned& phase, const Turn& turn, bool may_tell) {
   const ServerFacts& own = turn.own;
   const bool votes = own.HasVoter(own.name);
   if (state_.master.empty() || (own.strict && votes && own.has_history()))
@@ -437,9 +471,10 @@ Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
   // Its own group comes first: sentinels need this long to promote a single survivor.
   const absl::Duration patience =
       votes ? state_.down_after + 2 * kGracePeriod : kGracePeriod;
-  const auto master = turn.now - phase.since < patience
+  const auto server = turn.now - phase.since < patience
                           ? std::nullopt
-                          : MasterBehind(turn.look(state_.master), turn.look);
+                          : turn.look(state_.master);
+  const auto master = MasterBehind(server, turn.look);
   const bool is_kin = master && master->lineage == own.lineage;
   if (!master || (is_kin && (master->Lists(own.name) || own.syncing))) {
     phase.apart_since = turn.now;
@@ -447,9 +482,12 @@ Step Placement::FollowLine(Orphaned& phase, const Turn& turn) {
   }
   // Its node may be about to find that master, which has only just appeared.
   if (is_kin && turn.now - phase.apart_since < kGracePeriod) return {};
-  // A master that has lost its data takes along no replica that has more.
-  const bool is_outranked =
-      !is_kin && own.Lists(master->name) && Outranks(own, *master);
+  // If the server of its line follows another master, somebody has decided for that master.
+  if (AwaitsDecision(own, *server))
+    return may_tell ? Step{Step::kTell, server->address} : Step{};
+  // Even sentinels do not give a master that has lost its data a replica that has more.
+  const bool is_outranked = !is_kin && master->standing.named &&
+                            own.Lists(master->name) && Outranks(own, *master);
   const bool has_more =
       own.has_history() && (!master->has_history() || is_outranked);
   return has_more ? Step{} : Join(state_.master);

@@ -112,6 +112,8 @@ class Placement {
   bool pending() const;
   // Why it takes no writes, for an operator. Empty: its node decides.
   std::string Refusal() const;
+  // For NodeStatus::alarm. `node`: as for Decide.
+  std::string Alarm(const ServerFacts& node) const;
 
  private:
   struct Starting {};
@@ -129,6 +131,9 @@ class Placement {
     MonoTime next_look;
     size_t looks = 0;
     std::vector<MemberStatus> members = {};  // at the last turn
+    // The address of a server that names this master, and keeps older data (AwaitsDecision).
+    std::string older_data_at = {};
+    MonoTime older_data_until = {};  // unless that server says so again
   };
   // It has data, and no master.
   struct Orphaned {
@@ -203,7 +208,8 @@ class Placement {
   Step FoundForRedis();
   Step ObeyRedis(const Turn& turn, bool from_file);
   Next LeaveIfCopy(const Turn& turn);
-  Step FollowLine(Orphaned& phase, const Turn& turn);
+  void NoteOlderData(Member& phase, const Turn& turn);
+  Step FollowLine(Orphaned& phase, const Turn& turn, bool may_tell);
   Step Meet(const Lead& lead, const Turn& turn);
   Step MeetAsReplica(const Lead& lead, const Turn& turn);
   Step Yield(const Lead& rival, MonoTime now);

@@ -84,6 +84,12 @@ bool WouldLoseTooMuch(const ServerFacts& own, const ServerFacts& other) {
 
 }  // namespace
 
+bool AwaitsDecision(const ServerFacts& own, const ServerFacts& master) {
+  return own.has_history() && !own.has_master() && master.is_master() &&
+         own.lineage != master.lineage && !master.standing.named &&
+         master.standing.history != History::kRestored;
+}
+
 bool AreRelated(const ServerFacts& a, const ServerFacts& b) {
   return a.lineage == b.lineage || Knows(a, b.name) || Knows(b, a.name) ||
          (HasHint(a, b.address) && HasHint(b, a.address));
@@ -107,7 +113,8 @@ Verdict Judge(const ServerFacts& own, const ServerFacts& other, bool claimed) {
   // As in Redis, only sentinels undo REPLICAOF NO ONE.
   if (own.standing.detached && !other.standing.named) return Verdict::kNoRivals;
   if (!CanFollow(own, other)) return Verdict::kWaits;
-  if (!WouldLoseTooMuch(own, other)) return Verdict::kFollows;
+  if (!WouldLoseTooMuch(own, other))
+    return AwaitsDecision(own, other) ? Verdict::kWaits : Verdict::kFollows;
   // Beside a group without a master, a refusal would leave none.
   return other.is_master() ? Verdict::kRefuses : Verdict::kWaits;
 }

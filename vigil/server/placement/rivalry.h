@@ -15,7 +15,8 @@
 //
 // 3. The other one follows it. But if that could lose a quorum's write or a restored backup, or
 //    would replace a log with writes by one without, it refuses all writes until an operator has
-//    decided.
+//    decided. A server that has data and no master follows another group only on the word of the
+//    sentinels or of an operator (AwaitsDecision).
 #ifndef VIGIL_SERVER_PLACEMENT_RIVALRY_H_
 #define VIGIL_SERVER_PLACEMENT_RIVALRY_H_
 
@@ -36,6 +37,12 @@ enum class Verdict {
 // What the server `own` does. Each of the two is a master, or has none. `claimed`: the other group,
 // or a sentinel that watches it, counts `own` as one of its servers.
 Verdict Judge(const ServerFacts& own, const ServerFacts& other, bool claimed);
+
+// Whether `own`, which has data and no master, keeps its data from `master`, the master of another
+// group. That master may have restarted without its data, and no lapse of time makes its writes
+// worth more than the older ones. Sentinels that name the master decide for it, and so does an
+// operator who has given it a backup.
+bool AwaitsDecision(const ServerFacts& own, const ServerFacts& master);
 
 // Rule 1, without the sentinels.
 bool AreRelated(const ServerFacts& a, const ServerFacts& b);
