@@ -16,7 +16,6 @@
 #include "engine/rocksdb/files/retrying_files.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/files/volume.h"
-#include "engine/rocksdb/format6.h"
 #include "engine/rocksdb/own_files.h"
 #include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
@@ -175,12 +174,24 @@ absl::Status Foreign(const std::string& dir, const std::string& why) {
 absl::Status OfUnknownFormat(const std::string& dir,
                              const std::string& format) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "data_dir '", dir, "' is of ", format,
-      ", but this version reads formats ", format6::kFormat, " and ",
+      "data_dir '", dir, "' is of ", format, ", but this version reads format ",
       schema::kFormatNow,
       " only. The directory is not damaged: start the version of Vigil that "
       "wrote it. A node cannot be rolled back after the upgrade of its group "
       "was finished"));
+}
+
+absl::Status CheckFormatName(const std::string& dir,
+                             const std::string& format) {
+  if (format == schema::kFormatNow) return absl::OkStatus();
+  if (format != schema::kFormatBefore04)
+    return OfUnknownFormat(dir, "format " + format);
+  return absl::FailedPreconditionError(absl::StrCat(
+      "data_dir '", dir, "' is of format ", format,
+      ", which Vigil wrote before version 0.4. It is not damaged, and nothing "
+      "was changed. Finish the upgrade with 0.4 first: start 0.4 on all nodes, "
+      "and run `vigil-cli upgrade finish`. If this is a backup, restore it "
+      "with 0.4"));
 }
 
 // By one of RocksDB's tools, or from another machine. RocksDB reports its held
@@ -288,12 +299,9 @@ absl::Status CheckFormatIsKnown(const std::string& dir,
                /*read_only=*/true, /*main_only=*/true);
   std::string format;
   if (!opened.status.ok() ||
-      !(*opened.db)
-           ->Get({}, opened.db->main(), schema::kFormat, &format)
-           .ok() ||
-      format == schema::kFormatNow || format == format6::kFormat)
+      !(*opened.db)->Get({}, opened.db->main(), schema::kFormat, &format).ok())
     return absl::OkStatus();
-  return OfUnknownFormat(dir, "format " + format);
+  return CheckFormatName(dir, format);
 }
 
 // Checks that everything that was synced is readable: up to the mark, and up to
@@ -327,30 +335,12 @@ absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
   return CheckSynced(dir, *cut.db, *stamped);
 }
 
-absl::Status ConvertFormat6(const std::string& dir, RocksDb& db) {
-  const absl::Status s = format6::Convert(dir, db);
-  if (s.ok()) return s;
-  if (absl::IsDataLoss(s))
-    return DirectoryDamaged(dir, std::string(s.message()));
-  return absl::Status(
-      s.code(),
-      absl::StrCat(
-          "data_dir '", dir,
-          "' is of version 0.3, and cannot be converted now: ", s.message(),
-          ". Its data are intact. Converting needs as much free space as the "
-          "data take"));
-}
-
 // Writes the format into a new database, or checks that of an old one.
 absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   std::string format;
   const rocksdb::Status got =
       db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
-  if (got.ok()) {
-    if (format == schema::kFormatNow) return absl::OkStatus();
-    if (format == format6::kFormat) return ConvertFormat6(dir, db);
-    return OfUnknownFormat(dir, "format " + format);
-  }
+  if (got.ok()) return CheckFormatName(dir, format);
   if (!got.IsNotFound()) return Damaged(dir, got);
   // A new database has never been synced, and has no rows.
   if (SyncedMark::Read(dir) != SyncedMark::Value{} ||

@@ -85,8 +85,8 @@ class RocksDb {
   const std::vector<rocksdb::ColumnFamilyHandle*> families_;
 };
 
-// Errors as OpenRocksDbStorage(). Writes the format into a new database, and converts
-// one of format 6.
+// Errors as OpenRocksDbStorage(). Writes the format into a new database. It never
+// converts a database.
 // REQUIRES: the caller holds the DirectoryLock of `dir`.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options);

@@ -51,7 +51,8 @@ rocksdb::Status DeleteSnapshotRows(RocksDb& db, const std::string& begin,
   if (rocksdb::Status s = db.DeleteTables(db.state(), begin, end);
       !s.ok() || !has_any())
     return s;
-  // Rows of format 6 may be in level 0, or share a table with live ones.
+  // A directory that version 0.4 has converted may still have its former rows. They may be in
+  // level 0, or share a table with live rows.
   db.jobs().Begin();
   if (rocksdb::Status s = db->DeleteRange({}, db.state(), begin, end); !s.ok())
     return s;

@@ -19,7 +19,7 @@ constexpr std::string_view kFormat = "vigil-member 1\n";
 bool ReadLine(const std::vector<std::string>& words, MemberState& state,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];
-  // "takeover" is the word of version 0.2 for a leap.
+  // "takeover" is the stored word for a leap.
   if ((word == "epoch" || word == "takeover") && words.size() == 3) {
     const auto epoch = ParseEpoch(words[1]);
     const auto first = ParseNumber(words[2]);
@@ -45,8 +45,7 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
   } else if (word == "formed") {
     state.formed = value == "1";
   } else if (word == "old_copy") {
-    // Version 0.2 does not say which it is, so its data are kept.
-    state.old_copy = state.expelled = value == "1";
+    state.old_copy = value == "1";
   } else if (word == "expelled") {
     state.expelled = value == "1";
   } else if (word == "unverified") {

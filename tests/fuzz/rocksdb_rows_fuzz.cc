@@ -1,12 +1,11 @@
-// Rows of the database: what decodes as a blob of the log, as a superblock or as a row of format 6
+// Rows of the database: what decodes as a blob of the log or as a superblock
 // is encoded to the very same bytes.
+#include "engine/record/record.h"
 #include "engine/rocksdb/files/schema.h"
-#include "engine/rocksdb/format6.h"
 #include "engine/rocksdb/rows.h"
 #include "engine/rocksdb/superblock.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input.h"
-#include "tests/fuzz/sealed.h"
 
 namespace vigil::fuzz::rocksdb_rows_fuzz {
 namespace {
@@ -26,31 +25,10 @@ void TryBlob(std::string_view key, std::string_view value) {
           "its value");
 }
 
-std::string StateKey(uint64_t generation, uint64_t order, uint8_t database,
-                     std::string_view key) {
-  return (schema::EncodeU64(generation) + schema::EncodeU64(order) +
-          static_cast<char>(database))
-      .append(key);
-}
-
 void TrySuperblock(std::string_view value) {
   const auto superblock = engine::DecodeSuperblock(value);
   Require(!superblock.ok() || engine::EncodeSuperblock(*superblock) == value,
           "one encoding");
-}
-
-void TryState(std::string_view key, std::string_view value) {
-  const auto record =
-      engine::format6::DecodeStateRow(ToSlice(key), ToSlice(value));
-  if (!record.ok()) return;
-  Require(record->type == engine::RecordType::kSet, "an entry");
-  rocksdb::Slice rest = ToSlice(key);
-  const auto generation = schema::TakeU64(rest);
-  const auto place = schema::TakeU64(rest);
-  Require(generation.has_value() && place.has_value(),
-          "of a generation and a place");
-  Require(StateKey(*generation, *place, record->database, record->key) == key,
-          "under its own key");
 }
 
 // | key size u8 | key | value |
@@ -68,23 +46,19 @@ void TryOne(std::string_view bytes) {
   const std::string_view value = input.Rest();
   TryBlob(key, value);
   TrySuperblock(value);
-  TryState(key, value);
-  TryState(key, Sealed(value));
 }
 
 std::vector<std::string> Seeds() {
   std::string record;
   engine::EncodeRecord({.index = 7, .key = "k", .value = "v", .database = 2},
                        record);
-  const std::string state = StateKey(1, 5, 2, "k");
   const engine::Blob in_parts{1, 7, 9, 0, {}, 5 << 20};
   return {
       Row(schema::LogKey(1, 7),
           engine::EncodeBlobHead({.last = 7, .offset = 0}) + record),
       Row(engine::EncodeBlobKey(in_parts), engine::EncodeBlobHead(in_parts)),
       Row("", engine::EncodeSuperblock(
-                  {.rewinds = {{2, 9}}, .meta = {{"vote", "1"}}})),
-      Row(state, record), Row(state, record.substr(8))};  // TryOne seals it
+                  {.rewinds = {{2, 9}}, .meta = {{"vote", "1"}}}))};
 }
 
 const bool kAdded = Add({"rocksdb_rows", TryOne, Seeds});

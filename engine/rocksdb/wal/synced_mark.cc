@@ -11,7 +11,7 @@
 namespace vigil::engine {
 namespace {
 
-// The file. Each part has a word that confirms it. 0.3 wrote only the first part.
+// The file. Each part has a word that confirms it.
 struct MarkWords {
   static MarkWords Of(const SyncedMark::Value& value) {
     const auto [serial, last_index] = value.content;

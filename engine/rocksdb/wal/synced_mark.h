@@ -39,7 +39,7 @@ class SyncedMark {
   };
   struct Value {
     uint64_t sequence = 0;  // RocksDB's
-    Content content = {};   // 0.3 wrote none
+    Content content = {};   // zero if its part of the file is unreadable
     friend bool operator==(const Value&, const Value&) = default;
   };
 

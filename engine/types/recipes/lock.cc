@@ -24,7 +24,7 @@ constexpr size_t kLineMax = 1024;
 constexpr int kLockFormat = 1;
 
 // Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as
-// "10s". Its holders cannot reach this version, so such a lock is free.
+// "10s". No upgrade rewrites values, so a group may still have such a lock. It is free.
 bool IsBlank(const KeyState& lock) {
   return !lock.exists ||
          (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');

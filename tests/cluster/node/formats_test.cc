@@ -8,15 +8,10 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
-#include "engine/engine.h"
 #include "engine/record/databases.h"
-#include "engine/rocksdb/storage.h"
 #include "tests/cluster/live_group.h"
-#include "tests/support/collections/forest.h"
-#include "tests/support/fakes/manual_clock.h"
 
 namespace vigil::test {
 namespace {
@@ -179,36 +174,6 @@ TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
     ExpectFormatsReadable(entry.path());
   }
   EXPECT_GT(folders, 0);
-}
-
-// 0.2 kept a copy of each popped element, a deposit, until its delivery was confirmed.
-TEST(NodeFormats, TheDepositsOfVersion02Expire) {
-  const TempDir copy;
-  std::filesystem::copy(std::string(kFormatsFolder) + "/0.2/b", copy.path());
-  ManualClock clock;  // long before they were written
-  const auto opened =
-      engine::Engine::Open({.background = false},
-                           engine::OpenRocksDbStorage(copy.path()).value(),
-                           clock, {})
-          .value();
-  const auto versions_of_deposits = [&] {
-    std::set<uint64_t> versions;
-    for (const auto& [key, cell] : engine::CellsOf(*opened)) {
-      if (key.first == engine::kOwnDatabase &&
-          key.second.starts_with("deposit/"))
-        versions.insert(cell.version);
-    }
-    return versions;
-  };
-  const uint64_t checkpoint = opened->status().checkpoint_index;
-  EXPECT_THAT(versions_of_deposits(),
-              ::testing::ElementsAre(::testing::Le(checkpoint),
-                                     ::testing::Gt(checkpoint)));
-
-  opened->OpenGate({});
-  clock.Advance(absl::Hours(10 * 365 * 24));
-  EXPECT_EQ(opened->DeleteExpired(), 0u) << "they are no keys";
-  EXPECT_THAT(versions_of_deposits(), ::testing::IsEmpty());
 }
 
 }  // namespace

@@ -178,7 +178,9 @@ TEST(RocksDbDirectory, WhereANodeDiedWhileItMadeItsDatabaseIsUsed) {
   EXPECT_TRUE(Open(temp.path()).ok());
 }
 
-TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
+// Expects that a directory which names `format` is refused with these words.
+void ExpectRefusedAndLeftAlone(const std::string& format,
+                               const std::string& words) {
   const TempDir temp;
   ASSERT_TRUE(Open(temp.path()).ok());
   {
@@ -192,17 +194,26 @@ TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
         rocksdb::DB::Open(options, temp.path(), families, &handles, &opened)
             .ok());
     const std::unique_ptr<rocksdb::DB> db(std::move(opened));
-    EXPECT_TRUE(db->Put({}, "format", "8").ok());
+    EXPECT_TRUE(db->Put({}, "format", format).ok());
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
   }
-  Overwrite(temp.path() + "/SYNCED", "in a later format, too");
+  Overwrite(temp.path() + "/SYNCED", "in another format, too");
   const auto before = ReadAll(temp.path());
   const absl::Status s = Open(temp.path());
   EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_FALSE(HasAdvice(s)) << "or a member would repair it";
   EXPECT_TRUE(ReadAll(temp.path()) == before);
-  EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path()), HasSubstr("format 8"),
-                                 HasSubstr("formats 6 and 7")));
+  EXPECT_THAT(s.message(),
+              AllOf(HasSubstr(temp.path()), HasSubstr("format " + format),
+                    HasSubstr(words)));
+}
+
+TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
+  ExpectRefusedAndLeftAlone("8", "reads format 7 only");
+}
+
+TEST(RocksDbDirectory, FromBeforeVersion04IsRefusedAndLeftAlone) {
+  ExpectRefusedAndLeftAlone("6", "Finish the upgrade with 0.4 first");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // Sweeps: every file of a directory is damaged in every way, and the power is cut before every
-// step of a change of format. The node then has all that it had synced, or refuses with kDataLoss.
+// step of a snapshot. The node then has all that it had synced, or refuses with kDataLoss.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -173,91 +173,6 @@ TEST_P(RocksDbCrashSweep,
 INSTANTIATE_TEST_SUITE_P(Seed, RocksDbCrashSweep,
                          ::testing::Range<uint64_t>(0, 2),
                          ::testing::PrintToStringParamName());
-
-// --- The change of format, on a directory that 0.3 has written
-
-constexpr char kFormat6Directory[] =
-    VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats/0.3/b";
-
-// Everything that a storage holds, as it is stored.
-std::string Everything(Storage& storage) {
-  std::string all = absl::StrCat(storage.checkpoint());
-  const MetaMap meta = *storage.ReadMeta();
-  for (const auto& [name, value] : meta) all += name + value;
-  EXPECT_TRUE(storage
-                  .LoadSnapshot(0, storage.snapshot().sums.blobs,
-                                [&](std::string_view blob) {
-                                  all += blob;
-                                  return absl::OkStatus();
-                                })
-                  .ok());
-  EXPECT_TRUE(storage
-                  .LoadLog([&](const LogSlice& slice) {
-                    all += slice.records.view();
-                    return absl::OkStatus();
-                  })
-                  .ok());
-  return all;
-}
-
-TEST(RocksDbCrashInConversion, APowerCutOrAKillBeforeAnyStepLosesNothing) {
-  const auto dir = DirectoryOf(FilesOf(kFormat6Directory));
-  const auto files = std::make_shared<FaultFiles>(dir->path());
-  Mutex mu;
-  Random random(1);
-  std::vector<std::unique_ptr<TempDir>> cuts;
-  files->SetHook([&](FileChange, const std::string&) {
-    MutexLock lock(mu);
-    const auto next = [&] {
-      return cuts
-          .emplace_back(std::make_unique<TempDir>(TempDir::FastParent()))
-          ->path();
-    };
-    files->CopyAfterPowerCut(next(), random);
-    files->CopyAfterKill(next());
-  });
-  auto storage = *OpenSmall(dir->path(), files);
-  const std::string right = Everything(*storage);
-  EXPECT_GT(storage->snapshot().sums.entries, 0u);
-  storage.reset();
-  files->SetHook(nullptr);
-  for (const auto& cut : cuts) {
-    const auto again = OpenSmall(cut->path());
-    ASSERT_TRUE(again.ok()) << again.status();
-    EXPECT_TRUE(Everything(**again) == right);
-  }
-}
-
-TEST(RocksDbCrashInConversion, AFullDiskLeavesTheOldFormatAndSaysSo) {
-  const auto dir = DirectoryOf(FilesOf(kFormat6Directory));
-  const auto files = std::make_shared<FaultFiles>(dir->path());
-  files->Fail(
-      [](FileChange change, const std::string& path) {
-        return change == FileChange::kAppend &&
-               path.find("staged-") != path.npos;
-      },
-      /*nth=*/0, UINT64_MAX, rocksdb::IOStatus::NoSpace("full"));
-  const absl::Status refused = OpenSmall(dir->path(), files).status();
-  EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
-  {
-    const auto db = *OpenRocksDbReadOnly(dir->path());
-    std::string format;
-    ASSERT_TRUE((*db)->Get({}, db->main(), "format", &format).ok());
-    EXPECT_EQ(format, "6");
-  }
-  EXPECT_TRUE(OpenSmall(dir->path()).ok());
-}
-
-TEST(RocksDbCrashInConversion, TheRowsAreGoneAfterwards) {
-  const auto dir = DirectoryOf(FilesOf(kFormat6Directory));
-  const uint64_t blobs = (*OpenSmall(dir->path()))->snapshot().sums.blobs;
-  const auto db = *OpenRocksDbReadOnly(dir->path());
-  rocksdb::TablePropertiesCollection tables;
-  ASSERT_TRUE((*db)->GetPropertiesOfAllTables(db->state(), &tables).ok());
-  uint64_t rows = 0;
-  for (const auto& [name, table] : tables) rows += table->num_entries;
-  EXPECT_EQ(rows, blobs);
-}
 
 }  // namespace
 }  // namespace vigil::engine

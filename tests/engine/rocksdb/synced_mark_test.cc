@@ -45,7 +45,7 @@ TEST_F(SyncedMarkTest, HoldsTheMostThatWasRecorded) {
 }
 
 TEST_F(SyncedMarkTest, APartThatIsNotWhatWasWrittenSaysNothing) {
-  constexpr size_t kFirstPart = 16;  // all that 0.3 wrote
+  constexpr size_t kFirstPart = 16;  // the sequence number and its check
   const Mark mark{0x0102030405060708, {.serial = 3, .last_index = 90}};
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());
   SyncedMark(temp_.path()).Advance(mark);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -51,14 +50,6 @@ Policy PolicyOf(const Options& options, const Options& opened) {
           .max_memory = {BytesIn(options), BytesIn(opened)},
           .spared = {SparedIn(options), SparedIn(opened)},
           .limits = ToLimits(options)};
-}
-
-void AddLimitOfVersion02(const engine::Engine& engine, Policy& own) {
-  uint64_t serial = 0, bytes = 0, spared = 0;
-  std::istringstream(engine.ReadMeta("memory_limit")) >> serial >> bytes >>
-      spared;
-  own.max_memory.value = std::max(own.max_memory.value, bytes);
-  own.spared.value = std::max(own.spared.value, spared);
 }
 
 LivePolicy::LivePolicy(const Policy& own, const GroupLimits& configured,

@@ -23,10 +23,6 @@ namespace vigil {
 // What a node asks for that has `options` now, and was opened with `opened`.
 replication::Policy PolicyOf(const Options& options, const Options& opened);
 
-// Raises `own` to the limit that version 0.2 kept beside the log, if `engine` has one.
-void AddLimitOfVersion02(const engine::Engine& engine,
-                         replication::Policy& own);
-
 class LivePolicy {
  public:
   // `own.limits` are in force until the group has recorded some. They differ from those of the

@@ -390,9 +390,7 @@ absl::Status NodeParts::OpenReplicator() {
   databases_in_use_ = engine->DatabasesInUse();
   rollback_until_ =
       replication::RollbackUntil(*state, options.rollback_window, clock);
-  replication::Options opened = ReplicationOptionsOf(options);
-  if (!state->configurations.newest().policy)
-    AddLimitOfVersion02(*engine, opened.policy);
+  const replication::Options opened = ReplicationOptionsOf(options);
   replicator.emplace(
       opened, *std::move(state), *engine,
       network ? network->streams() : no_network, clock, callbacks.logger,

@@ -44,9 +44,6 @@ if(VIGIL_BUILD_TOOLS AND NOT BUILD_SHARED_LIBS)
   set(CPACK_DEBIAN_VIGIL_PROGRAMS_DESCRIPTION
     "vigil-server takes the place of Redis and of Redis Sentinel. vigil-cli shows\nand steers a group of servers, or of applications that embed Vigil.")
   set(CPACK_DEBIAN_VIGIL_PROGRAMS_PACKAGE_DEPENDS "")
-  # Up to 0.2, libvigil-dev had the programs.
-  set(CPACK_DEBIAN_VIGIL_PROGRAMS_PACKAGE_REPLACES "libvigil-dev (<< 0.3.0)")
-  set(CPACK_DEBIAN_VIGIL_PROGRAMS_PACKAGE_BREAKS "libvigil-dev (<< 0.3.0)")
 else()
   set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${triggers})
 endif()
