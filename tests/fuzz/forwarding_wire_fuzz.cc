@@ -58,7 +58,6 @@ std::string Bytes(const Message& message) {
 
 void TryOne(std::string_view bytes) {
   Try<v1::ForwardRequest>(bytes);
-  Try<v1::ForwardReply>(bytes);
   TryBatch(bytes);
   TryAnswer(bytes);
 }
@@ -105,14 +104,6 @@ std::vector<std::string> Seeds() {
                                  {.call = 8,
                                   .kind = ForwardReply::Kind::kRefused,
                                   .status = absl::UnavailableError("why")}}}));
-  seeds.push_back(
-      Bytes<v1::ForwardReply>(ForwardReply{.kind = ForwardReply::Kind::kDone,
-                                           .duplicate = true,
-                                           .receipt = {1, 2, Ack::kQuorum},
-                                           .outcome = "outcome"}));
-  seeds.push_back(Bytes<v1::ForwardReply>(
-      ForwardReply{.kind = ForwardReply::Kind::kRefused,
-                   .status = absl::UnavailableError("why")}));
   return seeds;
 }
 

@@ -118,24 +118,10 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
       MakeGrpcForwardTransport(loop_, credentials_, 2 << 20);
 };
 
-// A master of version 0.3 would read only the first write of a message.
-TEST_F(GrpcForwarding,
-       WritesShareAMessageOnceTheMasterHasShownThatItTakesBatches) {
+TEST_F(GrpcForwarding, TheWritesOfABatchShareAMessage) {
   Send({1, {ASet(1), ASet(2)}});
-  EXPECT_EQ(sender_.Next()->outcome, "1");
-  EXPECT_EQ(sender_.Next()->outcome, "1");
-  Send({2, {ASet(3), ASet(4)}});
   EXPECT_EQ(sender_.Next()->outcome, "2");
-  EXPECT_EQ(sender_.Next()->call, 4u);
-}
-
-// It numbers no batch.
-TEST_F(GrpcForwarding, ASenderOfVersion03GetsAReplyForEachWrite) {
-  Send({0, {ASet(1)}});
-  EXPECT_EQ(sender_.Next()->call, 1u);
-  Send({0, {ASet(2), ASet(3)}});
-  EXPECT_EQ(sender_.Next()->outcome, "1")
-      << "no reply has had the form of a batch";
+  EXPECT_EQ(sender_.Next()->call, 2u);
 }
 
 TEST_F(GrpcForwarding, ABadWriteIsRefusedAndHarmsNoOtherOfItsBatch) {

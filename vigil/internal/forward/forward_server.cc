@@ -137,8 +137,6 @@ MonoTime ForwardServer::ReleaseHeldReplies() {
 }
 
 bool ForwardServer::AnswerWithLog(const ForwardBatch& batch, Served& served) {
-  // A replica of version 0.3 waits for the records, too, but does not say who it is.
-  if (served.needs_log && batch.number == 0) replicator_.ReplicateNow();
   if (!served.needs_log || batch.replica == 0) return false;
   const bool acknowledge = served.waits || writer_.admission().has_bounds();
   if (!replicator_.SendLogTo(

@@ -3,7 +3,6 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -51,9 +50,6 @@ constexpr size_t kCommandPartBytes = 1 << 20;
 // A full batch of outcomes of this size is a message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
-// How much may wait for a master of version 0.3 that does not read.
-constexpr size_t kBacklogBytesMax = 64 << 20;
-
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(
       absl::StrCat("the connection to the master broke: ", why));
@@ -71,26 +67,16 @@ class ClientStream final
         failure_(std::move(failure)),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
-  // Returns false if nothing was sent: the stream has not begun, is ending, or is not being read.
+  // Returns false if nothing was sent: the stream has not begun, or is ending. The queue stays
+  // short, because the sender waits for the answer to a batch before it sends the next one.
   bool Send(const ForwardBatch& batch) {
-    const bool whole = takes_batches_;
-    // The answers to batches keep the queue short, but 0.3 sends none.
-    if (whole || stream_.writer().HasRoom()) backlog_bytes_ = 0;
-    if (!stream_.has_begun() || backlog_bytes_ > kBacklogBytesMax) return false;
+    if (!stream_.has_begun()) return false;
     {
       MutexLock lock(mu_);
       if (ending_) return false;
       last_batch_ = std::max(last_batch_, batch.number);
     }
-    if (whole) {
-      Put(batch);
-    } else {
-      for (const ForwardRequest& request : batch.requests) {
-        backlog_bytes_ += BytesOf(*request.command);
-        Put({batch.number, {request}});
-      }
-      listener_.OnAnswer({.batch = batch.number});
-    }
+    Put(batch);
     return true;
   }
 
@@ -109,7 +95,6 @@ class ClientStream final
   // Why Send() returns false.
   std::string failure() const {
     MutexLock lock(mu_);
-    if (stream_.has_begun() && !ending_) return "it does not read";
     return failure_.empty() ? "the connection is being made" : failure_;
   }
 
@@ -132,18 +117,8 @@ class ClientStream final
     stream_.writer().Put(std::move(out));
   }
 
-  std::optional<ForwardAnswer> Read(v1::ForwardReply in) {
-    if (!in.answer().empty()) {
-      takes_batches_ = true;
-      return DecodeAnswer(in.answer());
-    }
-    absl::StatusOr<ForwardReply> reply = FromProto(std::move(in));
-    if (!reply.ok()) return std::nullopt;
-    return ForwardAnswer{.replies = {*std::move(reply)}};
-  }
-
   absl::Status OnMessage(v1::ForwardReply in) override {
-    std::optional<ForwardAnswer> answer = Read(std::move(in));
+    std::optional<ForwardAnswer> answer = DecodeAnswer(in.answer());
     if (!answer)
       return absl::InvalidArgumentError("it sent something that is no answer");
     // Another node may have the master's former IP address.
@@ -171,9 +146,6 @@ class ClientStream final
   }
 
   Listener& listener_;
-  size_t backlog_bytes_ = 0;  // of Send(): since the queue was last short
-  std::atomic<bool> takes_batches_{
-      false};  // the master has sent a ForwardAnswer
   mutable Mutex mu_;
   uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // that was sent
   bool ending_ ABSL_GUARDED_BY(mu_) = false;
@@ -290,14 +262,11 @@ class ServerStream final
     auto received = BatchFromProto(std::move(in), refusal);
     if (!received.ok()) return received.status();
     auto& [batch, refused] = *received;
-    const bool as_one = batch.number != 0;
-    if (!refused.replies.empty()) Respond(as_one, std::move(refused));
-    handler_.Serve(
-        batch,
-        [self = std::static_pointer_cast<ServerStream>(shared_from_this()),
-         as_one](ForwardAnswer answer) {
-          self->Respond(as_one, std::move(answer));
-        });
+    if (!refused.replies.empty()) PutAnswer(std::move(refused));
+    handler_.Serve(batch, [self = std::static_pointer_cast<ServerStream>(
+                               shared_from_this())](ForwardAnswer answer) {
+      self->PutAnswer(std::move(answer));
+    });
     return absl::OkStatus();
   }
 
@@ -307,16 +276,6 @@ class ServerStream final
       parts_.append(part);
     } else {
       std::string().swap(parts_);
-    }
-  }
-
-  // Unless `as_one`, each reply gets a message, as a sender of version 0.3 expects.
-  void Respond(bool as_one, ForwardAnswer answer) {
-    if (as_one) return PutAnswer(std::move(answer));
-    for (const ForwardReply& reply : answer.replies) {
-      v1::ForwardReply out;
-      ToProto(reply, &out);
-      writer().Put(std::move(out));
     }
   }
 

@@ -8,7 +8,6 @@
 #include "engine/base/tuple.h"
 #include "replication/protocol/version.h"
 #include "replication/rpc/wire.h"
-#include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
 namespace {
@@ -103,43 +102,6 @@ absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
       return Foreign();
     take(other);
   }
-  return to;
-}
-
-void ToProto(const ForwardReply& from, v1::ForwardReply* to) {
-  const ReplyCodes codes = ReplyCodes::Of(from);
-  to->set_call(from.call);
-  to->set_kind(codes.kind);
-  to->set_duplicate(from.duplicate);
-  to->set_code(codes.code);
-  to->set_words(std::string(from.status.message()));
-  to->set_reason(codes.reason);
-  v1::Receipt& receipt = *to->mutable_receipt();
-  receipt.set_epoch(from.receipt.epoch);
-  receipt.set_leader(from.receipt.leader);
-  receipt.set_index(from.receipt.index);
-  receipt.set_level(codes.level);
-  receipt.set_replicas(codes.replicas);
-  to->set_outcome(from.outcome);
-  to->set_popped(from.popped);
-}
-
-absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from) {
-  const ReplyCodes codes{.kind = from.kind(),
-                         .code = from.code(),
-                         .reason = from.reason(),
-                         .level = from.receipt().level(),
-                         .replicas = from.receipt().replicas()};
-  ForwardReply to{.call = from.call(),
-                  .duplicate = from.duplicate(),
-                  .receipt = {from.receipt().epoch(), from.receipt().index()},
-                  .outcome = std::move(*from.mutable_outcome()),
-                  .popped = from.popped()};
-  to.receipt.leader = from.receipt().leader();
-  // This form has no room for the record of a kUncommitted.
-  if (!codes.ReadInto(to, from.words()) ||
-      to.kind == ForwardReply::Kind::kUncommitted)
-    return Foreign();
   return to;
 }
 

@@ -13,12 +13,9 @@ namespace vigil {
 // One write of a batch.
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to);
 void ToProto(const ForwardBatch& from, v1::ForwardRequest* to);
-// For a sender of version 0.3.
-void ToProto(const ForwardReply& from, v1::ForwardReply* to);
 
-// kInvalidArgument: not a valid message. They move the bytes out of `from`.
+// kInvalidArgument: not a valid message. It moves the bytes out of `from`.
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from);
-absl::StatusOr<ForwardReply> FromProto(v1::ForwardReply&& from);
 
 struct ReceivedBatch {
   ForwardBatch batch;     // the writes that are valid
