@@ -208,13 +208,13 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 bool Engine::evicts() const { return parts_->memory.evicts(); }
 
 void Engine::SetLimits(int databases, size_t key_bytes_max,
-                       size_t value_bytes_max, bool reruns_jobs) {
+                       size_t value_bytes_max, FormatGate formats) {
   writes_.limits().Set({.key_bytes_max = key_bytes_max,
                         .value_bytes_max = value_bytes_max,
                         .patch_above_bytes = parts_->options.patch_above_bytes,
                         .page_bytes_max = parts_->options.page_bytes_max,
                         .databases = databases,
-                        .reruns_jobs = reruns_jobs});
+                        .formats = formats});
 }
 
 int Engine::DatabasesInUse() const {

@@ -102,7 +102,7 @@ class Engine {
   }
   // What is stored stays. One caller at a time.
   void SetLimits(int databases, size_t key_bytes_max, size_t value_bytes_max,
-                 bool reruns_jobs = true);
+                 FormatGate formats = {});
   // The fewest databases that have all keys, whatever the limits are.
   int DatabasesInUse() const;
 

@@ -135,6 +135,17 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
   return absl::OkStatus();
 }
 
+// Whether a build of the protocol `own` can be a node of `group`.
+absl::Status CheckProtocol(const MemberState& state, const Configuration& group,
+                           uint32_t own) {
+  if (group.version == 0) return absl::OkStatus();
+  std::string why = TooOld(state.name, own, group.protocol);
+  // If a build after 0.4 has saved such a state, it was only replaying old records.
+  if (why.empty() && state.build_protocol <= kOldestProtocol)
+    why = UnfinishedUpgrade(group.protocol);
+  return why.empty() ? absl::OkStatus() : absl::FailedPreconditionError(why);
+}
+
 // An unformed member may have acknowledged a change of members that its log has
 // lost. It remembers that, because an unclean election must not go by the members
 // before the change.
@@ -144,6 +155,15 @@ void DropLostConfigurations(uint64_t last, MemberState& state) {
 }
 
 }  // namespace
+
+absl::Status CheckStoredProtocol(const engine::MetaMap& meta) {
+  const auto bytes = meta.find(std::string(kMetaName));
+  if (bytes == meta.end()) return absl::OkStatus();
+  const absl::StatusOr<MemberState> state = DecodeMemberState(bytes->second);
+  // OpenMemberState reports a state that is damaged.
+  if (!state.ok()) return absl::OkStatus();
+  return CheckProtocol(*state, state->configurations.newest(), OwnProtocol());
+}
 
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
                                             const Identity& identity) {
@@ -178,10 +198,9 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     }
     DropLostConfigurations(engine.last_index(), state);
     const Configuration& group = state.configurations.At(engine.last_index());
-    if (const std::string why =
-            TooOld(state.name, identity.protocol, group.protocol);
-        group.version > 0 && !why.empty())
-      return absl::FailedPreconditionError(why);
+    if (absl::Status s = CheckProtocol(state, group, identity.protocol);
+        !s.ok())
+      return s;
     if (state.configurations.newest().version == 0) {
       const bool restored = AwaitsRestoredGroup(engine, state);
       if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())

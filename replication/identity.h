@@ -33,6 +33,11 @@ struct Identity {
   WallTime now = {};
 };
 
+// An engine::MetaCheck. kFailedPrecondition: the protocol of the stored group is too old or too new
+// for this build. OpenMemberState checks that, too, but only after the storage was opened for
+// writing, and after its log was read.
+absl::Status CheckStoredProtocol(const engine::MetaMap& meta);
+
 // Reads the state, or writes a first one with a new random id.
 // kFailedPrecondition: the directory belongs to another group or name, or its
 // group has other members, or other addresses, than the options say. A member

@@ -48,12 +48,6 @@ std::string RequestFilter::Objection(const Question& question) const {
     return absl::StrCat("means to reach '", question.to, "', and this is '",
                         options_.name, "'");
   }
-  const std::string difference =
-      replication::Difference(options_.shared_options, question.options);
-  if (!difference.empty() &&
-      std::min(topology_.configuration().protocol, question.protocol) <
-          replication::kProtocolWithLimits)
-    return absl::StrCat("has other options than this node: ", difference);
   if (question.from == options_.name ||
       (TopicOf(question.body) != Topic::kPing &&
        topology_.Find(question.from) == nullptr)) {

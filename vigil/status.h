@@ -129,7 +129,7 @@ std::string ToString(const FailoverReport& report);
 // One node's copy of the data in a CheckReport.
 struct CopyReport {
   std::string name;
-  // False: it was down, in a sync, too slow, or of version 0.3. Then `differs` is what the check
+  // False: it was down, in a sync, or too slow. Then `differs` is what the check
   // before has found.
   bool compared = false;
   // From the majority's copy. Without a majority: from any other.

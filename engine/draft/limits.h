@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/reason.h"
+#include "engine/draft/format_gate.h"
 #include "engine/record/databases.h"
 
 namespace vigil::engine {
@@ -28,8 +29,7 @@ struct WriteLimits {
   size_t patch_above_bytes = SIZE_MAX;
   size_t page_bytes_max = 0;
   int databases = kDatabasesMax;
-  // False while a master of version 0.3 may take over (engine/types/recipes/queue.cc).
-  bool reruns_jobs = true;
+  FormatGate formats = {};
 
   // Every key and value that is accepted can also be renamed: that takes both names, the
   // value, and their encoding. An element of a collection may be as large.

@@ -301,7 +301,11 @@ absl::Status CheckFormatIsKnown(const std::string& dir,
   if (!opened.status.ok() ||
       !(*opened.db)->Get({}, opened.db->main(), schema::kFormat, &format).ok())
     return absl::OkStatus();
-  return CheckFormatName(dir, format);
+  if (absl::Status s = CheckFormatName(dir, format); !s.ok()) return s;
+  const absl::StatusOr<Superblock> superblock = ReadSuperblock(*opened.db);
+  if (!superblock.ok() || options.check_meta == nullptr)
+    return absl::OkStatus();
+  return options.check_meta(superblock->meta);
 }
 
 // Checks that everything that was synced is readable: up to the mark, and up to

@@ -21,12 +21,13 @@
 #include "engine/rocksdb/files/jobs.h"
 #include "engine/rocksdb/wal/wal_files.h"
 #include "engine/storage/shortage.h"
+#include "engine/storage/storage.h"
 #include "rocksdb/db.h"
 #include "rocksdb/file_system.h"
 
 namespace vigil::engine {
 
-// Options that only tests change, or that follow max_memory.
+// Options that only tests change, or that OpenRocksDbStorage sets.
 struct RocksDbOptions {
   // Null: RocksDB's default.
   std::shared_ptr<rocksdb::FileSystem> file_system;
@@ -38,6 +39,7 @@ struct RocksDbOptions {
   std::shared_ptr<Shortage> shortage = {};
   // How many pieces of the log may be in memory; four make a write buffer.
   int log_pieces_max = 8;
+  MetaCheck check_meta = nullptr;
 };
 
 // An open database with its column families.

@@ -358,8 +358,9 @@ absl::Status CheckAgainstMark(const std::string& dir,
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger, size_t max_memory) {
-  RocksDbOptions options{.logger = logger};
+    const std::string& dir, const Logger& logger, size_t max_memory,
+    MetaCheck check_meta) {
+  RocksDbOptions options{.logger = logger, .check_meta = check_meta};
   if (max_memory != 0) {
     // The log has up to two write buffers. Below the minimum, RocksDB
     // would spend its time on small tables.

@@ -17,12 +17,14 @@ namespace vigil::engine {
 // else is ever discarded. Its buffers follow the engine's `max_memory`.
 //   kFailedPrecondition  another node has it open, in this process or another;
 //                        or it holds something other than the data of a node;
-//                        or its format is unknown to this version
+//                        or its format is unknown to this version; or
+//                        `check_meta` refuses it
 //   kPermissionDenied    it cannot be created or written
 //   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger = {}, size_t max_memory = 0);
+    const std::string& dir, const Logger& logger = {}, size_t max_memory = 0,
+    MetaCheck check_meta = nullptr);
 
 // For tests, which can choose more options (open.h).
 struct RocksDbOptions;

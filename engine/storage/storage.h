@@ -82,6 +82,9 @@ using MetaMap = std::map<std::string, std::string>;
 // Only replication understands the values.
 using RepairJudge = bool (*)(const MetaMap& meta);
 
+// Returns an error if this build must not open the data with these named values.
+using MetaCheck = absl::Status (*)(const MetaMap& meta);
+
 class Storage {
  public:
   virtual ~Storage() = default;

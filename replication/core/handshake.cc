@@ -25,18 +25,14 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   if (hello.id == mine.id) {
     return "a node cannot follow itself (was the data directory copied?)";
   }
-  const uint32_t in_use = mine.configurations.newest().protocol;
-  if (std::string why = Difference(facts.options, hello.options);
-      in_use < kProtocolWithLimits && !why.empty()) {
-    return why;
-  }
   const bool serves = facts.is_master || (facts.relays && hello.chained);
   if (!serves || hello.epoch != facts.epoch) {
     return absl::StrCat("'", mine.name, "' is not master of epoch ",
                         hello.epoch.number,
                         hello.chained ? ", and has no stream from it" : "");
   }
-  if (std::string why = TooOld(hello.name, hello.protocol, in_use);
+  if (std::string why = TooOld(hello.name, hello.protocol,
+                               mine.configurations.newest().protocol);
       !why.empty())
     return why;
   // It may have been a member that acknowledged more than this node has.
@@ -130,7 +126,7 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
       .target = facts.last_index,
       .nonce = hello.nonce,
       // A replica of version 0.4 without a disk may refuse a full sync for lack of
-      // memory, but not under a master that seems to be of version 0.3.
+      // memory, but only if this is true. If it is false, that replica sends no digests.
       .takes_digests = !(full && hello.opened.memory_only)};
 }
 

@@ -10,9 +10,8 @@
 //             part of it, and the master's log still reaches back to that, the
 //             full sync is resumed
 //   refused   this node is not the master that the replica asks for, or the
-//             replica does not belong to the group: another group name, other
-//             options, another lineage, an outdated protocol, or a member at another
-//             address
+//             replica does not belong to the group: another group name, another
+//             lineage, an outdated protocol, or a member at another address
 //
 // A read replica may ask another replica instead (relay.h). That one answers
 // only `continue` or `full`. It refuses a replica that has records which it
@@ -52,7 +51,6 @@ struct HandshakeFacts {
   bool log_follows_staged = false;
   // What the replica has acknowledged in this epoch.
   uint64_t acknowledged = 0;
-  SharedOptions options;
   bool may_move = false;  // see MasterRole::MayHaveMoved
   // No other member knows of its epoch. If this node were wiped, a newcomer would keep that
   // epoch, and with it the greatest position, whatever the group commits later.

@@ -155,7 +155,7 @@ void MembershipChange::Upgrade(uint32_t protocol, uint64_t last,
                                   "protocol ",
                                   protocol,
                                   ", and refuses nodes that do not know it")});
-  Append(Upgraded(current(), protocol, options_), last, actions);
+  Append(Upgraded(current(), protocol), last, actions);
 }
 
 std::vector<Follower> MembershipChange::Nodes() const {
@@ -220,8 +220,7 @@ Policy MembershipChange::DuePolicy() const {
     all_hold &=
         master_.HeldBy(voter.id) >= state_.configurations.newest_index();
   }
-  return NextPolicy(*current().policy, options_.PolicyIn(current().protocol),
-                    others, all_hold);
+  return NextPolicy(*current().policy, options_.policy, others, all_hold);
 }
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {

@@ -99,7 +99,6 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .no_rewind = rewind_failed_ || !master().relay.empty(),
               // Only the master can resume its full sync.
               .chained = !resync_ && MayChain(last, now),
-              .options = options_.shared_options,
               .opened = options_.opened_with(),
               .damaged = needs_repair(),
               .unverified = state_.unverified};
@@ -254,11 +253,10 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
 void ReplicaCore::OnWelcome(const Welcome& welcome,
                             const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
-  stream_.takes_digests =
-      welcome.takes_digests ||
-      welcome.configurations.newest().protocol >= kProtocolWithLimits;
   if (!Fits(welcome, progress.last))
     return Abort("a welcome that does not fit", now, actions);
+  refusal_ = UnfinishedUpgrade(welcome.configurations.newest().protocol);
+  if (!refusal_.empty()) return Abort(refusal_, now, actions);
   refusal_ = MembersMismatch(state_.configurations.At(progress.last),
                              welcome.configurations.newest());
   if (options_.autopilot) refusal_.clear();  // addresses are only hints then
@@ -310,8 +308,7 @@ void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
 }
 
 void ReplicaCore::SendDigest(DigestReport report, Actions& actions) const {
-  if (linked() && stream_.takes_digests)
-    actions.push_back(SendToMaster{link(), std::move(report)});
+  if (linked()) actions.push_back(SendToMaster{link(), std::move(report)});
 }
 
 void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now,

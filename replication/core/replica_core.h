@@ -183,8 +183,7 @@ class ReplicaCore {
     bool owes_ack = false;   // it holds more than it has acknowledged
     uint64_t acked_durable = 0;
     size_t bytes_since_ack = 0;
-    bool asked_for_repair = false;  // a master of version 0.3 does not obey
-    bool takes_digests = false;     // as in Welcome
+    bool asked_for_repair = false;  // in the Hello of this stream
     QueueingDelay delay;
   };
 

@@ -25,9 +25,10 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   };
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
+  // A log may end among records from before version 0.4, if this node was replaying them.
   next.protocol = is_new ? std::min(options.protocol, recorded.protocol)
-                         : recorded.protocol;
-  next.policy = recorded.policy.value_or(options.PolicyIn(next.protocol));
+                         : std::max(recorded.protocol, kOldestProtocol);
+  next.policy = recorded.policy.value_or(options.policy);
   // The only node of a group may have a new name, address or policy. No quorum
   // changes with them, so the version stays.
   if (!request.next_configuration &&
@@ -35,10 +36,9 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
        (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
-    const Policy own = options.PolicyIn(next.protocol);
-    next.policy = NextPolicy(*next.policy, own, {}, true);
+    next.policy = NextPolicy(*next.policy, options.policy, {}, true);
     // A node asks for at least the databases that had keys when it was opened.
-    if (is_unchanged) next.policy->limits = own.limits;
+    if (is_unchanged) next.policy->limits = options.policy.limits;
   }
   if (next == recorded) return std::nullopt;
   return next;
@@ -541,7 +541,6 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
        .log_holds_from = event.log_holds_from,
        .log_follows_staged = event.log_follows_staged,
        .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
-       .options = options_.shared_options,
        .may_move = master_ && master_->MayHaveMoved(hello),
        .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
@@ -556,12 +555,9 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   }
   using enum Feed::Holding;
   const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
-  const size_t window_bytes = hello.protocol >= kProtocolWithSendWindow
-                                  ? options_.send_window_bytes
-                                  : SendWindow::kUnbounded;
-  actions_.push_back(Feed{link, std::move(answer),
-                          hello.staged.value_or(StagedSync{}), hello.nonce,
-                          master_ ? holding : kUntold, window_bytes});
+  actions_.push_back(Feed{
+      link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
+      master_ ? holding : kUntold, options_.send_window_bytes});
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {

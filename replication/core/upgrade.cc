@@ -38,13 +38,9 @@ uint32_t DueProtocol(const Configuration& group, uint32_t newest,
   return std::max(group.protocol, holds.empty() ? newest : newest - 1);
 }
 
-Configuration Upgraded(Configuration group, uint32_t protocol,
-                       const Options& master) {
+Configuration Upgraded(Configuration group, uint32_t protocol) {
   ++group.version;
   group.protocol = protocol;
-  // In the same record: from then on nodes with other limits are admitted.
-  if (!group.policy->limits)
-    group.policy->limits = master.PolicyIn(protocol).limits;
   return group;
 }
 

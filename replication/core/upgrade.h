@@ -1,11 +1,12 @@
 // When a master raises the protocol of its group, as etcd does its cluster version, and how long
 // it waits before, so that the nodes can be rolled back (protocol.md, "Upgrades").
 //
-//   nodes know    6 6 6     7 6 6     7 7 7  ... rollback windows ...
-//   the log       ......... only what 6 can read .................... | configuration: 7 | anything
+//   nodes know    7 7 7     8 7 7     8 8 8  ... rollback windows ...
+//   the log       ......... only what 7 can read .................... | configuration: 8 | anything
 //
 // The protocol is a part of the configuration. So it outlasts restarts and failovers, and every log
-// that has a record of the new protocol has that configuration before it.
+// that has a record of the new protocol has that configuration before it. Code that writes or sends a
+// new format asks engine::FormatGate, which follows the configuration.
 //
 // Pure.
 #ifndef VIGIL_REPLICATION_CORE_UPGRADE_H_
@@ -17,7 +18,6 @@
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/change_request.h"
 #include "replication/protocol/configuration.h"
-#include "replication/protocol/options.h"
 #include "vigil/status.h"
 
 namespace vigil::replication {
@@ -36,9 +36,8 @@ inline bool IsRollbackWindow(const UpgradeHold& hold) {
 uint32_t DueProtocol(const Configuration& group, uint32_t newest,
                      const std::vector<UpgradeHold>& holds);
 
-// `group` with that protocol, and with what else it needs of the master's options.
-Configuration Upgraded(Configuration group, uint32_t protocol,
-                       const Options& master);
+// `group` with that protocol.
+Configuration Upgraded(Configuration group, uint32_t protocol);
 
 }  // namespace vigil::replication
 

@@ -50,7 +50,6 @@ struct Hello {
   bool no_rewind = false;  // asks for a full sync instead of a rewind
   bool chained = false;    // it asks another replica instead of the master
   std::optional<StagedSync> staged;  // a full sync that it can resume
-  SharedOptions options;             // the replica's
   OpenedWith opened = {};
   bool damaged = false;     // it asks for a full sync, whatever its log has
   bool unverified = false;  // see MemberState
@@ -95,7 +94,7 @@ struct Welcome {
   uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
   uint64_t hash_seed = 0;      // full sync: of the hash that orders the entries
-  bool takes_digests = false;  // version 0.3 ends a stream that brings one
+  bool takes_digests = false;  // only a replica of version 0.4 reads it
 };
 
 struct Refused {

@@ -4,12 +4,10 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration.h"
@@ -17,35 +15,6 @@
 #include "vigil/policies.h"
 
 namespace vigil::replication {
-
-// A node's GroupLimits by name, as text. Members send them to each other, and refuse each other if
-// they differ, until the group has kProtocolWithLimits.
-using SharedOptions = std::map<std::string, std::string>;
-
-inline SharedOptions SharedOptionsOf(const GroupLimits& limits) {
-  return {{"databases", absl::StrCat(limits.databases)},
-          {"key_bytes_max", absl::StrCat(limits.key_bytes_max)},
-          {"value_bytes_max", absl::StrCat(limits.value_bytes_max)}};
-}
-
-// Bounds for what is read from a peer. This library sends less.
-inline constexpr int kSharedOptionsMax = 32;
-inline constexpr size_t kSharedOptionBytesMax = 64;
-
-// Names the first option that differs, with both values; empty: none differs.
-// An option that only one side has belongs to another version, and is no
-// difference.
-inline std::string Difference(const SharedOptions& here,
-                              const SharedOptions& there) {
-  for (const auto& [name, value] : here) {
-    const auto theirs = there.find(name);
-    if (theirs != there.end() && theirs->second != value) {
-      return absl::StrCat("option '", name, "' is ", theirs->second,
-                          " there and ", value, " here");
-    }
-  }
-  return {};
-}
 
 // Those options of a node that matter to a change of members.
 struct OpenedWith {
@@ -62,7 +31,6 @@ struct Options {
   // The address of a replica to follow instead of the master, as long as the
   // configuration names this node as a read replica. Empty: none.
   std::string replicate_from;
-  SharedOptions shared_options;
   // Every record is synced before it counts as held or is acknowledged, so this
   // member is formed after a power loss, too.
   bool all_synced = false;
@@ -111,15 +79,8 @@ struct Options {
   // Until then this node keeps its group at the previous protocol.
   MonoTime rollback_until = {};
 
-  // As much of `policy` as a group can record whose protocol is `in_use`.
-  Policy PolicyIn(uint32_t in_use) const {
-    Policy asked = policy;
-    if (in_use < kProtocolWithLimits) asked.limits.reset();
-    return asked;
-  }
   OpenedWith opened_with() const {
-    return {listed, memory_only, autopilot.has_value(), PolicyIn(protocol),
-            zone};
+    return {listed, memory_only, autopilot.has_value(), policy, zone};
   }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const {

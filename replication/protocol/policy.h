@@ -51,7 +51,7 @@ struct Policy {
   Retention spared = {};  // which keys the eviction policy never takes
   // By the wall clock of the first master. It only tells which of two groups is older.
   uint64_t founded_ms = 0;
-  // nullopt: the group, or the node that asks, is older than kProtocolWithLimits.
+  // nullopt only in records from before version 0.4, which a log may still hold.
   std::optional<GroupLimits> limits = {};
   friend bool operator==(const Policy&, const Policy&) = default;
 };

@@ -26,7 +26,6 @@ class SendWindow {
   // acknowledges often enough for the smallest.
   static constexpr size_t kBytesMax = 4 << 20;
   static constexpr size_t kBytesMin = 512 << 10;
-  static constexpr size_t kUnbounded = SIZE_MAX;
 
   // REQUIRES: bytes >= kBytesMin
   explicit SendWindow(size_t bytes) : step_bytes_max_(bytes / kSteps) {}

@@ -8,7 +8,6 @@ namespace vigil::replication {
 [[gnu::weak]] uint32_t OwnProtocol() { return kProtocol; }
 
 std::string ProtocolRefusal(uint32_t theirs) {
-  if (theirs == 0) theirs = 4;  // 0.2 named none between a client and a node
   const uint32_t own = OwnProtocol();
   if (theirs >= own - 1 && theirs <= own + 1) return {};
   return absl::StrCat("protocol ", theirs, " does not work with protocol ", own,
@@ -22,6 +21,14 @@ std::string TooOld(const std::string& name, uint32_t of_node,
   return absl::StrCat("'", name, "' knows only protocol ", of_node,
                       ", but its group uses protocol ", of_group,
                       ": upgrade Vigil on that node");
+}
+
+std::string UnfinishedUpgrade(uint32_t of_group) {
+  if (of_group >= kOldestProtocol) return {};
+  return absl::StrCat("the group still uses protocol ", of_group,
+                      ", which is older than version 0.4. Finish the upgrade "
+                      "with 0.4 first: start 0.4 on all nodes, and run "
+                      "`vigil-cli upgrade finish`");
 }
 
 }  // namespace vigil::replication

@@ -9,18 +9,10 @@
 
 namespace vigil::replication {
 
-inline constexpr uint32_t kProtocol = 7;
+inline constexpr uint32_t kProtocol = 8;
 
-// The first protocol whose configuration has the group's GroupLimits (policy.h). In a group with an
-// older one each node obeys its own options, so nodes that differ must refuse each other.
-inline constexpr uint32_t kProtocolWithLimits = 7;
-
-// The first protocol in which a queue's job may have a rerun, which an older master would forget.
-inline constexpr uint32_t kProtocolWithReruns = 7;
-
-// The first protocol whose replicas make room in their master's SendWindow during a full sync. An
-// older one would get one window for each heartbeat, and under writes never catch up.
-inline constexpr uint32_t kProtocolWithSendWindow = 7;
+// The oldest protocol that a group may use: that of version 0.4.
+inline constexpr uint32_t kOldestProtocol = 7;
 
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();
@@ -32,6 +24,9 @@ std::string ProtocolRefusal(uint32_t theirs);
 // Why the node `name` could not read the log of its group; empty: it can.
 std::string TooOld(const std::string& name, uint32_t of_node,
                    uint32_t of_group);
+
+// Why this version cannot take part in a group of that protocol; empty: it can.
+std::string UnfinishedUpgrade(uint32_t of_group);
 
 }  // namespace vigil::replication
 

@@ -113,7 +113,7 @@ absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(
   return whole;
 }
 
-// Does nothing unless the records come first. A master of version 0.3 sends them later.
+// Does nothing unless the records come first, which protobuf does not demand.
 void PartCollector::TakeHead(std::string_view& bytes) {
   std::string_view rest = bytes;
   RecordsTags tags{};

@@ -22,7 +22,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord),
                    F(name, ReadWord), F(address, ReadWord), F(id), F(lineage),
                    F(epoch), F(position), F(history), F(nonce), F(formed),
                    F(no_rewind), F(chained), F(staged),
-                   F(options, ReadSharedOptions), AS(listed, opened.listed),
+                   AS(listed, opened.listed),
                    AS(memory_only, opened.memory_only),
                    AS(autopilot, opened.autopilot), AS(policy, opened.policy),
                    F(damaged), F(unverified), F(rollback_ms),
@@ -111,17 +111,6 @@ std::string ReadSentence(std::string_view from) {
   std::string text(from.substr(0, kBytesMax));
   std::erase_if(text, [](char c) { return c < ' ' || c >= 127; });
   return text;
-}
-
-SharedOptions ReadSharedOptions(
-    const google::protobuf::RepeatedPtrField<v1::SharedOption>& from) {
-  SharedOptions options;
-  for (const v1::SharedOption& option : from) {
-    if (static_cast<int>(options.size()) == kSharedOptionsMax) break;
-    options[ReadWord(option.name().substr(0, kSharedOptionBytesMax))] =
-        ReadWord(option.value().substr(0, kSharedOptionBytesMax));
-  }
-  return options;
 }
 
 Role ReadRole(v1::Role from) {

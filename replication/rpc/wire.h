@@ -32,9 +32,6 @@ absl::StatusOr<Message> FromProto(v1::FromMaster&& from);
 std::string ReadWord(const std::string& from);
 // For a text that goes into logs and events.
 std::string ReadSentence(std::string_view from);
-// Reads no more than the bounds of protocol/options.h.
-SharedOptions ReadSharedOptions(
-    const google::protobuf::RepeatedPtrField<v1::SharedOption>& from);
 Role ReadRole(v1::Role from);
 v1::Role WriteRole(Role from);
 Mode ReadMode(uint32_t from);
@@ -46,7 +43,6 @@ inline uint32_t WriteMode(Mode from) { return static_cast<uint32_t>(from); }
 
 VIGIL_PROTO_FIELDS(v1::Epoch, F(number), F(leader))
 VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
-VIGIL_PROTO_FIELDS(v1::SharedOption, AS(name, first), AS(value, second))
 VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
 VIGIL_PROTO_FIELDS(v1::Policy::Retention, F(value), F(opened))
 VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(key_bytes_max),

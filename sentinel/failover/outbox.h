@@ -19,11 +19,7 @@ namespace vigil::sentinel {
 class Outbox {
  public:
   explicit Outbox(const Options& options)
-      : caller_{options.group,
-                options.name,
-                options.id,
-                {},
-                options.shared_options} {}
+      : caller_{options.group, options.name, options.id, {}} {}
 
   void SetLeap(const Epoch& leap) { caller_.leap = leap; }
 

@@ -102,7 +102,6 @@ struct Question {
   std::string from;  // the caller's name
   NodeId id;         // and identity
   Body body;
-  replication::SharedOptions options = {};  // the caller's
   // The name of the node that is meant; empty: whichever has the address.
   std::string to = {};
   uint32_t protocol = replication::OwnProtocol();  // the caller's

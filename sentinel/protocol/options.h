@@ -78,10 +78,6 @@ struct Options {
   // The address of the member that may be a provisional master (takeover.h); empty: none.
   std::string initial_master = {};
 
-  // A question that carries different ones is refused, if the caller or the group is older than
-  // kProtocolWithLimits.
-  replication::SharedOptions shared_options = {};
-
   // Seed of the core's randomness: delays and jitter only.
   uint64_t seed = 1;
 

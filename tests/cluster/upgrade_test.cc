@@ -4,18 +4,18 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/draft/format_gate.h"
 #include "replication/protocol/version.h"
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/program_run.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
-#include "vigil/recipes/queue.h"
 
 namespace vigil::test {
 namespace {
@@ -32,11 +32,15 @@ class RollingUpgrade : public ::testing::Test {
     EXPECT_TRUE(old_[i]->AwaitLine(says, kLongEnough)) << old_[i]->Output();
   }
 
-  void Upgrade(size_t i, absl::Duration rollback_window = absl::Hours(24)) {
+  void StopOld(size_t i) {
     old_[i]->process().Terminate();
     ASSERT_EQ(old_[i]->AwaitEnd(kLongEnough), 0) << old_[i]->Output();
+  }
+
+  void Upgrade(size_t i) {
+    ASSERT_NO_FATAL_FAILURE(StopOld(i));
     Options options = OptionsOf(ports_, i, folder_.path());
-    options.rollback_window = rollback_window;
+    options.rollback_window = absl::Hours(24);
     new_[i] = std::make_unique<LiveNode>(options);
     ASSERT_EQ(new_[i]->status(), absl::OkStatus());
   }
@@ -103,41 +107,50 @@ TEST_F(RollingUpgrade, CanBeUndoneUntilItIsFinished) {
   StartOld(2, "'c' knows only protocol");
 }
 
-TEST_F(RollingUpgrade, WhatNeedsTheNewProtocolIsRefusedUntilThen) {
+// NodeStatus::protocol is read from the gate.
+TEST_F(RollingUpgrade, TheFormatGateOpensWhenItIsFinishedAndStaysOpen) {
+  const auto allows_new_formats = [&] {
+    const auto protocol = static_cast<uint32_t>(node(0).status().protocol);
+    return engine::FormatGate{protocol}.Allows(replication::kProtocol);
+  };
   ports_.resize(1);
   StartOld(0);
   ASSERT_NO_FATAL_FAILURE(Upgrade(0));
-  const Queue queue(node(0), "jobs");
-  ASSERT_EQ(queue.Push("old", {.id = "id"}), absl::OkStatus());
-  const Job running = queue.Pop().value();
-  EXPECT_THAT(queue.Push("new", {.id = "id"}).ToString(),
-              ::testing::HasSubstr("vigil-cli upgrade finish"));
+  ASSERT_TRUE(Eventually([&] { return node(0).Set("k", "v").ok(); }));
+  EXPECT_FALSE(allows_new_formats());
 
   ASSERT_EQ(node(0).admin().FinishUpgrade(), absl::OkStatus());
-  ASSERT_EQ(queue.Push("new", {.id = "id"}), absl::OkStatus());
-  ASSERT_EQ(queue.Done(running), absl::OkStatus());
-  EXPECT_EQ(queue.Pop().value().data, "new");
+  EXPECT_TRUE(allows_new_formats());
+  new_[0].reset();
+  new_[0] = std::make_unique<LiveNode>(OptionsOf(ports_, 0, folder_.path()));
+  EXPECT_TRUE(allows_new_formats());
 }
 
-TEST_F(RollingUpgrade, FromVersion02IsRefusedAndBothSidesSaySo) {
-  old_protocol_ = 4;
-  ports_.resize(2);
+TEST_F(RollingUpgrade, FromBeforeVersion04IsRefusedAndChangesNoFile) {
+  old_protocol_ = replication::kOldestProtocol - 1;
+  ports_.resize(1);
   StartOld(0);
-  StartOld(1);
-  ASSERT_NO_FATAL_FAILURE(Upgrade(1, absl::Milliseconds(500)));
-  EXPECT_TRUE(old_[0]->AwaitLine("cannot be mixed", kLongEnough));
-  EXPECT_TRUE(Eventually([&] {
-    return absl::StrContains(node(1).status().refusal, "cannot be mixed");
-  }));
   EXPECT_THAT(
       Client::Connect({.addresses = {absl::StrCat("127.0.0.1:", ports_[0])}})
           .status()
           .ToString(),
       ::testing::HasSubstr("cannot be mixed"));
+  ASSERT_NO_FATAL_FAILURE(StopOld(0));
 
-  ASSERT_NO_FATAL_FAILURE(Upgrade(0, absl::Milliseconds(500)));
-  EXPECT_TRUE(Eventually(
-      [&] { return node(0).status().protocol == replication::kProtocol; }));
+  const Options options = OptionsOf(ports_, 0, folder_.path());
+  const auto files = [&] {
+    std::map<std::string, std::filesystem::file_time_type> written;
+    for (const auto& file :
+         std::filesystem::directory_iterator(options.data_dir))
+      written[file.path()] = file.last_write_time();
+    return written;
+  };
+  const auto before = files();
+  const absl::Status refused = LiveNode(options).status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
+  EXPECT_THAT(refused.ToString(),
+              ::testing::HasSubstr("Finish the upgrade with 0.4 first"));
+  EXPECT_TRUE(files() == before);
 }
 
 }  // namespace

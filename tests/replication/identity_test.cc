@@ -81,6 +81,23 @@ TEST_F(MemberIdentity, ARollbackWindowBeginsWithTheFirstStartOfAVersion) {
   EXPECT_EQ(hours_left(kProtocol + 1), 24) << "a new attempt has a new window";
 }
 
+TEST_F(MemberIdentity, AnOldProtocolIsRefusedUnlessThisVersionHasReplayedIt) {
+  RecordMembers();
+  MemberState state = *Open(Mine());
+  Configuration old = state.configurations.newest();
+  old.protocol = kOldestProtocol - 1;
+  state.configurations = old;
+  EXPECT_EQ(CheckStoredProtocol(MemberMeta(state)), absl::OkStatus());
+
+  state.build_protocol = kOldestProtocol;
+  const absl::Status refused = CheckStoredProtocol(MemberMeta(state));
+  EXPECT_TRUE(absl::IsFailedPrecondition(refused));
+  EXPECT_THAT(refused.ToString(),
+              HasSubstr("Finish the upgrade with 0.4 first"));
+  ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
+  EXPECT_EQ(Open(Mine()).status(), refused);
+}
+
 TEST_F(MemberIdentity, ARepairIsCompleteOnceTheMemberIsFormed) {
   EXPECT_FALSE(IsRepairComplete({}));
   MemberState state = *Open(Mine());

@@ -301,26 +301,12 @@ struct StrangerRow {
   const char* why;
 };
 
-TEST_F(SentinelTest, OtherLimitsAreRefusedOnlyInAnOlderProtocol) {
-  constexpr uint32_t kOlder = replication::kProtocolWithLimits - 1;
-  Question ping{"g", "b", IdOf("b"), Ping{}, {{"databases", "32"}}};
-  const auto is_answered = [&] {
-    return Only<SendReply>(Receive(ping)).at(0).answer.ok();
-  };
-  EXPECT_TRUE(is_answered());
-  ping.protocol = kOlder;
-  EXPECT_FALSE(is_answered());
-  ping.protocol = replication::kProtocol;
-  own_.configuration.protocol = kOlder;
-  EXPECT_FALSE(is_answered());
-}
-
 TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
   const StrangerRow rows[] = {
       {{"other", "b", IdOf("b"), Ping{}}, "another group"},
       {{"g", "x", {99}, VoteRequest{.number = 2}}, "no member"},
       {{"g", "a", IdOf("a"), Ping{}}, "this node itself"},
-      {{"g", "b", IdOf("b"), Ping{}, {}, "c"}, "is meant for another node"},
+      {{"g", "b", IdOf("b"), Ping{}, "c"}, "is meant for another node"},
       {From("c", FenceRequest{kTwo}), "fences for an epoch that b leads"},
       {From("c", PromoteRequest{.epoch = kTwo}), "promotes for it"},
       {From("c", ReplicaOfRequest{.epoch = kTwo}), "repoints for it"},

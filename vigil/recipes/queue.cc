@@ -243,11 +243,8 @@ absl::Status Queue::Extend(const Job& job) const {
 }
 
 absl::Status Queue::Cancel(std::string_view id) const {
-  const auto removed =
-      Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id));
-  if (!removed.ok() || *removed) return removed.status();
-  return absl::FailedPreconditionError(
-      "a master of version 0.3 cancels no running job; nothing was applied");
+  return Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id))
+      .status();
 }
 absl::Status Queue::Clear() const {
   return Query<Receipt>(target_, commands_->Make({.rule = "key.delete"}))

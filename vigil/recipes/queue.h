@@ -104,8 +104,6 @@ class Queue {
   KeyName key() const;  // Lifetime: this queue's
 
   // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kJobBytesMax.
-  // kUnavailable: a job with this id is running, and the group has not finished its upgrade from
-  // version 0.3. Nothing was pushed: push again after the attempt, or after Admin::FinishUpgrade.
   absl::Status Push(std::string_view data,
                     const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a
@@ -157,7 +155,6 @@ class Queue {
 
   // Removes a job, in whatever state. It does not wait for a handler that is running: Work learns
   // of it at its next renewal, within a fifth of the lease. kNotFound: there is none with this id.
-  // kFailedPrecondition: it is running, and the master has version 0.3.
   absl::Status Cancel(std::string_view id) const;
   // Removes all jobs, also the running ones and the dead letters.
   absl::Status Clear() const;

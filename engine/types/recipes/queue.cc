@@ -97,7 +97,7 @@ struct JobState {
   uint32_t attempts = 0;      // that have begun
   uint32_t attempts_max = 0;  // of the worker that began the last one
   std::string error = {};     // why the last one failed
-  // Last, because version 0.3 neither reads nor writes it.
+  // Last, because a job that was stored before version 0.4 lacks it.
   std::optional<Rerun> rerun = {};
 };
 
@@ -282,13 +282,6 @@ void QueuePush(Invocation& op, Jobs& jobs) {
       job && (job->place.stage == kReady || job->place.stage == kDelayed);
   op.out.Add(!waits);
   if (waits) return;
-  if (job && job->place.stage == kRunning && !op.limits().reruns_jobs) {
-    return op.Fail(absl::UnavailableError(
-        "a job with this id is running, and version 0.3 would forget to run it "
-        "again; nothing was pushed. Push it when the attempt has ended, or end "
-        "the group's upgrade with `vigil-cli upgrade finish`, FinishUpgrade or "
-        "rollback_window 0"));
-  }
   if (!job) job = JobState{std::string(id)};
   jobs.Add(*job, op.value(), op.in.Read<Rerun>());
 }
@@ -336,7 +329,7 @@ void QueueExtend(Invocation& op, Jobs& jobs) {
   op.out.Add(job.has_value());
 }
 
-// id ─▶ true. Version 0.3 answers false, and keeps the job, if that is running
+// id ─▶ true, which version 0.4 expects
 void QueueCancel(Invocation& op, Jobs& jobs) {
   const std::optional<JobState> job = jobs.Find(op.in.String());
   if (!job) return op.Fail(absl::NotFoundError("the queue has no such job"));

@@ -152,11 +152,12 @@ class Flood : public testing::TestWithParam<bool> {
   const TestAuthority authority_;
 };
 
-// As objects, these options would take 560 MB.
+// Each member takes two bytes here, and dozens as an object.
 TEST_P(Flood, AHugeQuestionIsNotParsed) {
   LiveGroup group = Open(1);
   v1::Question one;
-  one.add_options();
+  for (int i = 0; i < 1000; ++i)
+    one.mutable_ping()->mutable_founders()->add_members();
   std::string question = one.SerializeAsString();
   while (question.size() < (16 << 20)) question += question;
   const auto channel = replication::MakeChannel(

@@ -38,7 +38,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
     std::function<void(Hello&, HandshakeFacts&)> change;
   };
   const Case cases[] = {
-      {"protocol 4 does not work", [](Hello& h, auto&) { h.protocol = 4; }},
+      {"protocol 6 does not work", [](Hello& h, auto&) { h.protocol = 6; }},
       {"cannot be mixed", [](Hello& h, auto&) { h.protocol = kProtocol + 2; }},
       {"knows 'b' at b:1, not at b:2",
        [](Hello& h, auto&) { h.address = "b:2"; }},
@@ -73,21 +73,6 @@ TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
   Hello hello = HelloOfB();
   hello.formed = false;
   EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(hello, facts)));
-}
-
-TEST(Handshake, OtherLimitsAreRefusedOnlyUntilTheGroupRecordsItsOwn) {
-  MemberState state = MasterState();
-  Hello hello = HelloOfB();
-  hello.options = {{"databases", "32"}, {"of a later version", "1"}};
-  HandshakeFacts facts = FactsOf(state);
-  facts.options = {{"databases", "16"}, {"of an earlier one", "1"}};
-  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(hello, facts)));
-
-  Configuration older = state.configurations.newest();
-  older.protocol = kProtocolWithLimits - 1;
-  state.configurations.Append(21, older);
-  EXPECT_EQ(std::get<Refused>(DecideHandshake(hello, facts)).why,
-            "option 'databases' is 32 there and 16 here");
 }
 
 // Such a node does not count until a configuration names it.

@@ -893,6 +893,18 @@ TEST_F(NewReplica, RefusesAGroupWhoseMembersAreNotThoseOfItsOptions) {
             "options of this node say a at a:1, b at b:1, c at c:1");
 }
 
+TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion04) {
+  Configuration group = Group(3);
+  group.protocol = kOldestProtocol - 1;
+  Welcome welcome = Full();
+  welcome.configurations = group;
+  Receive(welcome);
+  EXPECT_EQ(Find<Persist>(actions), nullptr);
+  EXPECT_NE(Find<CloseLink>(actions), nullptr);
+  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.4 first"),
+            std::string::npos);
+}
+
 TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {
   Receive(Full());
   core.Stop("fenced", Cleared());

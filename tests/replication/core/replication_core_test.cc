@@ -258,6 +258,17 @@ TEST(Promotion, AnEpochWithoutARecordLeavesNothingBehind) {
   EXPECT_EQ(core.on_disk.history, H({{1, 1}, {3, 11}}));
 }
 
+TEST(Promotion, AmongRecordsFromBeforeVersion04RecordsTheProtocolOf04) {
+  MemberState state = Formed("a", H({{1, 1}}), E(1));
+  Configuration replayed = Group(3);
+  replayed.protocol = kOldestProtocol - 1;
+  state.configurations = replayed;
+  TestMember core(state, 10);
+  ASSERT_TRUE(core.Fence(E(2)));
+  EXPECT_EQ(core.Promote(core.RequestFor(E(2))), "");
+  EXPECT_EQ(core.on_disk.configurations.newest().protocol, kOldestProtocol);
+}
+
 // --- Bootstrap
 
 TEST(Bootstrap, TheChosenOneCreatesTheLineageAndRecordsTheMembers) {

@@ -81,8 +81,7 @@ TEST(GrpcParts, ALargeMessageArrivesAsItWas) {
   }
 }
 
-// It joins the parts, and parses them. It sends protobuf's own order of the fields.
-TEST(GrpcParts, Version03UnderstandsThemAndIsUnderstood) {
+TEST(GrpcParts, JoinedTheyAreAPlainMessageWithItsFieldsInAnyOrder) {
   const Records records = RecordsOf(std::string(2'000'000, 'r'));
   const std::string encoded = ProtoOf(records).SerializeAsString();
   std::string joined;

@@ -336,12 +336,6 @@ TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
   feeder.Close();  // releases its thread, which waits for room
   ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
   EXPECT_EQ(empty->seen(), SendWindow::kSteps + 1);
-
-  const auto older = std::make_shared<Replica>();
-  const Feeder without(older,
-                       {.answer = full, .window_bytes = SendWindow::kUnbounded},
-                       64 << 10, *engine_, clock_, marks_);
-  older->AwaitSnapshot();  // without any acknowledgement
 }
 
 // --- Several replicas

@@ -312,7 +312,6 @@ replication::Options Process::MemberOptions() const {
   if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
   to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
   to.policy.limits = limits_;
-  to.shared_options = SharedOptionsOf(limits_);
   to.listed = Listed().members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
@@ -329,7 +328,6 @@ sentinel::Options Process::MonitorOptions() {
   const replication::MemberView own = member().view();
   sentinel::Options to;
   to.group = "g";
-  to.shared_options = SharedOptionsOf(limits_);
   to.name = name_;
   to.id = own.id;
   to.address = world_.network.AddressOf(machine_);

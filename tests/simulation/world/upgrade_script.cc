@@ -26,10 +26,7 @@ void Scripts::UpgradeInTurn(Process& master) {
       const replication::MemberView view = node->member().view();
       return (view.linked || view.role == replication::Role::kMaster) &&
              view.configuration.policy &&
-             view.configuration.protocol == protocol &&
-             // An older node could not read them.
-             view.configuration.policy->limits.has_value() ==
-                 (protocol >= replication::kProtocolWithLimits);
+             view.configuration.protocol == protocol;
     });
   };
   for (Process* const node : nodes) restart(*node, kProtocol);

@@ -102,13 +102,13 @@ TEST_F(GroupViewTest, ARemovedMemberIsAskedNoMore) {
   EXPECT_THAT(view_.addresses(), ElementsAre("a:1", "b:1"));
 }
 
-TEST_F(GroupViewTest, ANodeOfVersion02IsRefused) {
+TEST_F(GroupViewTest, ANodeOfAnUnsupportedVersionIsRefused) {
   Says("b", "a", 1);
   admin::NodeReport report = ReportOf("c", "c", 7);
-  report.protocol = 0;
+  report.protocol = 6;
   EXPECT_FALSE(view_.OnReport("c:1", report));
   EXPECT_THAT(view_.Choose({"c"}).address.status().ToString(),
-              HasSubstr("protocol 4 does not work with"));
+              HasSubstr("protocol 6 does not work with"));
 }
 
 TEST_F(GroupViewTest, ANodeOfAnotherGroupIsIgnored) {

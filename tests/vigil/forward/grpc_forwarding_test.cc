@@ -182,12 +182,12 @@ TEST_F(GrpcForwarding, ABatchDoesNotWaitForAConnection) {
   }
 }
 
-TEST_F(GrpcForwarding, AClientOfVersion02IsToldWhyItIsRefused) {
+TEST_F(GrpcForwarding, AClientOfAnUnsupportedVersionIsToldWhyItIsRefused) {
   v1::ForwardRequest sent;
   ToProto(ASet(1), &sent);
-  sent.clear_protocol();
+  sent.set_protocol(6);
   EXPECT_THAT(FromProto(std::move(sent)).status().ToString(),
-              testing::HasSubstr("protocol 4 does not work with"));
+              testing::HasSubstr("protocol 6 does not work with"));
 }
 
 }  // namespace

@@ -542,37 +542,5 @@ TEST_F(QueueRules, AnUnknownJobDoesNotFailTheRenewalOfOtherLeases) {
   EXPECT_TRUE(internal::TupleReader(results.String()).Bool());
 }
 
-TEST_F(QueueRules, APushOfARunningIdIsRefusedWhileVersion03MayTakeOver) {
-  for (const char* id : {"dead", "running"}) {
-    ASSERT_TRUE(Run(Push(id)).ok());
-    ASSERT_TRUE(Run(Pop()).ok());
-  }
-  ASSERT_TRUE(Run(queue_.Retry(Attempt("dead"), {}, "no").command).ok());
-  const auto set_reruns = [&](bool reruns_jobs) {
-    master_->SetLimits(16, 1024, 1024, reruns_jobs);
-  };
-  set_reruns(false);
-  ExpectRefused(Push("running"), absl::StatusCode::kUnavailable);
-
-  // The whole transaction fails, even if its body goes on.
-  const uint64_t index = master_->last_index();
-  const auto body = [&](engine::Transaction* transaction) {
-    EXPECT_TRUE(transaction->Execute(**Push("other"), outcome_).ok());
-    transaction->Execute(**Push("running"), outcome_).IgnoreError();
-    return absl::OkStatus();
-  };
-  EXPECT_TRUE(absl::IsUnavailable(
-      master_->Transact({.all_keys = true}, body).status()));
-  EXPECT_EQ(master_->last_index(), index);
-
-  // The dead letter is replaced, and then it waits.
-  for (const bool added : {true, false}) {
-    EXPECT_EQ(Run(Push("dead")), absl::OkStatus());
-    EXPECT_EQ(outcome_.As<bool>(), added);
-  }
-  set_reruns(true);
-  EXPECT_EQ(Run(Push("running")), absl::OkStatus());
-}
-
 }  // namespace
 }  // namespace vigil

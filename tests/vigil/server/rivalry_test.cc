@@ -90,14 +90,12 @@ TEST(Rivalry, ACacheThatLoadsAFileAtEachStartReturnsToItsGroup) {
             kFollows);
 }
 
-TEST(Rivalry, ALoneServerOfVersion03LosesAgainstItsEquals) {
+TEST(Rivalry, ALoneServerThatShowsNoStandingLosesAgainstItsEquals) {
   const std::string info =
       "node_id:b\r\nrole:master\r\ndb0:keys=1\r\n"
       "group_member0:name=b,address=b:1,kind=member\r\n";
   EXPECT_TRUE(Outranks(Master("a", {.history = kYoung, .founded_ms = 5}),
                        ServerInfo(info).Facts()));
-  EXPECT_TRUE(Outranks(Master("a", {.history = kEstablished, .founded_ms = 5}),
-                       ServerInfo(info + "master_established:1").Facts()));
 }
 
 TEST(Rivalry, AServerReadsTheStandingThatAnotherShows) {

@@ -77,7 +77,6 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.address = AddressOf(options, options.node_id);
   to.priority = options.priority;
   to.replicate_from = options.replicate_from;
-  to.shared_options = replication::SharedOptionsOf(ToLimits(options));
   // Without a data_dir there is no disk to sync to.
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
@@ -116,7 +115,6 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   const replication::MemberView own = member.view();
   sentinel::Options to;
   to.group = options.group;
-  to.shared_options = replication::SharedOptionsOf(ToLimits(options));
   to.name = options.node_id;
   to.id = own.id;
   to.address = AddressOf(options, options.node_id);

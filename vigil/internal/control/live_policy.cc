@@ -73,9 +73,10 @@ void LivePolicy::Update() {
   if (const auto after = InForce(own_, group_); after != before)
     engine_.RelaxMemoryLimit(after.first, after.second);
   const GroupLimits limits = group_.limits.value_or(asked_);
-  engine_.SetLimits(static_cast<int>(limits.databases), limits.key_bytes_max,
-                    limits.value_bytes_max,
-                    recorded.protocol >= replication::kProtocolWithReruns);
+  engine_.SetLimits(
+      static_cast<int>(limits.databases), limits.key_bytes_max,
+      limits.value_bytes_max,
+      {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
 void LivePolicy::SetOwn(const Policy& own) {

@@ -11,6 +11,7 @@
 #include "engine/keyspace/key_waiters.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/snapshot/recovery.h"
+#include "replication/identity.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
@@ -80,7 +81,8 @@ absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
       options, work,
       [max_memory = options.max_memory](const std::string& data_dir,
                                         const Logger& logger) {
-        return engine::OpenRocksDbStorage(data_dir, logger, max_memory);
+        return engine::OpenRocksDbStorage(data_dir, logger, max_memory,
+                                          replication::CheckStoredProtocol);
       },
       /*network=*/nullptr, std::move(port));
 }

@@ -39,7 +39,6 @@ void ReportMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {
   const replication::Configuration& members = from.view.configuration;
   to.kind = KindOf(members, {.id = from.view.id});
   to.members_version = members.version;
-  to.protocol = members.version == 0 ? 0 : members.protocol;
   for (const replication::Member& member : members.everybody()) {
     to.members.push_back({.name = member.name,
                           .address = member.address,
@@ -257,6 +256,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.alarm = parts.alarm.get();
   to.certificate_expiry = parts.security->certificate_expiry();
   to.last_backup = LastBackupOf(*parts.engine);
+  to.protocol = parts.engine->limits().formats.group_protocol;
   to.newest_protocol = replication::OwnProtocol();
   to.upgrade_holds = from.upgrade_holds;
   to.repairs = parts.CountRepairs(from);

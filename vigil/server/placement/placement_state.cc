@@ -31,7 +31,8 @@ std::string LineOf(std::span<const std::string_view> words, auto value) {
   return index == 0 ? "" : std::string(words[index]) + " yes\n";
 }
 
-// Version 0.3 wrote several lines for some values. The first one counts.
+// A file that was last written before version 0.4 may have several lines for a value. The first
+// one counts.
 template <typename Enum>
 bool ReadLine(std::span<const std::string_view> words, const ConfigLine& line,
               Enum& value) {
@@ -75,7 +76,7 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     } else if (!ReadLine(kIntents, line, state.intent) &&
                !ReadLine(kCompanies, line, state.company) &&
                !ReadLine(kHistories, line, state.history) &&
-               !line.name.starts_with("successor")) {  // of version 0.2
+               !line.name.starts_with("successor")) {  // likewise
       return line.Error("unknown; was it written by a newer version?");
     }
   }

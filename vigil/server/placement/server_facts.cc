@@ -67,9 +67,7 @@ std::vector<std::pair<std::string, std::string>> Standing::ToInfo() const {
       {"group_founded_ms", absl::StrCat(founded_ms)},
       {"known_peers", absl::StrJoin(peers, ",")},
       {"known_servers", absl::StrJoin(hints, ",")},
-      {"superseded_by", superseded_by},
-      {"master_established",  // for version 0.3
-       flag(history == History::kEstablished)}};
+      {"superseded_by", superseded_by}};
 }
 
 ServerInfo::ServerInfo(std::string_view text) {
@@ -145,14 +143,10 @@ Standing ServerInfo::StandingOf(const ServerFacts& server) const {
       .history = server.has_keys ? History::kYoung : History::kEmpty,
       .promised = server.has_keys && server.strict && server.SharesVotes()};
   const auto told = std::ranges::find(kHistories, Text("keys_history"));
-  if (told == std::end(kHistories)) {  // version 0.3
-    if (Number("master_established") != 0)
-      standing.history = History::kEstablished;
+  if (told == std::end(kHistories)) {  // it has not judged itself yet
     standing.named = server.is_master() && Number("watched_by_sentinel") != 0;
     // One that is alone may be a wiped member or a copy, so it loses against its equals.
-    const bool is_young = standing.history != History::kEstablished;
-    standing.founded_ms =
-        is_young && server.members.size() == 1 ? INT64_MAX : 0;
+    standing.founded_ms = server.members.size() == 1 ? INT64_MAX : 0;
     return standing;
   }
   standing.history =
