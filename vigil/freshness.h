@@ -14,9 +14,6 @@ namespace vigil {
 // What a read, or several reads together, have seen: the log up to `index`.
 struct ReadPoint : LogPosition {
   ReadPoint() = default;
-  ReadPoint(uint64_t in_epoch, uint64_t at_index,
-            absl::Duration of_age = absl::InfiniteDuration())
-      : LogPosition(in_epoch, at_index), age(of_age) {}
   explicit ReadPoint(const LogPosition& at,
                      absl::Duration of_age = absl::InfiniteDuration())
       : LogPosition(at), age(of_age) {}

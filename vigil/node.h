@@ -171,6 +171,7 @@ class Node : public Store {
   //                       or this node has freed its data for a full sync
   //   kDeadlineExceeded   the data were not as fresh within `timeout`
   //   kAborted            kAtLeast: a failover has lost that write
+  //   kInvalidArgument    kAtLeast: the position has an epoch, but no leader
   //   kResourceExhausted  thousands of such reads are waiting already, because
   //                       a disk hangs
   //   kCancelled          the node is being destroyed

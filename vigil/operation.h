@@ -102,14 +102,12 @@ inline bool IsQuorum(const Ack& ack) {
 // group that begins again gives the same places to other writes.
 struct LogPosition {
   LogPosition() = default;
-  LogPosition(uint64_t in_epoch, uint64_t at_index)
-      : epoch(in_epoch), index(at_index) {}
   LogPosition(uint64_t in_epoch, uint64_t of_leader, uint64_t at_index)
       : epoch(in_epoch), leader(of_leader), index(at_index) {}
 
   uint64_t epoch = 0;
   // Who began that epoch. It keeps apart two epochs of one number, which a forced recovery or
-  // two takeovers can leave. 0: not told, as by a node of version 0.3.
+  // two takeovers can leave. It is 0 only in {}.
   uint64_t leader = 0;
   uint64_t index = 0;
 
@@ -120,18 +118,12 @@ struct LogPosition {
   // as if it had none.
   static std::optional<LogPosition> Parse(std::string_view text);
 
-  // Leaders count only if both are told.
-  friend bool operator==(const LogPosition& a, const LogPosition& b) {
-    return a.epoch == b.epoch && a.index == b.index &&
-           (a.leader == b.leader || a.leader == 0 || b.leader == 0);
-  }
+  friend bool operator==(const LogPosition&, const LogPosition&) = default;
 };
 
 // The position of a write, and how safe the write is.
 struct Receipt : LogPosition {
   Receipt() = default;
-  Receipt(uint64_t in_epoch, uint64_t at_index, Ack has_reached = Ack::kMemory)
-      : LogPosition(in_epoch, at_index), reached(has_reached) {}
   Receipt(const LogPosition& at, Ack has_reached)
       : LogPosition(at), reached(has_reached) {}
 

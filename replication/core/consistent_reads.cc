@@ -156,8 +156,8 @@ void ConsistentReads::FailLostRecords(const History& history,
   const auto is_lost = [&](const Waiter& waiter) {
     // The record in its place may be of an older epoch, too.
     return waiter.what == For::kRecord &&
-           !history.EpochAt(*waiter.index).IsNamedBy(waiter.epoch) &&
-           history.last_epoch().CompareToNamed(waiter.epoch) > 0;
+           history.EpochAt(*waiter.index) != waiter.epoch &&
+           history.last_epoch() > waiter.epoch;
   };
   for (const Waiter& waiter : Take(is_lost))
     actions.push_back(AnswerRead{waiter.token, ReadOutcome::kLost});
@@ -167,7 +167,7 @@ void ConsistentReads::ConfirmRecords(const History& history, uint64_t last,
                                      Actions& actions) {
   const auto is_present = [&](const Waiter& waiter) {
     return waiter.what == For::kRecord && *waiter.index <= last &&
-           history.EpochAt(*waiter.index).IsNamedBy(waiter.epoch);
+           history.EpochAt(*waiter.index) == waiter.epoch;
   };
   for (const Waiter& waiter : Take(is_present))
     actions.push_back(AnswerRead{waiter.token, ReadOutcome::kConfirmed});

@@ -101,7 +101,7 @@ struct CommitAsked {
 // A reader wants data with at least this record. Answered when the log has it.
 struct RecordAsked {
   Token token;
-  Epoch epoch;  // that wrote it: see Epoch::CompareToNamed
+  Epoch epoch;  // that wrote it
   uint64_t index = 0;
   MonoTime deadline;
 };

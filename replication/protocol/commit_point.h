@@ -34,7 +34,7 @@ struct FollowedLog {
 
   // False: not known from this alone.
   bool Has(const Position& record) const {
-    return epoch && epoch.IsNamedBy(record.epoch) && record.index <= last;
+    return epoch && epoch == record.epoch && record.index <= last;
   }
   bool HasCommitted(const Epoch& in, uint64_t index) const {
     return epoch && epoch == in && index <= commit;

@@ -40,14 +40,6 @@ struct Epoch {
   NodeId leader;
   friend constexpr auto operator<=>(const Epoch&, const Epoch&) = default;
   explicit operator bool() const { return number != 0; }
-
-  // Against the epoch of a caller's position. Version 0.3 does not name the leader.
-  constexpr std::strong_ordering CompareToNamed(const Epoch& named) const {
-    return named.leader.value != 0 ? *this <=> named : number <=> named.number;
-  }
-  constexpr bool IsNamedBy(const Epoch& named) const {
-    return CompareToNamed(named) == 0;
-  }
 };
 
 // The epoch and index of a record. The position of a node is that of its last

@@ -48,9 +48,10 @@ int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
     master = AwaitMaster(nodes);
     if (master < 0) return false;
     Node& node = **nodes[static_cast<size_t>(master)];
-    const NodeStatus status = node.status();
-    const Receipt end{status.role.epoch, status.last_index};
-    return node.CountReplicas(end) + 1 == std::ssize(nodes);
+    auto end = node.Read(Freshness::Local(), [] {});
+    if (!end.ok()) return false;
+    end->index = node.status().last_index;  // also what reads do not see yet
+    return node.CountReplicas(*end) + 1 == std::ssize(nodes);
   });
   return complete ? master : -1;
 }

@@ -79,7 +79,7 @@ std::vector<std::string> Seeds() {
       internal::Request(
           internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
       internal::SwapRequest(1, 2, {.ack = Ack::Replicas(2)}),
-      internal::WaitRequest({1, 2}, Ack::kDisk, absl::Seconds(1))};
+      internal::WaitRequest({1, 9, 2}, Ack::kDisk, absl::Seconds(1))};
   std::vector<std::string> seeds;
   ForwardBatch all{.number = 8, .replica = 9, .completes_quorum = true};
   for (internal::Request& request : requests) {
@@ -97,7 +97,7 @@ std::vector<std::string> Seeds() {
   seeds.push_back(EncodeAnswer({8,
                                 {{.call = 7,
                                   .kind = ForwardReply::Kind::kUncommitted,
-                                  .receipt = {1, 2, Ack::kQuorum},
+                                  .receipt = {{1, 9, 2}, Ack::kQuorum},
                                   .outcome = "outcome",
                                   .record = 2,
                                   .changed = true},

@@ -396,7 +396,7 @@ TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
                   .accepted());
   EXPECT_TRUE(reached.get_future().get().ok());
   EXPECT_EQ(master().CountReplicas(added->receipt), 2);
-  EXPECT_EQ(master().CountReplicas({99, 1}), 0);
+  EXPECT_EQ(master().CountReplicas({99, 1, 1}), 0);
   EXPECT_EQ(replica().CountReplicas(added->receipt), 0);
 }
 

@@ -276,8 +276,6 @@ TEST_F(ReplicaReads, ARecordOfAnotherEpochOfTheSameNumberIsNotThere) {
   const Epoch rival{2, NodeId{E(2).leader.value + 1}};
   b.Step(RecordAsked{kRecord, rival, 12, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr);
-  b.Step(RecordAsked{40, Epoch{2, NodeId{}}, 12, kForever});
-  EXPECT_EQ(b.Outcome(40), ReadOutcome::kConfirmed) << "as version 0.3 asks";
 }
 
 // Epoch 2 wrote at 12, and epoch 3 was won with a longer tail of epoch 1.

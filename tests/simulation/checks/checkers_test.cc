@@ -152,7 +152,8 @@ TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
   const Operation pop{.value = "pop", .at = {kOne, log.last}};
   for (const std::string job : {"another job", ""}) {
     DeliveredJobs checker;
-    checker.OnAnswered(pop.value, {job, {kTwo.number, 9, Ack::kQuorum}});
+    checker.OnAnswered(
+        pop.value, {job, {{kTwo.number, kTwo.leader.value, 9}, Ack::kQuorum}});
     const auto check = [&](bool epochs_lost) {
       return checker.Check({&pop}, tree, branch, epochs_lost,
                            [](const Position&) { return false; });

@@ -23,17 +23,17 @@ const ForwardRoute kB{{2, NodeId{9}}, "b:1"};
 constexpr absl::Duration kTimeout = absl::Seconds(5);
 
 ForwardReply DoneAt(uint64_t index) {
-  return {.kind = Kind::kDone, .receipt = {1, index}};
+  return {.kind = Kind::kDone, .receipt = {{1, 9, index}, Ack::kMemory}};
 }
 // The write was applied, but has not reached its Ack.
 ForwardReply UnknownAt(uint64_t index) {
   return {.kind = Kind::kUnknown,
           .status = absl::DeadlineExceededError("d"),
-          .receipt = {1, index}};
+          .receipt = {{1, 9, index}, Ack::kMemory}};
 }
 ForwardReply UncommittedAt(uint64_t index, bool changed = true) {
   return {.kind = Kind::kUncommitted,
-          .receipt = {1, index, Ack::kQuorum},
+          .receipt = {{1, 9, index}, Ack::kQuorum},
           .record = index,
           .changed = changed};
 }
@@ -532,6 +532,15 @@ TEST_F(ForwardCoreTest,
 }
 
 // The write may be lost with the old master, and be applied by the new one.
+TEST_F(ForwardCoreTest, AReceiptWithoutALeaderGetsThatOfTheMaster) {
+  Begin();
+  ForwardReply reply = DoneAt(7);
+  reply.receipt.leader = 0;
+  Answer(TheSend(), reply);
+  Sends();
+  EXPECT_EQ(catch_up_.value().receipt, DoneAt(7).receipt);
+}
+
 TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
   Begin();
   Answer(TheSend(), UnknownAt(8));

@@ -150,7 +150,11 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_EQ(batch->results[2].integer, 2);
   EXPECT_TRUE(absl::IsAborted(b.Write(Batch().CheckAbsent("x")).status()));
   EXPECT_EQ(b.Wait(batch->receipt, Ack::kDisk, kPatience)->reached, Ack::kDisk);
-  EXPECT_TRUE(absl::IsAborted(b.Wait({0, 1}, Ack::kDisk, kPatience).status()));
+  EXPECT_TRUE(
+      absl::IsAborted(b.Wait({0, 0, 1}, Ack::kDisk, kPatience).status()));
+  const LogPosition leaderless{batch->receipt.epoch, 0, batch->receipt.index};
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      b.Wait(leaderless, Ack::kDisk, kPatience).status()));
   EXPECT_TRUE(b.Delete("x")->existed);
   ASSERT_TRUE(b.Set("x", "v", {.database = 3}).ok());
   EXPECT_EQ(b.DeleteMany({"x", "y"}, {.database = 3})->deleted, 1u);

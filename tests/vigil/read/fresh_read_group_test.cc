@@ -18,7 +18,7 @@ namespace {
 using replication::EngineGroup;
 
 constexpr absl::Duration kLong = absl::Seconds(30);
-const Receipt kNever{1, 1'000'000};
+const LogPosition kNever{1, UINT64_MAX, 1'000'000};
 
 // A group of three with "a" as master of epoch 1, and a reader on each node.
 class FreshReads : public testing::Test {
@@ -67,7 +67,8 @@ class FreshReads : public testing::Test {
 
   Receipt Set(EngineGroup::Node& node, const std::string& value) {
     const Epoch epoch = node.replicator->master_epoch();
-    return {epoch.number, node.Set("k", value)};
+    return {{epoch.number, epoch.leader.value, node.Set("k", value)},
+            Ack::kMemory};
   }
   // Cuts off "a", promotes "b" in epoch 2, and makes "c" its replica.
   void FailOver() {
@@ -215,6 +216,9 @@ TEST_F(FreshReads, AReceiptIsWaitedForOnAnyNode) {
   EXPECT_EQ(b_.Get(Freshness::AtLeast(receipt)).value(), "v");
   EXPECT_EQ(c_.Get(Freshness::AtLeast(b_.seen)).value(), "v");
   EXPECT_GE(c_.seen.index, b_.seen.index) << "time does not run backwards";
+  const LogPosition leaderless{receipt.epoch, 0, receipt.index};
+  EXPECT_EQ(b_.Get(Freshness::AtLeast(leaderless)).status().code(),
+            absl::StatusCode::kInvalidArgument);
 }
 
 // The log has the record, but a read would find nothing.

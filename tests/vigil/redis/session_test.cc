@@ -557,7 +557,7 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
       output.tail() += "+read\r\n";
       const size_t begin = output.tail().size();
       output.tail() += "+write\r\n";
-      output.Hold(begin, {{epoch, 7}, Ack::kQuorum});
+      output.Hold(begin, {{{epoch, 1, 7}, Ack::kMemory}, Ack::kQuorum});
     }
     output.Release(reached);
     EXPECT_THAT(
@@ -570,7 +570,9 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
 TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
   OutputBuffer output;
   output.tail() += "+job\r\n";
-  output.Hold(0, {{1, 7}, Ack::kQuorum, OutputBuffer::IfMissed::kWaitOn});
+  output.Hold(0, {{{1, 1, 7}, Ack::kMemory},
+                  Ack::kQuorum,
+                  OutputBuffer::IfMissed::kWaitOn});
   output.Release(/*reached=*/false);
   EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
 }

@@ -330,9 +330,9 @@ TEST_F(ChangeStreamTest, BeginsAfterAReceiptUnlessItsWriteIsLost) {
   Set("b", "2");
   Commit(2);
   CollectedChanges kept, lost;
-  const Subscription one = Watch({.after = Receipt(1, 1)}, kept);
+  const Subscription one = Watch({.after = LogPosition(1, 9, 1)}, kept);
   EXPECT_EQ(kept.Lines(1), (Lines{"2 set b=2"}));
-  const Subscription two = Watch({.after = Receipt(7, 1)}, lost);
+  const Subscription two = Watch({.after = LogPosition(7, 9, 1)}, lost);
   EXPECT_EQ(lost.Lines(1), (Lines{"gap 1-2"}));
 }
 

@@ -27,7 +27,7 @@ constexpr MonoTime kNow{1000};
 PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirstEpoch,
               bool sync_all = false) {
   return {.epoch = epoch,
-          .receipt = {epoch.number, index},
+          .receipt = {{epoch.number, epoch.leader.value, index}, Ack::kMemory},
           .to_disk = ack == Ack::kDisk || sync_all,
           .to_group = ack == Ack::kDisk ? Ack::kMemory : ack};
 }
@@ -125,16 +125,16 @@ TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
   EXPECT_FALSE(Evaluate(ack, At(5, 0)).has_value());
   const absl::Status late = TimedOut(ack);
   EXPECT_TRUE(absl::IsDeadlineExceeded(late));
-  EXPECT_EQ(ReceiptOf(late), (Receipt{1, 5, Ack::kDisk}));
+  EXPECT_EQ(ReceiptOf(late), (Receipt{{1, 9, 5}, Ack::kDisk}));
   EXPECT_TRUE(absl::IsCancelled(Cancelled(ack)));
-  EXPECT_EQ(ReceiptOf(Cancelled(ack)), (Receipt{1, 5, Ack::kDisk}));
+  EXPECT_EQ(ReceiptOf(Cancelled(ack)), (Receipt{{1, 9, 5}, Ack::kDisk}));
 
   PendingAck synced = To(Ack::kQuorumDurable, 5);
   EXPECT_FALSE(Evaluate(synced, Group(5, 4, {})).has_value());
-  EXPECT_EQ(ReceiptOf(TimedOut(synced)), (Receipt{1, 5, Ack::kQuorum}));
+  EXPECT_EQ(ReceiptOf(TimedOut(synced)), (Receipt{{1, 9, 5}, Ack::kQuorum}));
   PendingAck held = To(Ack::Replicas(3), 5);
   EXPECT_FALSE(Evaluate(held, Group(9, 9, {5, 5, 4})).has_value());
-  EXPECT_EQ(ReceiptOf(TimedOut(held)), (Receipt{1, 5, Ack::Replicas(2)}));
+  EXPECT_EQ(ReceiptOf(TimedOut(held)), (Receipt{{1, 9, 5}, Ack::Replicas(2)}));
 }
 
 TEST(Ack, AReplicaLevelByItselfMeansOneReplica) {
@@ -199,7 +199,7 @@ TEST_F(AckQueueTest, ATimeOutReportsWhatWasReached) {
              });
   EXPECT_EQ(Advance(Group(9, 9, {9, 4, 4}), {1999}), "");
   Advance(Group(9, 9, {9, 9, 4}), {2000});
-  EXPECT_EQ(result, (Receipt{1, 5, Ack::Replicas(2)}));
+  EXPECT_EQ(result, (Receipt{{1, 9, 5}, Ack::Replicas(2)}));
 }
 
 TEST_F(AckQueueTest, WhoNeedsTheDiskAndTheQuorumWaitsForOneAfterTheOther) {

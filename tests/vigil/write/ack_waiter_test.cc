@@ -26,7 +26,7 @@ class AckWaiterTest : public testing::Test {
     ASSERT_TRUE(waiter_.AcquirePermit().ok());
     number_ =
         waiter_.Await({.epoch = kEpoch,
-                       .receipt = {1, index},
+                       .receipt = {{1, 9, index}, Ack::kMemory},
                        .to_disk = ack == Ack::kDisk,
                        .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
                       deadline, std::move(done));
@@ -92,7 +92,9 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
 
 TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
-  waiter_.Await({.epoch = kEpoch, .receipt = {1, 2}, .to_group = Ack::kQuorum},
+  waiter_.Await({.epoch = kEpoch,
+                 .receipt = {{1, 9, 2}, Ack::kMemory},
+                 .to_group = Ack::kQuorum},
                 MonoTime::InfiniteFuture(), answers_.For(1),
                 AckDelivery::kInline);
   committed_ = 1;
@@ -219,11 +221,12 @@ TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsAnsweredHoweverLateItComes) {
     waiter_.Answer([](const auto&) {}, Receipt{});
   EXPECT_FALSE(stopped);
   waiter_.Answer(answers_.For(1), absl::InternalError("refused"));
-  waiter_.Await({.epoch = kEpoch, .receipt = {1, 7}}, clock_.Mono(),
-                answers_.For(2));
+  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 7}, Ack::kMemory}},
+                clock_.Mono(), answers_.For(2));
   EXPECT_FALSE(stopped);
-  waiter_.Await({.epoch = kEpoch, .receipt = {1, 8}, .to_disk = true},
-                MonoTime::InfiniteFuture(), answers_.For(3));
+  waiter_.Await(
+      {.epoch = kEpoch, .receipt = {{1, 9, 8}, Ack::kMemory}, .to_disk = true},
+      MonoTime::InfiniteFuture(), answers_.For(3));
   end.join();
   const auto result = answers_.Now();
   ASSERT_EQ(result.size(), 3u);
@@ -245,7 +248,7 @@ TEST_F(AckWaiterTest, NoneIsForgotten) {
         while (!waiter_.AcquirePermit().ok()) std::this_thread::yield();
         const uint64_t number = waiter_.Await(
             {.epoch = kEpoch,
-             .receipt = {1, ++last},
+             .receipt = {{1, 9, ++last}, Ack::kMemory},
              .to_disk = t == 0,
              .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},
             MonoTime::InfiniteFuture(), answers_.For(i));

@@ -24,7 +24,7 @@ TEST(NotMasterError, HasNoHintWhenNoMasterIsKnown) {
 }
 
 TEST(WithReceipt, IsReadBackByReceiptOf) {
-  const Receipt receipt{3, 120, Ack::kDisk};
+  const Receipt receipt{{3, 9, 120}, Ack::kDisk};
   const absl::Status status =
       WithReceipt(absl::DeadlineExceededError("unknown"), receipt);
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded);

@@ -187,6 +187,9 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
 void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
                             MonoTime now) {
   if (reply.duplicate) ++counters_.recognised;
+  // A master of version 0.4 leaves the leader out of the receipt of a lease.
+  if (reply.receipt.leader == 0 && reply.receipt.epoch == write.epoch.number)
+    reply.receipt.leader = write.epoch.leader.value;
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
       reply.kind == Kind::kUncommitted) {
     write.popped.reset();

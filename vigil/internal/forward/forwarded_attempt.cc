@@ -106,7 +106,7 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
   Refuse(written.status());
   // Only a node that is still master, and of a later epoch than the receipt's,
   // can say that the write is lost.
-  const auto order = epoch.CompareToNamed(EpochOf(command.receipt));
+  const auto order = epoch <=> EpochOf(command.receipt);
   if (order < 0 || writer.master_epoch() != epoch) {
     reply.kind = Kind::kNotMaster;
   } else if (order > 0) {

@@ -95,6 +95,9 @@ void FreshRead::Start() {
                  : CatchUp();
     case Freshness::kAtLeast:
       if (freshness.index == 0) return ReadNow();
+      if (absl::Status s = CheckHasLeader(LeastPosition(freshness).epoch);
+          !s.ok())
+        return Finish(std::move(s));
       waits_for_ = node_.replicator.AskRecord(LeastPosition(freshness),
                                               request_.deadline,
                                               Then(&FreshRead::OnRecord));
@@ -149,8 +152,7 @@ void FreshRead::ReadNow() {
   // A rewind may have removed the record before `read` ran.
   if (freshness.level == Freshness::kAtLeast && freshness.index != 0 &&
       (seen < freshness.index ||
-       !history.EpochAt(freshness.index)
-            .IsNamedBy(LeastPosition(freshness).epoch))) {
+       history.EpochAt(freshness.index) != LeastPosition(freshness).epoch)) {
     return Start();
   }
   Finish(

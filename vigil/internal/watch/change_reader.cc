@@ -93,11 +93,8 @@ void ChangeReader::MoveTo(const std::optional<LogPosition>& after) {
   // First, so that the history has its epoch.
   const uint64_t last = source_.engine.last_index();
   const replication::LogFacts facts = source_.facts();
-  Position to = after ? ToPosition(*after) : facts.history.PositionAt(last);
-  // Version 0.3 names an epoch by its number alone.
-  if (const Epoch epoch = facts.history.EpochAt(to.index);
-      epoch.IsNamedBy(to.epoch))
-    to.epoch = epoch;
+  const Position to =
+      after ? ToPosition(*after) : facts.history.PositionAt(last);
   cursor_ = ChangeCursor(to);
   delivered_ = to.index;
   numbers_.reset();

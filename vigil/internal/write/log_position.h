@@ -2,12 +2,12 @@
 #ifndef VIGIL_INTERNAL_WRITE_LOG_POSITION_H_
 #define VIGIL_INTERNAL_WRITE_LOG_POSITION_H_
 
+#include "absl/status/status.h"
 #include "replication/protocol/position.h"
 #include "vigil/operation.h"
 
 namespace vigil {
 
-// Its leader may be 0: see Epoch::CompareToNamed.
 inline Epoch EpochOf(const LogPosition& position) {
   return {position.epoch, NodeId{position.leader}};
 }
@@ -16,6 +16,15 @@ inline Position ToPosition(const LogPosition& position) {
 }
 inline LogPosition ToLogPosition(const Position& position) {
   return {position.epoch.number, position.epoch.leader.value, position.index};
+}
+
+// For the epoch of a caller's position. No log has an epoch without a leader, so the caller would
+// otherwise be told that its write is lost.
+inline absl::Status CheckHasLeader(const Epoch& epoch) {
+  if (!epoch || epoch.leader) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "the position has no leader: use one that a write, a read or a Watch has "
+      "returned");
 }
 
 }  // namespace vigil

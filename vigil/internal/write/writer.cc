@@ -64,7 +64,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
 
 [[gnu::noinline]] bool Writer::Has(const LogPosition& receipt) const {
   return receipt.index <= engine_.last_index() &&
-         port_.EpochAt(receipt.index).IsNamedBy(EpochOf(receipt));
+         port_.EpochAt(receipt.index) == EpochOf(receipt);
 }
 
 int Writer::CountReplicas(const LogPosition& receipt) const {
@@ -179,14 +179,14 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
       admission_.CheckAck(command.ack, receipt.index);
   if (!epoch.ok()) return epoch.status();
   const Epoch author = EpochOf(receipt);
-  if (epoch->CompareToNamed(author) < 0) {
+  if (absl::Status s = CheckHasLeader(author); !s.ok()) return s;
+  if (*epoch < author) {
     return absl::UnavailableError(absl::StrCat(
         "this node is master of epoch ", epoch->number, ", and epoch ",
         receipt.epoch, " has begun: it will follow the new master"));
   }
   // A later master answers for records of earlier epochs that its log has.
-  if (!epoch->IsNamedBy(author) &&
-      !port_.EpochAt(receipt.index).IsNamedBy(author)) {
+  if (*epoch != author && port_.EpochAt(receipt.index) != author) {
     const replication::CommitPoint group = port_.commit_point();
     if (group.epoch != *epoch || group.index == 0) {
       return absl::UnavailableError(
@@ -240,7 +240,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
                  leases_.Claim(command.key, lease, clock_.Mono(), claim));
   }
   written.ack.epoch = *epoch;
-  written.ack.receipt = {epoch->number, engine_.last_index()};
+  written.ack.receipt = {ToLogPosition({*epoch, engine_.last_index()}),
+                         Ack::kMemory};
   return written;
 }
 

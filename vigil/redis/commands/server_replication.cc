@@ -48,7 +48,7 @@ Receipt AwaitedWrite(Node& node, const Receipt& own) {
   if (!end.ok() || (own.index != 0 && own.epoch != end->epoch &&
                     !node.Wait(own, Ack::kMemory, absl::ZeroDuration()).ok()))
     return own;
-  return {end->epoch, end->index};
+  return {*end, Ack::kMemory};
 }
 
 // Who has synced a write to its disk: the answer of WAITAOF.

@@ -24,6 +24,10 @@ constexpr size_t kChannelBytesMax = 65 << 10;
 // master takes longer, and messages were missed, the subscriber is disconnected.
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(100);
 
+Receipt ReceiptIn(const ChangeBatch& batch, uint64_t index) {
+  return {{batch.position.epoch, batch.position.leader, index}, Ack::kMemory};
+}
+
 bool Precedes(const Receipt& a, const Receipt& b) {
   return std::tie(a.epoch, a.index) < std::tie(b.epoch, b.index);
 }
@@ -144,7 +148,7 @@ void Channels::DisconnectAll() {
 }
 
 void Channels::DeliverMessage(const ChangeBatch& batch, const Change& change) {
-  const Receipt at{batch.position.epoch, change.index};
+  const Receipt at = ReceiptIn(batch, change.index);
   if (Precedes(delivered_, at)) delivered_ = at;
   if (change.key != kEventChannel) Deliver(at, change.key, change.value);
 }
@@ -173,7 +177,7 @@ void Channels::OnChanges(const ChangeBatch& batch) {
       [&](uint64_t index, std::string_view channel, std::string_view message)
           ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
             deliver_before(index);
-            Deliver({batch.position.epoch, index}, channel, message);
+            Deliver(ReceiptIn(batch, index), channel, message);
           });
   deliver_before(UINT64_MAX);
 }
@@ -181,7 +185,7 @@ void Channels::OnChanges(const ChangeBatch& batch) {
 void Channels::PublishLocally(std::string_view channel,
                               std::string_view message) {
   const MutexLock lock(mutex_);
-  Deliver({0, UINT64_MAX}, channel, message);
+  Deliver({{0, 0, UINT64_MAX}, Ack::kMemory}, channel, message);
 }
 
 void Channels::Published(const Receipt& receipt) {
