@@ -81,7 +81,7 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   auto info = connection->Info();
   if (absl::IsFailedPrecondition(info.status()) && connection->IsRedis())
     return absl::UnimplementedError(server.ToString() + " is a Redis");
-  // It has just had the same in AUTH. An older version answers with an error.
+  // It has just had the same in AUTH.
   if (info.ok() && !present.Text("masterauth").empty() &&
       present.Text("group-secret").empty())
     connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password})

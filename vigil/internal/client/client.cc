@@ -243,12 +243,7 @@ class ClientImpl final : public Client {
       return ChangeMembers({MembersChange::kMove, name, {}, address}, timeout);
     }
     absl::Status FinishUpgrade(Duration timeout) override {
-      const absl::Status finished =
-          ChangeMembers({MembersChange::kFinishUpgrade}, timeout);
-      // The request has no arguments, so the master does not know its kind.
-      if (!absl::IsInvalidArgument(finished)) return finished;
-      return absl::UnavailableError(
-          "the master runs an older version; nothing was changed");
+      return ChangeMembers({MembersChange::kFinishUpgrade}, timeout);
     }
     absl::Status Failover(const std::string& target,
                           Duration timeout) override {
