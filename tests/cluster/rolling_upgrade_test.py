@@ -1,5 +1,6 @@
 """Replaces the nodes of a strict group one by one under load, rolls them all back to the previous
-release, and upgrades them again: servers with clients, and a program that embeds the library.
+release, and upgrades them again: servers with clients, and a program that embeds the library. Each
+node keeps its directory throughout, and none may take a full sync.
 
     rolling_upgrade_test.py NEW-VIGIL-SERVER OLD-VIGIL-SERVER NEW-APPLICATION OLD-APPLICATION
 """
@@ -9,7 +10,6 @@ import concurrent.futures
 import json
 import os
 import re
-import shutil
 import signal
 import sys
 import threading
@@ -24,14 +24,75 @@ from vigil_server_test import WithFiles
 NEW, OLD = os.path.abspath(PROGRAM), os.path.abspath(sys.argv.pop(1))
 NEW_APPLICATION, OLD_APPLICATION = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 PIPELINES = 1, 1, 12  # the commands in flight on each connection to a server
-ROUNDS = 20  # without an error, on each connection in each stage: a few seconds
 COUNTER = "counter"
+OLD_PROTOCOL, NEW_PROTOCOL = 7, 8
+
+# A write of each type, a read of it, and the reply to that read if the write was applied once.
+# KEY stands for a new name in each write, so that most kinds show a write that is applied twice,
+# even if it got no reply. The collections with a fixed name grow to many pages.
+KINDS = [
+    ("SET KEY value", "GET KEY", "value"),
+    ("SET KEY value EX 100000", "GET KEY", "value"),
+    ("INCR KEY", "GET KEY", "1"),
+    ("APPEND KEY x", "GET KEY", "x"),
+    ("HINCRBY hash KEY 1", "HGET hash KEY", "1"),
+    ("SADD set KEY", "SISMEMBER set KEY", 1),
+    ("ZINCRBY ranks 1 KEY", "ZSCORE ranks KEY", "1"),
+    ("RPUSH KEY element", "LLEN KEY", 1),
+    ("XADD KEY * field value", "XLEN KEY", 1),
+    ("SETBIT KEY 100 1", "BITCOUNT KEY", 1),
+    ("PFADD KEY element", "PFCOUNT KEY", 1),
+    ("GEOADD KEY 13.4 52.5 place", "ZCARD KEY", 1),
+    (f"INCR {COUNTER}", None, None),
+]
+ROUNDS = len(KINDS)  # without an error, on each connection in each stage
 
 
-def remove_directories(server):
-    for entry in server.folder.iterdir():
-        if entry.is_dir():
-            shutil.rmtree(entry)
+def read_all(server, commands):
+    """The replies as they are sent, without the conversions of the client."""
+    connection = redis.Connection("127.0.0.1", server.port, socket_timeout=30, decode_responses=True)
+    replies = []
+    for begin in range(0, len(commands), 1000):
+        part = commands[begin:begin + 1000]
+        connection.send_packed_command(connection.pack_commands(part))
+        replies += [connection.read_response() for _ in part]
+    connection.disconnect()
+    return replies
+
+
+def directory_of(node):
+    """RocksDB gives each new directory a random identity."""
+    return [path.read_text() for path in node.folder.glob("**/data/IDENTITY")]
+
+
+def status_of(node):
+    return json.loads(cli(node, "status", "--json").stdout or '{"nodes": {}}')
+
+
+class Copies:
+    """Checks that the nodes have the same data, and have kept their directories. A node whose
+    data differ repairs itself by a full sync, so no difference goes unnoticed."""
+
+    def __init__(self, test, nodes):
+        self.test, self.nodes = test, nodes
+        self.directories = [directory_of(node) for node in nodes]
+        test.assertEqual([len(each) for each in self.directories], [1] * len(nodes))
+        self.joined_by = self.full_syncs()
+
+    def full_syncs(self):
+        """How many each running process has taken, by its id."""
+        def of_all():
+            nodes = status_of(self.nodes[0])["nodes"].values()
+            counts = {each["server"]["process_id"]: each["full_syncs"]
+                      for each in nodes if "server" in each}
+            return len(counts) == len(self.nodes) and counts
+        return until(of_all)
+
+    def check(self):
+        until(lambda: cli(self.nodes[0], "check").returncode == 0)
+        for process, count in self.full_syncs().items():
+            self.test.assertEqual(count, self.joined_by.get(process, 0), "a node took a full sync")
+        self.test.assertEqual([directory_of(node) for node in self.nodes], self.directories)
 
 
 class Writer:
@@ -46,11 +107,16 @@ class Writer:
         self.replies = {}  # of the acknowledged commands, by their index in `sent`
         self.rounds = 0
         self.good_rounds = 0  # since the last error
+        self.quick_until = 0  # a number of rounds
+        self.hurried = threading.Event()
 
-    def command(self, index):
-        """An INCR of a new key shows a write that is applied twice, even if it got no reply."""
-        key = f"{self.name}:{index}"
-        return [("SET", key, key), ("INCR", key), ("INCR", COUNTER)][index % 3]
+    def hurry(self):
+        """Only the next rounds are quick, because a server that starts must load all writes."""
+        self.quick_until = self.rounds + ROUNDS
+        self.hurried.set()
+
+    def words(self, command, index):
+        return command.replace("KEY", f"{self.name}:{index}").split()
 
     def round(self):
         """Returns whether all commands were acknowledged."""
@@ -58,7 +124,7 @@ class Writer:
             self.connection.send_command("PING")
             self.connection.read_response()
         indexes = range(len(self.sent), len(self.sent) + self.pipeline)
-        commands = [self.command(index) for index in indexes]
+        commands = [self.words(KINDS[index % len(KINDS)][0], index) for index in indexes]
         self.sent += commands
         self.connection.send_packed_command(self.connection.pack_commands(commands))
         for index in indexes:
@@ -77,14 +143,16 @@ class Writer:
                 good = False
             self.good_rounds = self.good_rounds + 1 if good else 0
             self.rounds += 1
-            if not good:
-                ended.wait(0.02)  # leaves the processors to the server that starts
+            quick = self.rounds < self.quick_until or self.good_rounds < ROUNDS
+            self.hurried.wait(0.02 if quick else 1)
+            self.hurried.clear()
         self.connection.disconnect()
 
 
 class Servers(WithFiles):
     def test_no_write_is_lost_or_applied_twice(self):
         self.start_old_group()
+        self.copies = Copies(self, self.servers)
         self.start_writers()
         first, second, third = self.servers
         self.stage("all are old", [first])
@@ -106,18 +174,21 @@ class Servers(WithFiles):
 
         self.upgrade(last)
         self.stage("all are new", self.others(last))
-        self.assertRegex(cli(first, "status").stdout, "protocol 6, and admits the previous version")
+        self.assertRegex(cli(first, "status").stdout,
+                         f"protocol {OLD_PROTOCOL}, and admits the previous version")
 
         for server in self.servers:
             self.roll_back(server)
             self.stage("a server is rolled back", self.others(server))
-        self.assertIn("older version", cli(first, "upgrade", "finish").stderr)
+            if server is first:
+                refused = cli(first, "--timeout", "1s", "upgrade", "finish")
+                self.assertIn("older version", refused.stderr)
         for server in self.servers:
             self.upgrade(server)
             self.stage("a server is upgraded again", self.others(server))
         self.assertEqual(cli(first, "upgrade", "finish").returncode, 0)
         self.stage("the upgrade is finished", self.servers)
-        self.assertRegex(cli(first, "status").stdout, r"uses protocol 7\.")
+        self.assertRegex(cli(first, "status").stdout, rf"uses protocol {NEW_PROTOCOL}\.")
 
         self.stop_writers()
         self.check_data()
@@ -157,7 +228,6 @@ class Servers(WithFiles):
 
     def roll_back(self, server):
         server.stop(signal.SIGTERM)
-        remove_directories(server)
         server.command[0] = OLD
         server.start().ready()
 
@@ -172,7 +242,8 @@ class Servers(WithFiles):
         return successor
 
     def stage(self, name, candidates):
-        """Waits until the group is whole under one of these masters, and every writer succeeds."""
+        """Waits until the group is whole under one of these masters, and every writer succeeds.
+        Then compares the copies, while the writes go on."""
         print(f"stage: {name}")
         master = self.master_among(candidates)
         for replica in self.others(master):
@@ -181,39 +252,47 @@ class Servers(WithFiles):
         until(lambda: not any(field.endswith("_down_reason") for field in master.redis.info()))
 
         before = [writer.rounds for writer in self.writers]
+        self.hurry()
         for writer, run, rounds in zip(self.writers, self.runs, before):
             until(lambda: run.done() or min(writer.good_rounds, writer.rounds - rounds) >= ROUNDS)
             if run.done():
                 run.result()  # raises what has ended the writer
         self.assertEqual(master.redis.role()[0], "master")
+        self.copies.check()
+        self.hurry()  # so that writes are in flight during the next change
+
+    def hurry(self):
+        for writer in self.writers:
+            writer.hurry()
 
     def check_data(self):
-        acknowledged, unknown, counts, unknown_counts = {}, {}, [], 0
+        reads, allowed, counts, unknown_counts = [], [], [], 0
         for writer in self.writers:
-            for index, (verb, key, *_) in enumerate(writer.sent):
-                reply = writer.replies.get(index)
-                if key != COUNTER:
-                    self.assertIn(reply, (None, "OK" if verb == "SET" else 1), key)
-                    (acknowledged if reply else unknown)[key] = key if verb == "SET" else "1"
-                elif reply:
-                    counts.append(reply)
+            for index in range(len(writer.sent)):
+                _, read, once = KINDS[index % len(KINDS)]
+                acknowledged = index in writer.replies
+                if read:
+                    reads.append(writer.words(read, index))
+                    allowed.append((once,) if acknowledged else (once, None, 0))
+                elif acknowledged:
+                    counts.append(writer.replies[index])
                 else:
                     unknown_counts += 1
-        report(f"{len(acknowledged) + len(counts)} writes acknowledged, "
-               f"{len(unknown) + unknown_counts} of unknown outcome")
+        done = sum(len(writer.replies) for writer in self.writers)
+        report(f"{done} writes acknowledged, "
+               f"{sum(len(writer.sent) for writer in self.writers) - done} of unknown outcome")
 
         self.become_one_group(self.servers, "after")
-        keys = [COUNTER, *acknowledged, *unknown]
-        data, *copies = [dict(zip(keys, server.redis.mget(keys))) for server in self.servers]
+        reads.append(["GET", COUNTER])
+        data, *copies = [read_all(server, reads) for server in self.servers]
         self.none("lost or applied twice",
-                  [key for key, value in acknowledged.items() if data[key] != value])
-        self.none("applied twice",
-                  [key for key, value in unknown.items() if data[key] not in (None, value)])
+                  [read for read, reply, right in zip(reads, data, allowed) if reply not in right])
         self.none("counts given twice",
                   [count for count, times in collections.Counter(counts).items() if times > 1])
-        self.assertIn(int(data[COUNTER]), range(max(counts), len(counts) + unknown_counts + 1))
+        self.assertIn(int(data[-1]), range(max(counts), len(counts) + unknown_counts + 1))
         for copy in copies:
-            self.none("differ between servers", [key for key in keys if copy[key] != data[key]])
+            self.none("differ between servers",
+                      [read for read, ours, theirs in zip(reads, data, copy) if ours != theirs])
 
     def none(self, fault, found):
         self.assertFalse(found[:10], f"{len(found)} {fault}")
@@ -238,12 +317,13 @@ class ServersWithoutSentinels(WithFiles):
         first.redis.mset(self.data)
         self.master = first
         self.all_have_the_data()
+        self.assertEqual(bool(directory_of(second)), "yes" in arguments)
 
         self.replace(second, NEW)
         self.promote(second)
         self.replace(third, NEW)
         self.replace(first, NEW)
-        self.assertIn("protocol 6,", cli(second, "status").stdout)
+        self.assertIn(f"protocol {OLD_PROTOCOL},", cli(second, "status").stdout)
         self.replace(first, OLD)
         self.replace(third, OLD)
         self.promote(first)
@@ -251,13 +331,15 @@ class ServersWithoutSentinels(WithFiles):
 
     def replace(self, server, program):
         server.stop(signal.SIGTERM)
-        if program == OLD:
-            remove_directories(server)
+        directory = directory_of(server)
         (server.folder / "redis.conf").write_text(
             f"port {server.port}\nreplicaof 127.0.0.1 {self.master.port}\n")
         server.command[0] = program
         server.start().ready()
         self.all_have_the_data()
+        if directory:
+            self.assertEqual(directory_of(server), directory)
+            self.assertEqual(server.redis.info()["full_syncs_taken"], 0)
 
     def promote(self, master):
         self.master = master
@@ -279,12 +361,14 @@ class ServersWithoutSentinels(WithFiles):
 class Application(Test):
     """upgrade/application.cc says what the program does, and what it prints."""
 
-    def test_no_job_is_lost_and_the_lock_has_one_holder(self):
+    def test_no_write_or_job_is_lost_and_the_lock_has_one_holder(self):
         ports = [self.deployment.free_port() for _ in range(3)]
         self.nodes = [self.deployment.add([], port) for port in ports]
         for index, node in enumerate(self.nodes):
             node.command = [OLD_APPLICATION, str(index), *map(str, ports)]
             node.start()
+        self.await_group()
+        self.copies = Copies(self, self.nodes)
         self.stage("all are old")
 
         self.deploy(NEW_APPLICATION)
@@ -295,48 +379,59 @@ class Application(Test):
         self.assertEqual(cli(self.nodes[0], "upgrade", "finish").returncode, 0)
         self.stage("the upgrade is finished")
 
+        last = self.nodes[-1]
+        last.stop(signal.SIGTERM)
+        last.command[0] = OLD_APPLICATION
+        self.assertEqual(last.start().wait(), 1)
+        self.assertIn(f"knows only protocol {OLD_PROTOCOL}", self.lines("refused")[0])
+        self.deploy(NEW_APPLICATION, [last])
+
         pushed = set(self.lines("pushed"))
         until(lambda: pushed <= set(self.lines("handled")))
         for node in self.nodes:
             node.stop(signal.SIGTERM)
         counted = sorted(tuple(map(int, line.split())) for line in self.lines("counted"))
-        report(f"{len(pushed)} jobs handled, {len(counted)} turns of the lock")
+        report(f"{len(pushed)} jobs handled, {len(counted)} turns of the lock, "
+               f"{len(self.lines('wrote'))} rounds of every type")
         for (token, value), (next_token, next_value) in zip(counted, counted[1:]):
             self.assertLess(token, next_token)
             self.assertLess(value, next_value)
         self.assertEqual(self.lines("error"), [])
 
-    def deploy(self, program):
+    def deploy(self, program, nodes=None):
         """Each node that gets the program is master for a while, beside those that lack it."""
-        for index, node in enumerate(self.nodes):
-            node.stop(signal.SIGTERM)
+        for node in nodes or self.nodes:
+            name = f"n{self.nodes.index(node)}"
+            if node.child:
+                node.stop(signal.SIGTERM)
+            written = len(self.lines("wrote", [node]))
             node.command[0] = program
-            if program == OLD_APPLICATION:
-                self.assertEqual(node.start().wait(), 1, "0.3 refuses a directory of 0.4")
-                shutil.rmtree(node.folder / "data")
             node.start()
-            self.stage(f"n{index} runs {program}")
-            until(lambda: cli(node, "failover", f"n{index}").returncode == 0)
-            self.stage(f"n{index} is master")
+            self.stage(f"{name} runs {program}")
+            self.assertGreaterEqual(int(self.lines("verified", [node])[-1]), written)
+            until(lambda: cli(node, "failover", name).returncode == 0)
+            self.stage(f"{name} is master")
 
     def kill_master(self):
-        master = self.nodes[int(self.status()["master"][1])]
+        master = self.nodes[int(status_of(self.nodes[0])["master"][1])]
         master.stop()
         master.start()
         self.stage("the master was killed")
 
-    def status(self):
-        return json.loads(cli(self.nodes[0], "status", "--json").stdout or '{"nodes": {}}')
+    def await_group(self):
+        until(lambda: sum(node.get("formed", False) and node["kind"] == "member"
+                          for node in status_of(self.nodes[0])["nodes"].values()) == 3)
 
     def stage(self, name):
-        """Waits until the group is whole, and each node has done some of each kind of work."""
+        """Waits until the group is whole, and each node has done some of each kind of work. Then
+        compares the copies, while the work goes on."""
         print(f"stage: {name}")
-        until(lambda: sum(node.get("formed", False) and node["kind"] == "member"
-                          for node in self.status()["nodes"].values()) == 3)
-        for kind in "pushed", "handled", "counted":
-            for node in self.nodes:
-                before = len(self.lines(kind, [node]))
-                until(lambda: len(self.lines(kind, [node])) >= before + 5)
+        self.await_group()
+        before = {(kind, node): len(self.lines(kind, [node]))
+                  for kind in ("pushed", "handled", "counted", "wrote") for node in self.nodes}
+        for (kind, node), count in before.items():
+            until(lambda: len(self.lines(kind, [node])) >= count + 5)
+        self.copies.check()
 
     def lines(self, kind, nodes=None):
         logs = [node.folder / f"output-{node.port}.log" for node in nodes or self.nodes]

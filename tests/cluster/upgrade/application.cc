@@ -1,5 +1,6 @@
-// An application with a queue and a lock, for rolling_upgrade_test.py. It compiles against this
-// version and against the previous release. SIGTERM closes it.
+// An application with a queue, a lock and quorum writes of every type, for rolling_upgrade_test.py.
+// It compiles against this version and against the previous release, so it must use only names that
+// both have. SIGTERM closes it.
 //
 //   upgrade_application INDEX PORT PORT PORT
 //
@@ -8,14 +9,19 @@
 //   pushed ID             a job is in the queue
 //   handled ID            a worker has run it
 //   counted TOKEN VALUE   the holder of the lock has raised the counter to VALUE
+//   wrote ID              each type has got a write; the file ./written keeps the ID, too
+//   verified COUNT        after a start: the group has the writes of all IDs in that file
+//   error TEXT            something is wrong
 #include <signal.h>
 #include <unistd.h>
 
 #include <chrono>
 #include <cstdio>
+#include <fstream>
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "vigil/vigil.h"
@@ -37,7 +43,8 @@ void Produce(const vigil::Queue& queue, std::stop_token stop) {
     const vigil::PushOptions options{
         .id = id, .delay = absl::Milliseconds(i % 4 * 100), .priority = i % 3};
     if (queue.Push(id, options).ok()) Print("pushed ", id);
-    std::this_thread::sleep_for(30ms);
+    // The workers must keep up, also on a busy machine, or jobs of a low priority would starve.
+    std::this_thread::sleep_for(100ms);
   }
 }
 
@@ -70,6 +77,72 @@ void Count(vigil::Node& node, std::stop_token stop) {
   }
 }
 
+// The hash, the set, the sorted set and the places grow to many pages. The other keys are new, and
+// most of them would show a write that is applied twice.
+bool WriteEveryType(vigil::Node& node, const vigil::RateLimiter& limiter,
+                    const std::string& id) {
+  return node.Set("string:" + id, id).ok() &&
+         node.Increment("number:" + id).ok() &&
+         node.Hash("hash").Set(id, id).ok() &&
+         node.UnorderedSet("set").Add(id).ok() &&
+         node.SortedSet("ranks").Add(id, 1.5).ok() &&
+         node.Geo("places").Add(id, {13.4, 52.5}).ok() &&
+         node.List("list:" + id).PushBack(id).ok() &&
+         node.Stream("stream:" + id).Add({{"id", id}}).ok() &&
+         node.Bitmap("bits:" + id).Set(100, true).ok() &&
+         node.HyperLogLog("distinct:" + id).Add(id).ok() &&
+         limiter.Take(id).ok();
+}
+
+bool HasEveryType(vigil::Node& node, const std::string& id) {
+  const auto text = node.Get("string:" + id), number = node.Get("number:" + id);
+  return text.ok() && text->data == id && number.ok() && number->data == "1" &&
+         node.Hash("hash").Get(id).value_or("") == id &&
+         node.UnorderedSet("set").Contains(id).value_or(false) &&
+         node.SortedSet("ranks").Score(id).value_or(0) == 1.5 &&
+         node.SortedSet("places").Score(id).ok() &&
+         node.List("list:" + id).Size().value_or(0) == 1 &&
+         node.Stream("stream:" + id).Size().value_or(0) == 1 &&
+         node.Bitmap("bits:" + id).Count().value_or(0) == 1 &&
+         node.HyperLogLog("distinct:" + id).Count().value_or(0) == 1;
+}
+
+// Reads what the earlier processes in this folder have written, with whichever version.
+void Verify(vigil::Node& node, std::stop_token stop) {
+  std::vector<std::string> ids, wrong;
+  std::ifstream written("written");
+  for (std::string id; written >> id;) ids.push_back(id);
+  const auto read = [&] {
+    wrong = ids;
+    std::erase_if(wrong,
+                  [&](const auto& id) { return HasEveryType(node, id); });
+  };
+  while (!node.Read(vigil::Freshness::Linearizable(), read).ok()) {
+    if (stop.stop_requested()) return;
+    std::this_thread::sleep_for(10ms);
+  }
+  for (const std::string& id : wrong)
+    Print("error lost or applied twice: ", id);
+  Print("verified ", ids.size());
+}
+
+void VerifyAndWrite(vigil::Node& node, std::stop_token stop) {
+  Verify(node, stop);
+  // So the next version finds a snapshot of this one, and a log after it.
+  if (const absl::Status s = node.admin().Checkpoint(); !s.ok())
+    Print("error ", s.ToString());
+  const vigil::RateLimiter limiter(node, "limit", {});
+  std::ofstream written("written", std::ios::app);
+  for (int i = 0; !stop.stop_requested(); ++i) {
+    const std::string id = absl::StrCat(::getpid(), "-", i);
+    if (WriteEveryType(node, limiter, id)) {
+      written << id << std::endl;
+      Print("wrote ", id);
+    }
+    std::this_thread::sleep_for(100ms);
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -87,21 +160,23 @@ int main(int argc, char** argv) {
         {absl::StrCat("n", i), absl::StrCat("127.0.0.1:", argv[2 + i])});
   }
   options.data_dir = "data";
+  options.default_ack = vigil::Ack::kQuorum;
   const auto node = vigil::Node::Open(options);
   if (!node.ok()) {
     Print("refused ", node.status().ToString());
     return 1;
   }
+  // The lease, the number of attempts and the back-off, by their order.
   const vigil::Queue queue(**node, "jobs",
-                           {.lease = absl::Seconds(2),
-                            .attempts_max = 100,
-                            .backoff = absl::Milliseconds(50)});
+                           {absl::Seconds(2), 100, absl::Milliseconds(50)});
   const std::jthread producer(
       [&](std::stop_token stop) { Produce(queue, stop); });
   const std::jthread consumer(
       [&](std::stop_token stop) { Consume(queue, stop); });
   const std::jthread counter(
       [&](std::stop_token stop) { Count(**node, stop); });
+  const std::jthread writer(
+      [&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
   int signal = 0;
   sigwait(&end, &signal);
 }

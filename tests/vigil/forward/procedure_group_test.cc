@@ -179,7 +179,7 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
     EXPECT_EQ(ReasonOf(call("k", "large")), Reason::kTooLarge);
     EXPECT_TRUE(absl::IsInvalidArgument(call("other", "")));
     EXPECT_TRUE(absl::IsInvalidArgument(call({"k", {.database = 16}}, "")));
-    EXPECT_TRUE(absl::IsAborted(call("k", "", {7, 1})));
+    EXPECT_TRUE(absl::IsAborted(call("k", "", {7, 9, 1})));
     EXPECT_TRUE(absl::IsAborted(call("k", "", {1, /*of_leader=*/12345, 1})));
   }
   registered_.clear();
