@@ -19,6 +19,7 @@
 
 namespace vigil::engine {
 
+using internal::Added;
 using internal::AppendPrefixed;
 using internal::AppendVarint;
 using internal::ByteBuffer;

@@ -19,6 +19,16 @@
 //
 // Reading never fails: beyond the end everything is zero or empty, and the members of a
 // struct keep their values. So any bytes from the network are some arguments.
+//
+// There is one way to add a field to a tuple or to a struct, wherever that struct is used:
+//
+//   return std::tuple(std::tie(self.member, self.score), Added{7, self.colour});
+//
+// An added field is written only if it is not zero or empty, so all old values keep their bytes.
+// It is written as kAddedMark, its number, and its value as a string. A reader skips the added
+// fields that it does not know, and read_all() then returns false. Whoever executes or rewrites
+// a tuple must ask read_all(), and refuse the tuple otherwise. Whoever only reports a result
+// need not ask.
 #ifndef VIGIL_ENGINE_BASE_TUPLE_H_
 #define VIGIL_ENGINE_BASE_TUPLE_H_
 
@@ -27,6 +37,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -50,6 +61,20 @@ template <typename T>
 auto TupleMembers(T& value) -> decltype(T::Members(value)) {
   return T::Members(value);
 }
+
+// Ten bytes that begin no other value: they are too long for a varint, and a NaN as a double.
+inline constexpr std::string_view kAddedMark =
+    "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
+
+// A field that was added after version 0.4. No two added fields of the library have the same
+// `number`, and a number is never used again. REQUIRES: the default of the field is `T{}`.
+template <typename T>
+struct Added {
+  uint64_t number;
+  T& value;
+};
+template <typename T>
+Added(uint64_t, T&) -> Added<T>;
 
 // `Out` is ByteBuffer or std::string.
 template <typename Out = ByteBuffer>
@@ -76,6 +101,15 @@ class TupleWriter {
   bool full() const { return out_.size() > bytes_max_; }
 
  private:
+  template <typename T>
+  void Append(const Added<T>& field) {
+    if (field.value == T{}) return;
+    std::string bytes;
+    TupleWriter<std::string>(bytes).Add(field.value);
+    out_.append(kAddedMark);
+    AppendVarint(field.number, out_);
+    Append(bytes);
+  }
   template <typename T>
   void Append(const T& value) {
     if constexpr (std::is_same_v<T, double>) {
@@ -122,6 +156,10 @@ class TupleReader {
   // Whether a list has another item, or an optional its value.
   bool More() { return Bool(); }
   double Real() {
+    if (rest_.starts_with(kAddedMark)) [[unlikely]] {
+      skipped_ = true;
+      rest_.remove_prefix(BytesOfAddedFields(rest_));
+    }
     double value = 0;
     if (const std::string_view bits = Bytes(8); bits.size() == 8)
       bits.copy(reinterpret_cast<char*>(&value), 8);
@@ -168,15 +206,38 @@ class TupleReader {
     }
   }
 
+  template <typename T>
+  void Read(Added<T>& field) {
+    TupleReader in(AddedField(field.number));
+    field.value = in.Read<T>();
+    skipped_ |= !in.read_all();
+  }
+  // Returns the tuple of the added field `number`, which is empty if the field is not here.
+  std::string_view AddedField(uint64_t number) {
+    std::string_view rest = rest_;
+    for (bool is_first = true;; is_first = false) {
+      const auto field = TakeAddedField(rest);
+      if (!field) return {};
+      if (field->first != number) continue;
+      skipped_ |= !is_first;
+      rest_ = rest;
+      return field->second;
+    }
+  }
+
   bool done() const { return rest_.empty(); }
+  // Whether the reader is done, and has skipped nothing on its way.
+  bool read_all() const { return done() && !skipped_; }
   std::string_view rest() const { return rest_; }
 
  private:
   [[gnu::always_inline]] uint64_t Varint() {
     uint64_t value = 0;
     if (done() || TakeVarint(rest_, value)) return value;
-    rest_.remove_prefix(rest_.size());
-    return 0;
+    skipped_ = true;
+    const auto [behind, bytes] = VarintBehindAddedFields(rest_);
+    rest_.remove_prefix(bytes);
+    return behind;
   }
   std::string_view Bytes(uint64_t size) {
     const std::string_view bytes(rest_.data(), std::min(size, rest_.size()));
@@ -184,7 +245,36 @@ class TupleReader {
     return bytes;
   }
 
+  // Removes an added field from the front of `in`, and returns its number and its tuple.
+  static std::optional<std::pair<uint64_t, std::string_view>> TakeAddedField(
+      std::string_view& in) {
+    if (!in.starts_with(kAddedMark)) return std::nullopt;
+    std::string_view rest = in.substr(kAddedMark.size());
+    uint64_t number = 0, size = 0;
+    if (!TakeVarint(rest, number) || !TakeVarint(rest, size) ||
+        size > rest.size())
+      return std::nullopt;
+    in = rest.substr(size);
+    return std::pair(number, rest.substr(0, size));
+  }
+  // The next two are static, so that a reader can stay in registers.
+  [[gnu::noinline, gnu::cold]] static size_t BytesOfAddedFields(
+      std::string_view in) {
+    const size_t size = in.size();
+    while (TakeAddedField(in)) continue;
+    return size - in.size();
+  }
+  // Returns the varint, and where it ends. Without one, returns 0 and the end of `in`.
+  [[gnu::noinline, gnu::cold]] static std::pair<uint64_t, size_t>
+  VarintBehindAddedFields(std::string_view in) {
+    std::string_view rest = in.substr(BytesOfAddedFields(in));
+    uint64_t value = 0;
+    if (!TakeVarint(rest, value)) return {0, in.size()};
+    return {value, in.size() - rest.size()};
+  }
+
   std::string_view rest_;
+  bool skipped_ = false;  // an added field, or bytes that are no varint
 };
 
 }  // namespace vigil::internal

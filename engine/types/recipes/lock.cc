@@ -70,7 +70,7 @@ class OpenLock {
     if (TupleReader in(stored.value); in.Integer() == kLockFormat) {
       in.Read(state);
       in.Read(line);
-      if (in.done()) return;  // or Save() would drop the rest
+      if (in.read_all()) return;  // or Save() would drop the rest
     }
     state = {};
     if (may_fail) op.FailAsUnknownFormat("this lock");

@@ -149,7 +149,7 @@ class Jobs {
     if (!stored) return std::nullopt;
     TupleReader in(*stored);
     in.Read(job);
-    if (in.done() && IsKnown(job.place.stage)) return job;
+    if (in.read_all() && IsKnown(job.place.stage)) return job;
     RefuseFormat(op_, "a job of this queue");
     return std::nullopt;
   }
@@ -257,7 +257,7 @@ void OnQueue(Invocation& op) {
     return op.Fail(WrongTypeError());
   TupleReader metadata(hash->metadata());
   metadata.Unsigned();
-  if (!metadata.done()) return RefuseFormat(op, "this queue");
+  if (!metadata.read_all()) return RefuseFormat(op, "this queue");
   Jobs jobs(op, *hash);
   rule(op, jobs);
   if (op.rule().has(Rule::kWrites)) jobs.SetTimer();

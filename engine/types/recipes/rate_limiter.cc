@@ -27,7 +27,7 @@ void RateTake(Invocation& op) {
     return op.out.Add(false);
   TupleReader stored(counter->value);
   uint64_t count = stored.Unsigned();
-  if (!stored.done())
+  if (!stored.read_all())
     return op.FailAsUnknownFormat("this rate limiter's counter");
   WallTime end{op.now().ms + window_ms};
   if (counter->expires_at != WallTime{})

@@ -95,5 +95,75 @@ TEST(Tuple, BeyondItsEndAllIsZeroAndMembersKeepTheirValues) {
   EXPECT_EQ(members, std::pair(1, 7));
 }
 
+struct OldPoint {
+  static auto Members(auto& s) { return std::tie(s.x); }
+  double x = 0;
+};
+// Two versions later. Point has grown after Shape.
+struct NewPoint {
+  static auto Members(auto& s) {
+    return std::tuple(std::tie(s.x), Added{8, s.label});
+  }
+  double x = 0;
+  std::string label = {};
+};
+template <typename Point>
+struct Shape {
+  static auto Members(auto& s) {
+    return std::tuple(std::tie(s.corners, s.center), Added{7, s.colour},
+                      std::tie(s.area));
+  }
+  std::vector<Point> corners;
+  Point center;
+  int colour = 0;
+  double area = 0;
+};
+
+std::string Written(const auto&... values) {
+  std::string bytes;
+  TupleWriter(bytes).Add(values...);
+  return bytes;
+}
+
+TEST(Tuple, AnAddedFieldWithItsDefaultChangesNoByte) {
+  EXPECT_EQ(Written(Shape<NewPoint>{{{1}}, {2}, 0, 3}),
+            Written(std::vector{1.0}, 2.0, 3.0));
+  const std::string old = Written(std::vector{1.0}, 2.0, 3.0);
+  TupleReader in(old);
+  EXPECT_EQ(in.Read<Shape<NewPoint>>().area, 3);
+  EXPECT_TRUE(in.read_all());
+}
+
+TEST(Tuple, AStructWithinAListOrAnotherStructCanGrow) {
+  const std::string bytes =
+      Written(Shape<NewPoint>{{{1, "a"}, {2}}, {3, "c"}, 4, 5}, "next");
+  TupleReader in(bytes);
+  const auto shape = in.Read<Shape<NewPoint>>();
+  EXPECT_EQ(Written(shape, in.String()), bytes);
+  EXPECT_TRUE(in.read_all());
+
+  // An older reader gets all that it knows, and can tell that there was more.
+  TupleReader older(bytes);
+  const auto known = older.Read<Shape<OldPoint>>();
+  EXPECT_EQ(Written(known, older.String()),
+            Written(Shape<OldPoint>{{{1}, {2}}, {3}, 4, 5}, "next"));
+  EXPECT_TRUE(older.done());
+  EXPECT_FALSE(older.read_all());
+}
+
+TEST(Tuple, AnAddedFieldKeepsItsBytes) {
+  const int added = 3;
+  EXPECT_EQ(Written(1, Added{7, added}),
+            "\x02" + std::string(10, '\xff') + "\x07\x01\x06");
+}
+
+TEST(Tuple, AnAddedFieldIsSkippedBeforeADouble) {
+  const int added = 1;
+  const std::string bytes = Written(Added{7, added}, 2.5);
+  TupleReader in(bytes);
+  EXPECT_EQ(in.Real(), 2.5);
+  EXPECT_FALSE(in.read_all());
+}
+
 }  // namespace
 }  // namespace vigil::engine
