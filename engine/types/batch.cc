@@ -81,11 +81,12 @@ void SwapDatabases(Invocation& op) {
 
 constexpr int kKeylessWrite = Rule::kWrites | Rule::kKeyless;
 constexpr Rule kBatchRules[] = {
-    {"batch", kKeylessWrite | Rule::kBatch, RunBatch, OperationKind::kBatch},
-    {"publish", kKeylessWrite, Publish, OperationKind::kBatch},
-    {"database.flush", kKeylessWrite | Rule::kDatabases, FlushDatabases,
+    {"batch", "(i)", kKeylessWrite | Rule::kBatch, RunBatch,
+     OperationKind::kBatch},
+    {"publish", "", kKeylessWrite, Publish, OperationKind::kBatch},
+    {"database.flush", "b", kKeylessWrite | Rule::kDatabases, FlushDatabases,
      OperationKind::kFlush},
-    {"database.swap", kKeylessWrite | Rule::kDatabases, SwapDatabases,
+    {"database.swap", "ii", kKeylessWrite | Rule::kDatabases, SwapDatabases,
      OperationKind::kSwap},
 };
 

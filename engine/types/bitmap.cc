@@ -215,16 +215,18 @@ void BitmapFields(Invocation& op, const KeyState& key) {
 }
 
 constexpr Rule kBitmapRules[] = {
-    {"bitmap.get", Rule::kReads, OnBitmap<BitmapGet>},
-    {"bitmap.set", Rule::kWrites, OnBitmap<BitmapSet>},
-    {"bitmap.count", Rule::kReads, OnBitmap<BitmapCount>},
-    {"bitmap.find", Rule::kReads, OnBitmap<BitmapFind>},
-    {"bitmap.and", Rule::kWrites, BitmapCombine<std::bit_and<char>>},
-    {"bitmap.or", Rule::kWrites, BitmapCombine<std::bit_or<char>>},
-    {"bitmap.xor", Rule::kWrites, BitmapCombine<std::bit_xor<char>>},
-    {"bitmap.not", Rule::kWrites, BitmapInvert},
-    {"bitmap.get_fields", Rule::kReads, OnBitmap<BitmapFields<false>>},
-    {"bitmap.update_fields", Rule::kWrites, OnBitmap<BitmapFields<true>>},
+    {"bitmap.get", "i", Rule::kReads, OnBitmap<BitmapGet>},
+    {"bitmap.set", "ib", Rule::kWrites, OnBitmap<BitmapSet>},
+    {"bitmap.count", "i(i)b", Rule::kReads, OnBitmap<BitmapCount>},
+    {"bitmap.find", "bi(i)b", Rule::kReads, OnBitmap<BitmapFind>},
+    {"bitmap.and", "", Rule::kWrites, BitmapCombine<std::bit_and<char>>},
+    {"bitmap.or", "", Rule::kWrites, BitmapCombine<std::bit_or<char>>},
+    {"bitmap.xor", "", Rule::kWrites, BitmapCombine<std::bit_xor<char>>},
+    {"bitmap.not", "", Rule::kWrites, BitmapInvert},
+    {"bitmap.get_fields", "[2iibi2]", Rule::kReads,
+     OnBitmap<BitmapFields<false>>},
+    {"bitmap.update_fields", "[2iibi2]", Rule::kWrites,
+     OnBitmap<BitmapFields<true>>},
 };
 
 }  // namespace

@@ -261,9 +261,9 @@ void Merge(Invocation& op) {
 }
 
 constexpr Rule kRules[] = {
-    {"hyperloglog.add", Rule::kWrites, Add},
-    {"hyperloglog.count", Rule::kReads, Count},
-    {"hyperloglog.merge", Rule::kWrites, Merge},
+    {"hyperloglog.add", "[s]", Rule::kWrites, Add},
+    {"hyperloglog.count", "", Rule::kReads, Count},
+    {"hyperloglog.merge", "", Rule::kWrites, Merge},
 };
 
 }  // namespace

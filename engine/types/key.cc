@@ -89,15 +89,16 @@ void KeyCopy(Invocation& op) {
 }
 
 constexpr Rule kKeyRules[] = {
-    {"key.check", Rule::kWrites, KeyCheck, OperationKind::kExists},
-    {"key.delete", Rule::kWrites, KeyDelete, OperationKind::kDelete},
-    {"key.delete_many", Rule::kWrites | Rule::kKeyless, KeyDeleteMany,
+    {"key.check", "2(i)", Rule::kWrites, KeyCheck, OperationKind::kExists},
+    {"key.delete", "2(i)", Rule::kWrites, KeyDelete, OperationKind::kDelete},
+    {"key.delete_many", "", Rule::kWrites | Rule::kKeyless, KeyDeleteMany,
      OperationKind::kBatch},
-    {"key.expire", Rule::kWrites, KeyExpire, OperationKind::kExpire},
-    {"key.persist", Rule::kWrites, KeyExpire,
+    {"key.expire", "2(i)4(i)(i)", Rule::kWrites, KeyExpire,
+     OperationKind::kExpire},
+    {"key.persist", "", Rule::kWrites, KeyExpire,
      OperationKind::kPersist},  // without arguments
-    {"key.rename", Rule::kWrites, KeyRename, OperationKind::kRename},
-    {"key.copy", Rule::kWrites, KeyCopy},
+    {"key.rename", "2(i)", Rule::kWrites, KeyRename, OperationKind::kRename},
+    {"key.copy", "bb", Rule::kWrites, KeyCopy},
 };
 
 }  // namespace

@@ -221,17 +221,18 @@ void ListTrim(Invocation& op, OpenList& list) {
 }
 
 constexpr Rule kListRules[] = {
-    {"list.size", Rule::kReads, OnList<ListSize>},
-    {"list.range", Rule::kReads, OnList<ListRange>},
-    {"list.find", Rule::kReads, OnList<ListFind>},
-    {"list.push", Rule::kWrites, OnList<ListPush>},
-    {"list.pop", Rule::kPops, ListPop, OperationKind::kCollection, "list"},
-    {"list.move", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove,
+    {"list.size", "", Rule::kReads, OnList<ListSize>},
+    {"list.range", "ii", Rule::kReads, OnList<ListRange>},
+    {"list.find", "sbiii", Rule::kReads, OnList<ListFind>},
+    {"list.push", "bb[s]", Rule::kWrites, OnList<ListPush>},
+    {"list.pop", "bi", Rule::kPops, ListPop, OperationKind::kCollection,
+     "list"},
+    {"list.move", "bb", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove,
      OperationKind::kCollection, "list"},
-    {"list.insert", Rule::kWrites, OnList<ListInsert>},
-    {"list.set", Rule::kWrites, OnList<ListSet>},
-    {"list.remove", Rule::kWrites, OnList<ListRemove>},
-    {"list.trim", Rule::kWrites, OnList<ListTrim>},
+    {"list.insert", "bss", Rule::kWrites, OnList<ListInsert>},
+    {"list.set", "is", Rule::kWrites, OnList<ListSet>},
+    {"list.remove", "sbi", Rule::kWrites, OnList<ListRemove>},
+    {"list.trim", "ii", Rule::kWrites, OnList<ListTrim>},
 };
 
 }  // namespace

@@ -3,7 +3,8 @@
 //   a call (vigil/types/hash.h) ─▶ Command ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Draft
 //
 // The command names the rule and its keys, and has its arguments as a tuple. So a new rule
-// needs no code for the wire. Names and arguments are part of the protocol.
+// needs no code for the wire. Names and arguments are part of the protocol, and
+// tests/vigil/collections/testdata/rules.txt has their bytes.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_RULE_H_
@@ -52,6 +53,7 @@ struct Rule {
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }
 
   std::string_view name;
+  std::string_view signature;  // of its arguments: signature.h
   int flags;
   void (*run)(Invocation&);
   OperationKind counted_as =

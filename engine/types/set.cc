@@ -200,22 +200,22 @@ void SetIntersectionSize(Invocation& op) {
 }
 
 constexpr Rule kSetRules[] = {
-    {"set.add", Rule::kWrites, OnSet<SetChangeEach<AddToSet>>},
-    {"set.remove", Rule::kWrites, OnSet<SetChangeEach<RemoveFromSet>>},
-    {"set.move", Rule::kWrites, OnSet<SetMove>},
-    {"set.pop", Rule::kPops, OnSet<SetPop>},
-    {"set.contains", Rule::kReads, OnSet<SetContains>},
-    {"set.contains_many", Rule::kReads, OnSet<SetContainsMany>},
-    {"set.size", Rule::kReads, OnSet<SetSize>},
-    {"set.scan", Rule::kReads, OnSet<SetScan>},
-    {"set.sample", Rule::kReads, OnSet<SetSample>},
-    {"set.intersection", Rule::kReads, SetList<IntersectSets>},
-    {"set.union", Rule::kReads, SetList<UniteSets>},
-    {"set.difference", Rule::kReads, SetList<SubtractSets>},
-    {"set.intersection_size", Rule::kReads, SetIntersectionSize},
-    {"set.store_intersection", Rule::kWrites, SetStore<IntersectSets>},
-    {"set.store_union", Rule::kWrites, SetStore<UniteSets>},
-    {"set.store_difference", Rule::kWrites, SetStore<SubtractSets>},
+    {"set.add", "[s]", Rule::kWrites, OnSet<SetChangeEach<AddToSet>>},
+    {"set.remove", "[s]", Rule::kWrites, OnSet<SetChangeEach<RemoveFromSet>>},
+    {"set.move", "s", Rule::kWrites, OnSet<SetMove>},
+    {"set.pop", "i", Rule::kPops, OnSet<SetPop>},
+    {"set.contains", "s", Rule::kReads, OnSet<SetContains>},
+    {"set.contains_many", "[s]", Rule::kReads, OnSet<SetContainsMany>},
+    {"set.size", "", Rule::kReads, OnSet<SetSize>},
+    {"set.scan", "isi", Rule::kReads, OnSet<SetScan>},
+    {"set.sample", "ib", Rule::kReads, OnSet<SetSample>},
+    {"set.intersection", "", Rule::kReads, SetList<IntersectSets>},
+    {"set.union", "", Rule::kReads, SetList<UniteSets>},
+    {"set.difference", "", Rule::kReads, SetList<SubtractSets>},
+    {"set.intersection_size", "i", Rule::kReads, SetIntersectionSize},
+    {"set.store_intersection", "", Rule::kWrites, SetStore<IntersectSets>},
+    {"set.store_union", "", Rule::kWrites, SetStore<UniteSets>},
+    {"set.store_difference", "", Rule::kWrites, SetStore<SubtractSets>},
 };
 
 }  // namespace

@@ -187,10 +187,11 @@ void SortInto(Invocation& op) {
 }
 
 constexpr Rule kRules[] = {
-    {"sort.read", Rule::kReads, Sort},
-    {"sort.read_joined", Rule::kReads | Rule::kAnyKey, Sort},
-    {"sort.store", Rule::kWrites, SortInto},
-    {"sort.store_joined", Rule::kWrites | Rule::kAnyKey, SortInto},
+    {"sort.read", "(s)[s]iibb", Rule::kReads, Sort},
+    {"sort.read_joined", "(s)[s]iibb", Rule::kReads | Rule::kAnyKey, Sort},
+    {"sort.store", "(s)[s]iibb", Rule::kWrites, SortInto},
+    {"sort.store_joined", "(s)[s]iibb", Rule::kWrites | Rule::kAnyKey,
+     SortInto},
 };
 
 }  // namespace

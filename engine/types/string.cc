@@ -178,20 +178,21 @@ void StringGet(Invocation& op) {
 }
 
 constexpr Rule kStringRules[] = {
-    {"string.get", Rule::kReads, StringGet},
-    {"string.set", Rule::kWrites, StringSet, OperationKind::kSet},
-    {"string.increment", Rule::kWrites, StringIncrement,
+    {"string.get", "", Rule::kReads, StringGet},
+    {"string.set", "2(i)bb(i)(i)", Rule::kWrites, StringSet,
+     OperationKind::kSet},
+    {"string.increment", "ii(i)(i)", Rule::kWrites, StringIncrement,
      OperationKind::kIncrement},
-    {"string.increment_float", Rule::kWrites, StringIncrementDecimal<false>,
-     OperationKind::kIncrementFloat},
-    {"string.increment_decimal", Rule::kWrites, StringIncrementDecimal<true>,
-     OperationKind::kIncrementFloat},
-    {"string.append", Rule::kWrites, StringAppend, OperationKind::kAppend},
-    {"string.set_range", Rule::kWrites, StringSetRange,
+    {"string.increment_float", "d", Rule::kWrites,
+     StringIncrementDecimal<false>, OperationKind::kIncrementFloat},
+    {"string.increment_decimal", "s", Rule::kWrites,
+     StringIncrementDecimal<true>, OperationKind::kIncrementFloat},
+    {"string.append", "", Rule::kWrites, StringAppend, OperationKind::kAppend},
+    {"string.set_range", "i", Rule::kWrites, StringSetRange,
      OperationKind::kSetRange},
-    {"string.get_and_delete", Rule::kWrites, StringGetAndDelete},
-    {"string.get_and_expire", Rule::kWrites, StringGetAndExpire},
-    {"string.common_subsequence", Rule::kReads, StringCommonSubsequence},
+    {"string.get_and_delete", "", Rule::kWrites, StringGetAndDelete},
+    {"string.get_and_expire", "(i)(i)", Rule::kWrites, StringGetAndExpire},
+    {"string.common_subsequence", "", Rule::kReads, StringCommonSubsequence},
 };
 
 }  // namespace

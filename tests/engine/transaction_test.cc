@@ -260,7 +260,7 @@ TEST_F(EngineTransaction, AWriteWhoseResultIsTooLargeHasNoEffect) {
 TEST_F(EngineTransaction, NoChangeOfARuleThatFailsAfterwardsIsCommitted) {
   OpenMasterInMemory();
   const auto run = [&](void (*function)(Invocation&)) {
-    const Rule rule{"careless", Rule::kWrites, function};
+    const Rule rule{"careless", "", Rule::kWrites, function};
     const internal::Command command{.key = "k"};
     RuleCall call(command);
     call.rule = &rule;

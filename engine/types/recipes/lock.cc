@@ -217,12 +217,13 @@ void LockDescribe(Invocation& op) {
 }
 
 constexpr Rule kLockRules[] = {
-    {"lock.acquire", Rule::kWrites, LockAcquire},
-    {"lock.renew", Rule::kWrites | Rule::kDrains, LockRenew},
-    {"lock.release", Rule::kWrites | Rule::kDrains, LockRelease},
-    {"lock.reap", Rule::kWrites | Rule::kDrains, LockReap},
-    {"lock.turn", Rule::kTakesTurns, LockTurn, OperationKind::kGet, "lock"},
-    {"lock.status", Rule::kReads, LockDescribe},
+    {"lock.acquire", "iiibis", Rule::kWrites, LockAcquire},
+    {"lock.renew", "i", Rule::kWrites | Rule::kDrains, LockRenew},
+    {"lock.release", "ii", Rule::kWrites | Rule::kDrains, LockRelease},
+    {"lock.reap", "i", Rule::kWrites | Rule::kDrains, LockReap},
+    {"lock.turn", "i", Rule::kTakesTurns, LockTurn, OperationKind::kGet,
+     "lock"},
+    {"lock.status", "", Rule::kReads, LockDescribe},
 };
 
 }  // namespace

@@ -393,17 +393,18 @@ void QueueTimer(Invocation&, Jobs& jobs) {
 // Only a push is refused in a store that is full.
 constexpr int kMovesJob = Rule::kWrites | Rule::kDrains;
 constexpr Rule kQueueRules[] = {
-    {"queue.push", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},
-    {"queue.pop", kMovesJob, OnQueue<QueuePop>, OperationKind::kCollection,
-     "jobs"},
-    {"queue.done", kMovesJob | Rule::kOnMaster, OnQueue<QueueDone>},
-    {"queue.retry", kMovesJob | Rule::kOnMaster, OnQueue<QueueRetry>},
-    {"queue.give_back", kMovesJob | Rule::kOnMaster, OnQueue<QueueGiveBack>},
-    {"queue.extend", kMovesJob, OnQueue<QueueExtend>},
-    {"queue.cancel", kMovesJob, OnQueue<QueueCancel>},
-    {"queue.redrive", kMovesJob, OnQueue<QueueRedrive>},
-    {"queue.dead_letters", Rule::kReads, OnQueue<QueueDeadLetters>},
-    {"queue.status", Rule::kReads, OnQueue<QueueCount>},
+    {"queue.push", "sii", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},
+    {"queue.pop", "iii", kMovesJob, OnQueue<QueuePop>,
+     OperationKind::kCollection, "jobs"},
+    {"queue.done", "si", kMovesJob | Rule::kOnMaster, OnQueue<QueueDone>},
+    {"queue.retry", "sisi", kMovesJob | Rule::kOnMaster, OnQueue<QueueRetry>},
+    {"queue.give_back", "si", kMovesJob | Rule::kOnMaster,
+     OnQueue<QueueGiveBack>},
+    {"queue.extend", "sii", kMovesJob, OnQueue<QueueExtend>},
+    {"queue.cancel", "s", kMovesJob, OnQueue<QueueCancel>},
+    {"queue.redrive", "bi(s)", kMovesJob, OnQueue<QueueRedrive>},
+    {"queue.dead_letters", "ii", Rule::kReads, OnQueue<QueueDeadLetters>},
+    {"queue.status", "", Rule::kReads, OnQueue<QueueCount>},
 };
 
 }  // namespace

@@ -40,7 +40,7 @@ void RateTake(Invocation& op) {
 }
 
 constexpr Rule kRateLimiterRules[] = {
-    {"rate.take", Rule::kWrites, RateTake, OperationKind::kIncrement},
+    {"rate.take", "iii", Rule::kWrites, RateTake, OperationKind::kIncrement},
 };
 
 }  // namespace

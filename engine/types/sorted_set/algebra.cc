@@ -153,9 +153,9 @@ void SortedSetCountCombined(Invocation& op) {
 }
 
 constexpr Rule kSortedSetAlgebraRules[] = {
-    {"zset.combine", Rule::kReads, SortedSetCombine},
-    {"zset.store_combined", Rule::kWrites, SortedSetStoreCombined},
-    {"zset.count_combined", Rule::kReads, SortedSetCountCombined},
+    {"zset.combine", "2[d]2", Rule::kReads, SortedSetCombine},
+    {"zset.store_combined", "2[d]2", Rule::kWrites, SortedSetStoreCombined},
+    {"zset.count_combined", "i2[d]2", Rule::kReads, SortedSetCountCombined},
 };
 
 }  // namespace

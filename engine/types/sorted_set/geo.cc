@@ -151,11 +151,11 @@ void GeoStoreSearch(Invocation& op) {
 }
 
 constexpr Rule kGeoRules[] = {
-    {"geo.add", Rule::kWrites, OnSortedSet<GeoAdd>},
-    {"geo.positions", Rule::kReads, OnSortedSet<GeoPositions>},
-    {"geo.distance", Rule::kReads, OnSortedSet<GeoDistance>},
-    {"geo.search", Rule::kReads, GeoSearch},
-    {"geo.store_search", Rule::kWrites, GeoStoreSearch},
+    {"geo.add", "2[sdd]", Rule::kWrites, OnSortedSet<GeoAdd>},
+    {"geo.positions", "b[s]", Rule::kReads, OnSortedSet<GeoPositions>},
+    {"geo.distance", "ss", Rule::kReads, OnSortedSet<GeoDistance>},
+    {"geo.search", "d(dd)(s)(d)(dd)2ib", Rule::kReads, GeoSearch},
+    {"geo.store_search", "bd(dd)(s)(d)(dd)2ib", Rule::kWrites, GeoStoreSearch},
 };
 
 }  // namespace

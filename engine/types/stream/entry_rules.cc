@@ -155,14 +155,14 @@ void StreamInfo(Invocation& op, Stream& stream) {
 }
 
 constexpr Rule kStreamRules[] = {
-    {"stream.add", Rule::kWrites, StreamAdd},
-    {"stream.trim", Rule::kWrites, OnStream<StreamTrim>},
-    {"stream.remove", Rule::kWrites, OnStream<StreamRemove>},
-    {"stream.set_last_id", Rule::kWrites, StreamSetLastId},
-    {"stream.range", Rule::kReads, OnStream<StreamRange>},
-    {"stream.read", Rule::kReads, StreamRead},
-    {"stream.size", Rule::kReads, OnStream<StreamSize>},
-    {"stream.info", Rule::kReads, OnStream<StreamInfo>},
+    {"stream.add", "b(ii)b(iiibi)[ss]", Rule::kWrites, StreamAdd},
+    {"stream.trim", "iiibi", Rule::kWrites, OnStream<StreamTrim>},
+    {"stream.remove", "[ii]", Rule::kWrites, OnStream<StreamRemove>},
+    {"stream.set_last_id", "ii(i)(ii)", Rule::kWrites, StreamSetLastId},
+    {"stream.range", "iiiiib", Rule::kReads, OnStream<StreamRange>},
+    {"stream.read", "bi[ii]", Rule::kReads, StreamRead},
+    {"stream.size", "", Rule::kReads, OnStream<StreamSize>},
+    {"stream.info", "", Rule::kReads, OnStream<StreamInfo>},
 };
 
 }  // namespace

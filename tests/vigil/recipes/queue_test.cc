@@ -450,7 +450,7 @@ class QueueRules : public ::testing::Test {
 
   // Runs a rule of a later version on the queue.
   void RunLaterRule(void (*run)(engine::Invocation&)) {
-    const engine::Rule rule{"later", engine::Rule::kWrites, run};
+    const engine::Rule rule{"later", "", engine::Rule::kWrites, run};
     const Made command = Status();
     const auto body = [&](engine::Transaction* transaction) {
       engine::RuleCall call(**command);

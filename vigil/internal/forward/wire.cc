@@ -45,8 +45,8 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
     return absl::UnimplementedError("the master refuses this client: " + why);
   auto command =
       DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
-  if (!command || from.slot() >= kSessionSlots || from.sequence() == 0)
-    return Foreign();
+  if (!command.ok()) return command.status();
+  if (from.slot() >= kSessionSlots || from.sequence() == 0) return Foreign();
   ForwardRequest to;
   to.call = from.call();
   to.session = {from.session_high(), from.session_low()};
@@ -55,7 +55,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   replication::ReadProto(from.epoch(), to.epoch);
   to.in_doubt = from.in_doubt();
   to.time_left = FromNanoseconds(from.time_left());
-  to.command = std::move(command);
+  to.command = *std::move(command);
   return to;
 }
 

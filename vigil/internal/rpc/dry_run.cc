@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/transaction/transaction.h"
+#include "engine/types/signature.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -34,8 +35,11 @@ absl::Status DryRunIn(engine::Transaction& transaction,
                       DryRunReply& reply) {
   Outcome outcome;
   if (request.now) {
-    const absl::Status repeated = transaction.Execute(
-        ReplayRequest(request.proposal, *request.now).command(), outcome);
+    internal::Request replay = ReplayRequest(request.proposal, *request.now);
+    if (absl::Status s = engine::CheckArguments(replay.command()); !s.ok())
+      return s;
+    const absl::Status repeated =
+        transaction.Execute(replay.command(), outcome);
     if (!repeated.ok()) return repeated;
   }
   if (request.step != nullptr) {

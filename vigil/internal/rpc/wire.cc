@@ -237,7 +237,7 @@ class Decoder {
     std::string bytes;
     Get(bytes);
     if (bytes.empty()) return;
-    to = DecodeCommand(std::move(bytes));
+    to = DecodeCommand(std::move(bytes)).value_or(nullptr);
     valid_ &= to != nullptr;
   }
   void Get(std::map<std::string, std::string>& to) {

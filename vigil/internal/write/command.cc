@@ -4,6 +4,7 @@
 
 #include "absl/strings/cord.h"
 #include "engine/types/rule.h"
+#include "engine/types/signature.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/procedures.h"
 
@@ -12,10 +13,13 @@ namespace {
 
 constexpr char kPoppedPayload[] = "vigil/popped";
 
+// Returns null if `bytes` have more than the members of a command.
 std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(
       std::move(bytes), Command{});
-  internal::TupleReader(owner->first).Read(owner->second);
+  internal::TupleReader in(owner->first);
+  in.Read(owner->second);
+  if (!in.read_all()) return nullptr;
   owner->second.receipt.leader = receipt_leader;
   return {owner, &owner->second};
 }
@@ -29,14 +33,16 @@ std::string EncodeCommand(const Command& command) {
   return bytes;
 }
 
-std::shared_ptr<const Command> DecodeCommand(std::string bytes,
-                                             uint64_t receipt_leader) {
-  const std::shared_ptr<const Command> command =
-      Own(std::move(bytes), receipt_leader);
-  const bool valid = command->kind <= Command::kLastKind &&
-                     command->ack.level() >= Ack::kMemory &&
-                     command->ack.level() <= Ack::kQuorumDurable;
-  return valid ? command : nullptr;
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes,
+                                            uint64_t receipt_leader) {
+  SharedCommand command = Own(std::move(bytes), receipt_leader);
+  if (command == nullptr) return engine::UnknownArgumentsError();
+  if (command->kind > Command::kLastKind ||
+      command->ack.level() < Ack::kMemory ||
+      command->ack.level() > Ack::kQuorumDurable)
+    return absl::InvalidArgumentError("the command has an unknown kind or Ack");
+  if (absl::Status s = engine::CheckArguments(*command); !s.ok()) return s;
+  return command;
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {

@@ -23,8 +23,10 @@ using internal::Outcome;
 
 // A command as it is sent: a tuple of its members. The leader of its receipt travels beside it.
 std::string EncodeCommand(const Command& command);
-// Null: `bytes` is not one.
-SharedCommand DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
+// For each command that comes from the network. kInvalidArgument: `bytes` is not a command.
+// kUnimplemented: it has members or arguments that this version does not know.
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes,
+                                            uint64_t receipt_leader = 0);
 // At least the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);
 

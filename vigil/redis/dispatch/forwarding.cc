@@ -182,7 +182,10 @@ Subscription ServeReplicas(Service& service) {
 
 absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
                                          std::string_view request) {
-  auto sent = internal::TupleReader(request).Read<ForwardedJob>();
+  internal::TupleReader in(request);
+  auto sent = in.Read<ForwardedJob>();
+  if (!in.read_all())
+    return absl::UnimplementedError("the master does not know all arguments");
   if (sent.database < 0 || sent.database >= service.limits().databases)
     return absl::InvalidArgumentError("DB index is out of range");
   if (sent.renamed != service.commands().renamed())
