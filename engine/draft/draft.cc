@@ -159,11 +159,12 @@ void Draft::Delete(const KeyRef& key) {
   Count(change, kComes);
 }
 
-[[gnu::noinline]] void Draft::OrphanCollection(const KeyRef& key) {
+[[gnu::noinline]] bool Draft::OrphanCollection(const KeyRef& key) {
   const Head head = Head::Decode(Read(key).value);
-  if (head.id == 0) return;
+  if (head.id == 0 || !head.known) return head.known;
   Put(locks_.Find(PageDatabaseOf(key.database), PageKey(head.id, 0)),
       head.Orphan());
+  return true;
 }
 
 [[gnu::noinline]] void Draft::SetTimer(const KeyRef& key, const Head& head) {
@@ -216,16 +217,17 @@ void Draft::Rewrite(const KeyRef& key, std::string_view value,
 }
 
 // The old name goes first, for subscribers.
-void Draft::Rename(const KeyRef& from, const KeyRef& to) {
+bool Draft::Rename(const KeyRef& from, const KeyRef& to) {
   KeyState moved = Read(from);
   std::string copy;
   if (HasChanged(from)) moved.value = copy.assign(moved.value);
-  Orphan(to);
+  const Head head =
+      moved.type == ValueType::kString ? Head{} : Head::Decode(moved.value);
+  if (!head.known || !Orphan(to)) return false;
   Delete(from);
   Put(to, moved.value, moved.expires_at, moved.type);
-  if (moved.type == ValueType::kString) return;
-  if (const Head head = Head::Decode(moved.value); head.due != WallTime{})
-    SetTimer(to, head);
+  if (head.due != WallTime{}) SetTimer(to, head);
+  return true;
 }
 
 void Draft::Flush(uint8_t database) {

@@ -110,14 +110,16 @@ class Draft {
   void Put(const KeyRef& key, std::string_view value, WallTime expires_at = {},
            ValueType type = ValueType::kString);
   void Delete(const KeyRef& key);
-  // Before the two above: leaves those pages to an orphan (record/head.h).
-  void Orphan(const KeyRef& key) {
+  // Before the two above: leaves those pages to an orphan (record/head.h). Returns false, and
+  // changes nothing, if the key's head is of an unknown format.
+  bool Orphan(const KeyRef& key) {
     const Change* const change = Find(key);
     const Cell* const cell = key.stored.cell;
     if (change != nullptr
             ? change->effect.value_type != ValueType::kString
             : cell != nullptr && cell->type() != ValueType::kString)
-      OrphanCollection(key);
+      return OrphanCollection(key);
+    return true;
   }
   // Makes the timer of the collection `key` agree with its head.
   void SetTimer(const KeyRef& key, const Head& head);
@@ -126,7 +128,8 @@ class Draft {
             std::optional<WallTime> expires_at = {});
   // As Put of the same type, but logged as a patch if that is shorter.
   void Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at);
-  void Rename(const KeyRef& from, const KeyRef& to);
+  // Returns false, and changes nothing, if either key has a head of an unknown format.
+  bool Rename(const KeyRef& from, const KeyRef& to);
   // REQUIRES: there is no savepoint.
   void Flush(uint8_t database);
   // A key of kOwnDatabase that concerns whole databases (record/databases.h).
@@ -268,7 +271,7 @@ class Draft {
   }
   Change* FindIndexed(const KeyRef& key);
   KeyState Read(Change& change);
-  void OrphanCollection(const KeyRef& key);
+  bool OrphanCollection(const KeyRef& key);
   // Around each change of a key. A new one is a kDelete without bytes.
   Change& Open(const KeyRef& key);
   void Count(const Change& change, size_t sign);

@@ -7,6 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "engine/draft/workspace.h"
@@ -29,6 +31,23 @@ class RuleRun {
   // kNotFound, kAborted or kAlreadyExists: the others speak of the node.
   void Fail(const absl::Status& why) {
     if (!why.ok()) status_.Update(why);
+  }
+  // For a stored value that this version cannot read, and so must neither ignore nor rewrite.
+  // `what` is such as "this lock".
+  [[gnu::noinline, gnu::cold]] void FailAsUnknownFormat(std::string_view what) {
+    Fail(absl::UnimplementedError(
+        std::string(what) +
+        " is stored in an unknown format; nothing was applied. A newer version "
+        "of Vigil probably wrote it: upgrade this node"));
+  }
+  [[gnu::noinline, gnu::cold]] void FailAsUnknownHead() {
+    FailAsUnknownFormat("this collection");
+  }
+  // As Draft::Orphan. False: the rule has failed.
+  bool Orphan(const KeyRef& key) {
+    if (draft().Orphan(key)) return true;
+    FailAsUnknownHead();
+    return false;
   }
   bool ok() const { return status_.ok() && workspace_.status().ok(); }
   const absl::Status& status() const { return status_; }

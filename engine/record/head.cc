@@ -10,13 +10,21 @@ namespace vigil::engine {
   const auto root = [&] {
     return Root{in.Unsigned(), in.Unsigned(), in.String()};
   };
-  return {id,
-          id == 0 ? kFirstPage : in.Unsigned(),
-          id == 0 ? 0 : in.Unsigned(),
-          {id == 0 ? 0 : in.Integer()},
-          in.Unsigned(),
-          in.String(),
-          {root(), root()}};
+  Head head{id,
+            id == 0 ? kFirstPage : in.Unsigned(),
+            id == 0 ? 0 : in.Unsigned(),
+            {id == 0 ? 0 : in.Integer()},
+            in.Unsigned(),
+            in.String(),
+            {root()}};
+  if (!in.done()) {
+    // The second root is stored only if its tree has elements.
+    const Root& second = head.roots[1] = root();
+    head.known =
+        second.count != 0 && (second.page != 0 || !second.leaf.empty());
+  }
+  head.known &= in.read_all();
+  return head;
 }
 
 [[gnu::flatten]] void Head::EncodeTo(ByteBuffer& bytes) const {

@@ -9,6 +9,10 @@
 // and it is due with the first field that expires. Without one it is an *orphan*: the
 // head is gone, and its value lists the subtrees that are still to be freed, as varints.
 //
+// A head is a tuple, and a later version extends it by an added field (base/tuple.h). No rule
+// reads, changes, replaces or deletes such a head. Expiry, eviction and a flush still remove it,
+// so a later version must keep the meaning of `id`, `page_bytes` and the roots.
+//
 // Pure. Lifetime: a view of the encoding.
 // Invariant: every other page is reachable from exactly one head or orphan.
 #ifndef VIGIL_ENGINE_RECORD_HEAD_H_
@@ -35,7 +39,7 @@ struct Head {
     std::string_view leaf = {};
   };
 
-  // Any bytes are some head.
+  // Never fails: see `known`.
   static Head Decode(std::string_view bytes);
   static uint64_t DecodeId(std::string_view bytes) {
     return TupleReader(bytes).Unsigned();
@@ -52,6 +56,8 @@ struct Head {
   uint64_t salt = 0;        // of a tree in hash order, once it has been split
   std::string_view metadata = {};
   std::array<Root, 2> roots = {};
+  // False if the bytes had more than this version knows, which EncodeTo() would drop.
+  bool known = true;
 };
 
 class PageKey {

@@ -53,8 +53,7 @@ void Collection::Save() {
     if (has_new_head || !pages_.patched()) SaveHead();
     if (!is_empty()) return;
   }
-  draft.Orphan(key);
-  draft.Delete(key);
+  if (run_.Orphan(key)) draft.Delete(key);
 }
 
 [[gnu::noinline, gnu::flatten]] void Collection::SaveHead() {
@@ -68,8 +67,8 @@ void Collection::Save() {
   Draft& draft = run_.draft();
   if (existed_ && encoded.size() > kLoggedWholeBytesMax)
     return draft.Rewrite(pages_.key(), encoded.view(), expires_at_);
-  if (!existed_)
-    draft.Orphan(pages_.key());  // what has expired, or is replaced
+  // The key may hold a collection that has expired, or is replaced.
+  if (!existed_ && !run_.Orphan(pages_.key())) return;
   draft.Put(pages_.key(), encoded.view(), expires_at_, type());
 }
 

@@ -37,6 +37,10 @@ class Collection {
 
   ValueType type() const { return origin_.type; }
   bool existed() const { return existed_; }  // before this operation
+  // A string that was opened by mistake has no head, and so no format.
+  bool has_known_format() const {
+    return pages_.head.known || type() == ValueType::kString;
+  }
   Tree tree(size_t which, TreeOrder order) {
     return Tree(pages_, which, order);
   }

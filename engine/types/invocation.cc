@@ -110,14 +110,6 @@ bool Invocation::Require(bool condition) {
   return condition;
 }
 
-[[gnu::noinline, gnu::cold]] void Invocation::FailAsUnknownFormat(
-    std::string_view what) {
-  Fail(absl::UnimplementedError(
-      std::string(what) +
-      " is stored in an unknown format; nothing was applied. A newer version "
-      "of Vigil probably wrote it: upgrade this node"));
-}
-
 // --- Collections
 
 [[gnu::noinline]] Invocation::Others::value_type& Invocation::OtherNamed(
@@ -146,6 +138,10 @@ bool Invocation::Require(bool condition) {
                   Collection::Origin{state.exists ? state.type : type, replaces,
                                      first_report_});
   }
+  if (!(*slot)->has_known_format()) [[unlikely]] {
+    FailAsUnknownHead();
+    return nullptr;
+  }
   if ((*slot)->type() == type || !(*slot)->existed()) return &**slot;
   Fail(WrongTypeError());
   return nullptr;
@@ -173,13 +169,13 @@ void Invocation::Set(const KeyRef& key, std::string_view value,
     Fail(limits().CheckValue(value.size()));
   if (!MayWrite()) return;
   CountWork(value.size());
-  draft().Orphan(key);
+  if (!Orphan(key)) return;
   draft().Put(key, value, expires_at);
 }
 
 void Invocation::Delete(const KeyRef& key) {
   if (!MayWrite()) return;
-  draft().Orphan(key);
+  if (!Orphan(key)) return;
   draft().Delete(key);
 }
 

@@ -58,15 +58,13 @@ class Invocation : public RuleRun {
   // Returns `condition`. If it does not hold, a batch fails; a lone command does not.
   bool Require(bool condition);
   bool in_batch() const { return nested_; }
-  // For a stored value that this version cannot read, and so must neither ignore nor rewrite.
-  // `what` is such as "this lock".
-  void FailAsUnknownFormat(std::string_view what);
 
   WallTime now() { return workspace().now(); }
   WallTime expiry_cutoff() { return workspace().expiry_cutoff(); }
 
   // --- Collections.
-  // Null: the key has another type, and the rule has failed. The same key gives the same object.
+  // Null: the key has another type or an unknown format, and the rule has failed. The same key gives
+  // the same object.
   Collection* Open(ValueType type, const KeyName& name) {
     return Open(type, name, /*replaces=*/false);
   }

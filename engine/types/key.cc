@@ -52,7 +52,7 @@ void KeyRename(Invocation& op) {
   op.out.Add(holds);
   if (!holds || from.key == to.key || !op.MayWrite()) return;
   op.CountWork(source.value.size());
-  op.draft().Rename(from, to);
+  if (!op.draft().Rename(from, to)) return op.FailAsUnknownHead();
   if (source.type != ValueType::kString)
     op.draft().Report(to, source.type, source.expires_at,
                       {ElementChange::Kind::kReplaced, from.key});
@@ -65,8 +65,9 @@ void CopyString(Invocation& op, const KeyState& source, bool moves) {
 
 // Pages belong to a database, so a move copies them, too.
 void CopyCollection(Invocation& op, const KeyState& source, bool moves) {
-  op.Fail(
-      op.workspace().CheckRecordSize(Head::Decode(source.value).page_bytes));
+  const Head head = Head::Decode(source.value);
+  if (!head.known) return op.FailAsUnknownHead();
+  op.Fail(op.workspace().CheckRecordSize(head.page_bytes));
   if (!op.ok()) return;
   op.Replace(source.type, op.key(1)).CopyFrom(*op.Open(source.type));
   if (moves) op.Replace(source.type, op.key(0));

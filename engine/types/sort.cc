@@ -62,8 +62,9 @@ OptionalText Resolve(Invocation& op, std::string_view pattern,
       state.type != (arrow == kNowhere ? ValueType::kString : ValueType::kHash))
     return std::nullopt;
   if (arrow == kNowhere) return state.value;
-  const OptionalText field = Fields(op, *op.Open(ValueType::kHash, key))
-                                 .Find(pattern.substr(arrow + 2));
+  Collection* const hash = op.Open(ValueType::kHash, key);
+  if (hash == nullptr) return std::nullopt;
+  const OptionalText field = Fields(op, *hash).Find(pattern.substr(arrow + 2));
   op.Close(key);
   return field;
 }

@@ -31,7 +31,12 @@ void TryOne(std::string_view bytes) {
   stored.head = in.String();
   for (uint64_t number = engine::Head::kFirstPage; in.More(); ++number)
     stored.Set(number, in.String());
-  engine::Head::Decode(stored.head).Orphan();
+  const engine::Head head = engine::Head::Decode(stored.head);
+  head.Orphan();
+  engine::ByteBuffer rewritten;
+  head.EncodeTo(rewritten);
+  Require(!head.known || engine::Head::Decode(rewritten.view()).known,
+          "a known head stays known");
   const absl::Status status = stored.With([&](engine::Pages& pages,
                                               engine::RuleRun& run) {
     engine::Tree tree(pages, 0, order);

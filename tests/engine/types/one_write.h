@@ -27,7 +27,7 @@ class OneWrite : private Clock {
       bench.With([&](Workspace& workspace) {
         for (const auto& [name, state] : present) {
           workspace.draft().Put(workspace.Locate({name.second, {name.first}}),
-                                state.value, state.expires_at);
+                                state.value, state.expires_at, state.type);
         }
         return true;
       });

@@ -9,6 +9,7 @@
 #include "engine/command/requests.h"
 #include "engine/types/invocation.h"
 #include "engine/types/signature.h"
+#include "tests/engine/types/one_write.h"
 #include "tests/support/collections/call_maker.h"
 
 namespace vigil::engine {
@@ -77,6 +78,45 @@ TEST(Signature, IsCheckedForEachCommandOfABatch) {
   internal::Request longer({.rule = "string.append"}, 1);
   EXPECT_EQ(check(known + TupleOf(longer.command())),
             absl::StatusCode::kUnimplemented);
+}
+
+TEST(Rules, NoneReadsOrReplacesAHeadOfALaterVersion) {
+  const auto with_key = [](internal::Request request, std::string_view key) {
+    request.AddKey({key});
+    return request;
+  };
+  internal::Request requests[] = {
+      internal::Request({.rule = "hash.get", .key = {"later"}}, "field"),
+      internal::Request({.rule = "hash.set", .key = {"later"}}, false, true,
+                        "f", "v"),
+      internal::SetRequest("later", "v", {}),
+      internal::DeleteRequest("later", {}),
+      internal::RenameRequest("later", "string", {}),
+      internal::RenameRequest("string", "later", {}),
+      with_key(internal::Request({.rule = "key.copy", .key = {"later"}}),
+               "new"),
+      with_key(internal::Request({.rule = "set.store_union", .key = {"later"}}),
+               "none")};
+  ByteBuffer encoded;
+  Head{}.EncodeTo(encoded);
+  const std::string known(encoded.view());
+  const int added = 1;
+  const std::string field = TupleOf(Added{7, added});
+  for (const std::string& head : {known, known + field, field + known,
+                                  known + TupleOf(1), known + TupleOf(0)}) {
+    for (internal::Request& request : requests) {
+      OneWrite write({});
+      write.present[{0, "later"}] = {.value = head, .type = ValueType::kHash};
+      write.present[{0, "string"}] = {
+          .value = "any bytes at all, which are no head"};
+      const absl::Status status = write.Run(request.command());
+      SCOPED_TRACE(FindRule(request.command().rule)->name);
+      EXPECT_EQ(status.code(), head == known
+                                   ? absl::StatusCode::kOk
+                                   : absl::StatusCode::kUnimplemented);
+      EXPECT_TRUE(head == known || write.effects.empty());
+    }
+  }
 }
 
 }  // namespace
