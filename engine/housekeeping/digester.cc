@@ -87,8 +87,10 @@ void Digester::OnNote(const RecordView& note) {
     verdict_ = note.key.substr(1);
   }
   if (kind != NoteKind::kDigestRequest) return;
-  auto sink = std::make_shared<Sink>(DecodeDigestRequest(note.key.substr(1)),
-                                     note.index, /*in_gate=*/0);
+  DigestRequest request = DecodeDigestRequest(note.key.substr(1));
+  if (request.algorithm != DigestAlgorithm::kSumOfHashes) return;
+  auto sink =
+      std::make_shared<Sink>(std::move(request), note.index, /*in_gate=*/0);
   BeginScans(sink);
   const MutexLock lock(mu_);
   wanted_ = std::move(sink);

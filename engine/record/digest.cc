@@ -69,7 +69,9 @@ std::string EncodeDigestRequest(const DigestRequest& request) {
 }
 
 DigestRequest DecodeDigestRequest(std::string_view bytes) {
-  auto request = internal::TupleReader(bytes).Read<DigestRequest>();
+  internal::TupleReader reader(bytes);
+  auto request = reader.Read<DigestRequest>();
+  if (!reader.read_all()) request.algorithm = DigestAlgorithm::kUnknown;
   request.depth = std::clamp(request.depth, 1, DigestRequest::kKeyDepth);
   request.bits = std::clamp(request.bits, 0, request.depth);
   request.prefixes.resize(std::min(request.prefixes.size(), kPrefixesMax));
@@ -81,11 +83,14 @@ std::string EncodeDigest(const Digest& digest) { return Encode(digest); }
 Digest DecodeDigest(std::string_view bytes) {
   Digest digest;
   internal::TupleReader reader(bytes);
-  while (digest.buckets.size() < Digest::kBucketsMax && reader.More()) {
+  while (reader.More() && digest.buckets.size() < Digest::kBucketsMax) {
     Digest::Bucket& bucket = digest.buckets.emplace_back();
     reader.Read(bucket);
     bucket.key.resize(std::min(bucket.key.size(), Digest::kKeyBytesMax));
   }
+  auto [buckets, algorithm] = Digest::Members(digest);
+  reader.Read(algorithm);
+  if (!reader.read_all()) digest.algorithm = DigestAlgorithm::kUnknown;
   return digest;
 }
 

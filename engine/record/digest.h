@@ -10,6 +10,10 @@
 // (as CockroachDB and pt-table-checksum do). It is a *note*: a batch without effects, with a key.
 // Versions that know no notes see an empty batch.
 //
+// A difference replaces a node's data, so only digests of one algorithm may be compared. A request
+// names the algorithm, and so does each digest. A node takes no digest by an algorithm that it does
+// not know. A change of PositionOf or DigestOf needs a new algorithm.
+//
 // Pure. Any bytes decode to some request or digest.
 #ifndef VIGIL_ENGINE_RECORD_DIGEST_H_
 #define VIGIL_ENGINE_RECORD_DIGEST_H_
@@ -21,6 +25,7 @@
 #include <tuple>
 #include <vector>
 
+#include "engine/base/tuple.h"
 #include "engine/record/record.h"
 
 namespace vigil::engine {
@@ -32,12 +37,18 @@ inline bool IsNote(const RecordView& record) {
   return record.type == RecordType::kBatch && !record.key.empty();
 }
 
+enum class DigestAlgorithm : int64_t {
+  kUnknown = -1,  // of bytes that have more than this version can read
+  kSumOfHashes = 0,
+};
+
 struct DigestRequest {
   // With this depth each key has a bucket of its own, which names it.
   static constexpr int kKeyDepth = 64;
 
   static auto Members(auto& s) {
-    return std::tie(s.round, s.urgent, s.depth, s.bits, s.prefixes);
+    return std::tuple(std::tie(s.round, s.urgent, s.depth, s.bits, s.prefixes),
+                      internal::Added{1, s.algorithm});
   }
   bool Covers(uint64_t position) const;
 
@@ -47,6 +58,7 @@ struct DigestRequest {
   // Only the keys whose positions begin with one of `prefixes`, of so many bits. 0: all keys.
   int bits = 0;
   std::vector<uint64_t> prefixes = {};
+  DigestAlgorithm algorithm = DigestAlgorithm::kSumOfHashes;
 };
 
 struct Digest {
@@ -66,11 +78,14 @@ struct Digest {
     std::string key = {};
   };
 
-  static auto Members(auto& s) { return std::tie(s.buckets); }
+  static auto Members(auto& s) {
+    return std::tuple(std::tie(s.buckets), internal::Added{2, s.algorithm});
+  }
   uint64_t sum() const;
   uint64_t keys() const;
 
   std::vector<Bucket> buckets;  // those that are not empty, by prefix
+  DigestAlgorithm algorithm = DigestAlgorithm::kSumOfHashes;
 };
 
 // The end of a request on one node.

@@ -33,7 +33,9 @@ void ConsistencyCheck::OnReport(NodeId sender, const DigestReport& report) {
   if (!group().IsReader(report.id) &&
       (report.id != sender || !master_.Votes(sender)))
     return;
-  round_->digests[report.id] = engine::DecodeDigest(report.digest);
+  engine::Digest digest = engine::DecodeDigest(report.digest);
+  if (digest.algorithm != round_->request.algorithm) return;
+  round_->digests[report.id] = std::move(digest);
   if (report.unverified) round_->unverified.insert(report.id);
 }
 

@@ -135,7 +135,10 @@ std::string EncodeVerdict(const CheckReport& report) {
 }
 
 CheckReport DecodeVerdict(std::string_view bytes) {
-  return internal::TupleReader(bytes).Read<CheckReport>();
+  internal::TupleReader in(bytes);
+  auto report = in.Read<CheckReport>();
+  if (!in.read_all()) report.majority.reset();
+  return report;
 }
 
 }  // namespace replication

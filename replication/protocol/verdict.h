@@ -29,7 +29,7 @@ std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(
     const Digests& digests);
 
 std::string EncodeVerdict(const CheckReport& report);
-// Any bytes are some report.
+// Any bytes are some report. A verdict with unknown fields has no majority, so it starts no repair.
 CheckReport DecodeVerdict(std::string_view bytes);
 
 }  // namespace vigil::replication

@@ -78,6 +78,14 @@ TEST_F(EngineDigest, IsOfTheKeysAtItsRecordWhateverIsWrittenAfterIt) {
   }
 }
 
+TEST_F(EngineDigest, IsNotTakenByAnUnknownAlgorithm) {
+  Open();
+  Set("key", "v");
+  Begin({.algorithm = DigestAlgorithm{1}});
+  CatchUp();
+  EXPECT_EQ(BytesOf(Finish(*replica_)), "none");
+}
+
 TEST_F(EngineDigest, IsExactBesideAWriter) {
   Open(/*background=*/true);
   constexpr uint64_t kKeys = 5000;

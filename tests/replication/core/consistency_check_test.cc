@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "replication/core/self_check.h"
 #include "tests/replication/core/core_test_values.h"
@@ -66,6 +67,16 @@ TEST(Verdict, AFreshCopyCountsOnlyIfNobodyIsLeftToContradictIt) {
   EXPECT_EQ(Judged(3, "1-1", {}, c).majority, std::nullopt);
   EXPECT_EQ(Judged(3, "112", {}, c).majority, 1u);
   EXPECT_EQ(Judged(3, "111", {}, {IdOf("b"), IdOf("c")}).majority, 1u);
+}
+
+TEST(Verdict, KeepsItsBytesAndHasNoMajorityIfALaterVersionWroteIt) {
+  const std::string bytes = EncodeVerdict({.index = 9,
+                                           .copies = {{"a", true, false, 3, 4}},
+                                           .majority = 5,
+                                           .keys = {{6, "k"}}});
+  EXPECT_EQ(absl::BytesToHexString(bytes), "120201610200060800020a020c016b00");
+  EXPECT_EQ(DecodeVerdict(bytes).majority, 5u);
+  EXPECT_EQ(DecodeVerdict(bytes + '\x02').majority, std::nullopt);
 }
 
 TEST(SelfCheck, IsOutvotedOnlyByAMajorityAtTheIndexOfItsOwnDigest) {
@@ -154,6 +165,18 @@ TEST_F(Checking, IsDueAfterAPeriodWithWritesOrADayWithout) {
   EXPECT_FALSE(Answer(1, 1, 1));
   ++last_;
   EXPECT_TRUE(After(absl::Minutes(10)));
+}
+
+TEST_F(Checking, ADigestOfAnotherAlgorithmIsNotCompared) {
+  ASSERT_TRUE(After(absl::Minutes(10)));
+  Digest later = Sum(2);
+  later.algorithm = engine::DigestAlgorithm{1};
+  Report("c", "c", later);
+  Answer(1, 1, 0);
+  After(absl::Minutes(1));
+  EXPECT_EQ(report_.majority, 1u);
+  EXPECT_FALSE(report_.copies.at(2).compared);
+  EXPECT_THAT(DifferingCopies(report_), testing::IsEmpty());
 }
 
 TEST_F(Checking, FollowsASyncOnce) {
