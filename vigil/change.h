@@ -61,21 +61,22 @@ constexpr uint32_t operator|(uint32_t a, ChangeKind b) {
 struct ElementChange {
   // The numbers are stored.
   enum class Kind {
-    kCreated,  // the key is an empty collection now, whatever it was before
+    kCreated = 0,  // the key is an empty collection now, whatever it was before
     // Its elements are not told: read them. It was stored, copied or renamed (from the key
     // `name`), or one record has changed megabytes of collections.
-    kReplaced,
-    kKeyExpiry,  // only the expiry of the key has changed
+    kReplaced = 1,
+    kKeyExpiry = 2,  // only the expiry of the key has changed
     // Hash: the field `name` has the value, and does not expire. Set: `name` is a member.
     // Sorted set: `name` has `score`. List: the element at `position` has the value.
     // Stream: the entry with the id `name` has `fields`.
-    kPut,
-    kInsert,        // the value came into a list, at `position`
-    kRemove,        // `name` is gone
-    kRemoveRange,   // `count` elements from `position` on are gone
-    kFieldExpiry,   // the field `name` expires at `expires_at`
-    kFieldExpired,  // the field `name` is gone, because its time was over
-    kGroup,  // the consumer group `name` has changed; no name: the stream's last id
+    kPut = 3,
+    kInsert = 4,        // the value came into a list, at `position`
+    kRemove = 5,        // `name` is gone
+    kRemoveRange = 6,   // `count` elements from `position` on are gone
+    kFieldExpiry = 7,   // the field `name` expires at `expires_at`
+    kFieldExpired = 8,  // the field `name` is gone, because its time was over
+    // the consumer group `name` has changed; no name: the stream's last id
+    kGroup = 9,
   };
   Kind kind = Kind::kPut;
   ValueType type = ValueType::kString;  // of the collection

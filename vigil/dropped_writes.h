@@ -41,14 +41,15 @@ namespace vigil {
 // the same position.
 struct DroppedWrite {
   enum class Kind {
-    kSet,      // had this value and expiry
-    kDeleted,  // deleted by a command
-    kExpired,  // deleted because its time was over
-    kEvicted,  // deleted because memory was needed
-    kFlushed,  // the whole database was emptied; no key is named
-    kSwapped,  // two databases were swapped; no key or database is named
-    kPatched,  // had `value` at `offset`, and this expiry; as ChangeKind::kPatched
-    kElement,  // a collection had changed as `element` says
+    kSet = 0,      // had this value and expiry
+    kDeleted = 1,  // deleted by a command
+    kExpired = 2,  // deleted because its time was over
+    kEvicted = 3,  // deleted because memory was needed
+    kFlushed = 4,  // the whole database was emptied; no key is named
+    kSwapped = 5,  // two databases were swapped; no key or database is named
+    // had `value` at `offset`, and this expiry; as ChangeKind::kPatched
+    kPatched = 6,
+    kElement = 7,  // a collection had changed as `element` says
   };
   Kind kind = Kind::kSet;
   int database = 0;  // as numbered after the last kSwapped, if any

@@ -35,20 +35,20 @@ struct Freshness {
     // The data of this node as they are. They may be older than the master's,
     // and may for a moment include a write that no quorum holds yet (whatever
     // its Ack is), and that a failover takes back.
-    kLocal,
+    kLocal = 0,
     // Likewise, but no older than `max_staleness` when the read began. This
     // node asks the master, which asks a quorum, only if it has not done so
     // within that time. (It does so once a second by itself.)
-    kMaxStaleness,
+    kMaxStaleness = 1,
     // Likewise, but with everything up to a receipt, or up to what another read
     // has seen. So you can read your own writes on any node, and never see time
     // run backwards.
-    kAtLeast,
+    kAtLeast = 2,
     // The read sees every write that was acknowledged before it began, anywhere
     // in the group, except those below kQuorum that a failover loses. It sees
     // nothing that a failover could take back. Works on the master and on every
     // replica. Costs a round trip to a quorum, which all waiting reads share.
-    kLinearizable,
+    kLinearizable = 3,
   };
 
   static Freshness Local() { return {}; }

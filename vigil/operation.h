@@ -50,22 +50,22 @@ class Ack {
  public:
   enum Level : int {
     // Applied on the master. A crash of the master may lose the write.
-    kMemory,
+    kMemory = 0,
     // Synced to the master's disk. A crash of the master or a power cut does
     // not lose the write; a failover to a replica that had not received it
     // does.
-    kDisk,
+    kDisk = 1,
     // Held by this many replicas (Redis' WAIT). A failover may still promote a
     // replica that lacks the write.
-    kReplicas,
+    kReplicas = 2,
     // Held by a majority of the members in the present epoch. No failover loses
     // the write, as long as a majority keeps its data.
-    kQuorum,
+    kQuorum = 3,
     // Synced to disk by a majority of the members. Survives all that kQuorum
     // does, and a power cut of all machines at once.
-    kQuorumDurable,
+    kQuorumDurable = 4,
     // The default_ack of the Node or Client that is called.
-    kDefault,
+    kDefault = 5,
   };
 
   // kReplicas by itself means one replica.
@@ -198,7 +198,7 @@ struct WriteOptions {
 };
 
 // Whether the key must exist already for the write to be applied.
-enum class When { kAlways, kIfAbsent, kIfPresent };
+enum class When { kAlways = 0, kIfAbsent = 1, kIfPresent = 2 };
 
 struct SetOptions {
   // The key expires this long after the master received the write; infinite:
@@ -258,12 +258,12 @@ struct Value {
 // The types of Redis. All but kString are collections (handle.h). The numbers are
 // stored, in three bits.
 enum class ValueType : uint8_t {
-  kString,
-  kList,
-  kSet,
-  kSortedSet,
-  kHash,
-  kStream
+  kString = 0,
+  kList = 1,
+  kSet = 2,
+  kSortedSet = 3,
+  kHash = 4,
+  kStream = 5
 };
 
 // What Node::Inspect returns about a key.
@@ -346,11 +346,11 @@ struct BatchResult {
 
 // When a new expiry is set. A key without an expiry counts as one that expires last.
 enum class ExpireIf {
-  kAlways,
-  kNoExpiry,   // the key has none so far (Redis' NX)
-  kHasExpiry,  // it has one (XX)
-  kGreater,    // the new one is later (GT)
-  kLess,       // the new one is earlier (LT)
+  kAlways = 0,
+  kNoExpiry = 1,   // the key has none so far (Redis' NX)
+  kHasExpiry = 2,  // it has one (XX)
+  kGreater = 3,    // the new one is later (GT)
+  kLess = 4,       // the new one is earlier (LT)
 };
 
 struct ExpireOptions {

@@ -15,9 +15,9 @@ namespace vigil {
 // master again when a majority is back, else only when all members are (but see
 // SentinelOptions::unclean_election_after).
 enum class Fsync {
-  kNever,        // the operating system decides; a power cut may lose minutes
-  kEverySecond,  // a power cut may lose about a second, as in Redis
-  kAlways,       // every write waits for the disk, whatever its Ack
+  kNever = 0,  // the operating system decides; a power cut may lose minutes
+  kEverySecond = 1,  // a power cut may lose about a second, as in Redis
+  kAlways = 2,       // every write waits for the disk, whatever its Ack
 };
 
 // Which key is evicted when max_memory is reached. All but the last two are
@@ -52,12 +52,12 @@ enum class Eviction {
 // wait up to their time-out, get kResourceExhausted, and resume by themselves.
 enum class OnStorageFailure {
   // All writes get kInternal.
-  kRefuseWrites,
+  kRefuseWrites = 0,
   // Writes go on in this node's memory, and are lost with the process. Those
   // with Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes
   // do not wait for a full disk either: it counts as failed when the log can
   // hold no more of them.
-  kGoOnInMemory,
+  kGoOnInMemory = 1,
 };
 
 // What a write does while a max_unreplicated_ bound is reached.

@@ -12,26 +12,28 @@ namespace vigil {
 
 // The numbers are stored, and sent over the wire.
 enum class Reason {
-  kNone,  // OK, or the code says all that is known
+  kNone = 0,  // OK, or the code says all that is known
   // kFailedPrecondition
-  kNotMaster,  // READONLY; MasterOf(status) may name the master
-  kReadOnly,   // a write in a transaction that is read_only
+  kNotMaster = 1,  // READONLY; MasterOf(status) may name the master
+  kReadOnly = 2,   // a write in a transaction that is read_only
   // kUnavailable
-  kNoReplicas,  // NOREPLICAS: fewer than min_replicas_to_write
-  kNoQuorum,    // the master reaches too few members
-  kLoading,     // LOADING: this node does not have its data yet
+  kNoReplicas = 3,  // NOREPLICAS: fewer than min_replicas_to_write
+  kNoQuorum = 4,    // the master reaches too few members
+  kLoading = 5,     // LOADING: this node does not have its data yet
   // kResourceExhausted
-  kOutOfMemory,   // OOM: max_memory is reached, and eviction cannot help
-  kBackPressure,  // the disk or the replicas are behind; soon over
+  kOutOfMemory = 6,   // OOM: max_memory is reached, and eviction cannot help
+  kBackPressure = 7,  // the disk or the replicas are behind; soon over
   // kInvalidArgument
-  kNotAnInteger,  // the value, for Increment
-  kNotAFloat,     // the value or the delta, for IncrementFloat
-  kTooLarge,      // a key, a value, or all changes of a batch or transaction
-  kWrongType,  // WRONGTYPE: the key has another type than the operation needs
+  kNotAnInteger = 8,  // the value, for Increment
+  kNotAFloat = 9,     // the value or the delta, for IncrementFloat
+  kTooLarge = 10,  // a key, a value, or all changes of a batch or transaction
+  // WRONGTYPE: the key has another type than the operation needs
+  kWrongType = 11,
   // kUnavailable
-  kExternalReplica,  // READONLY: the store follows a Redis (redis/follower.h)
+  // READONLY: the store follows a Redis (redis/follower.h)
+  kExternalReplica = 12,
   // kUnauthenticated
-  kWrongSecret,  // of PeerStatus: two nodes have no secret in common
+  kWrongSecret = 13,  // of PeerStatus: two nodes have no secret in common
 };
 
 // Also of the error of a write that was forwarded to the master.

@@ -26,8 +26,8 @@ namespace vigil {
 enum class LogSeverity { kDebug, kNotice, kWarning };
 
 enum class NodeRole {
-  kReplica,  // follows `master`, or waits for one if that is empty
-  kMaster,   // has caught up and accepts writes
+  kReplica = 0,  // follows `master`, or waits for one if that is empty
+  kMaster = 1,   // has caught up and accepts writes
 };
 
 // A node's place in its group. What OnRole delivers.
@@ -44,16 +44,16 @@ struct RoleView {
 // What a node is in its group.
 enum class MemberKind {
   // Votes, and counts for quorums.
-  kMember,
+  kMember = 0,
   // Like kMember, while the change that adds it is under way.
-  kJoining,
+  kJoining = 1,
   // Like kMember, while the change that removes it is under way.
-  kLeaving,
+  kLeaving = 2,
   // Follows the master, but does not vote or count for quorums.
-  kReadReplica,
+  kReadReplica = 3,
   // Like kReadReplica, but the group has not recorded it: the group is not
   // formed yet, or the node has just joined, was removed, or lost its identity.
-  kNewcomer,
+  kNewcomer = 4,
 };
 // "member", "joining", "leaving", "read_replica", "newcomer"
 std::string_view ToString(MemberKind kind);
@@ -389,9 +389,9 @@ struct BigKey {
 // A node that keeps its group at an older protocol (docs/operations.md, "Upgrading").
 struct UpgradeHold {
   enum class Cause {
-    kOldVersion,      // it does not know the newer protocol
-    kNotConnected,    // it might return with any version
-    kRollbackWindow,  // its Options::rollback_window has not ended
+    kOldVersion = 0,      // it does not know the newer protocol
+    kNotConnected = 1,    // it might return with any version
+    kRollbackWindow = 2,  // its Options::rollback_window has not ended
   };
   std::string name;
   Cause cause = Cause::kOldVersion;

@@ -87,14 +87,14 @@ struct Command {
   // The numbers are sent over the wire. Only the first two name a rule; the arguments of
   // the others are described in vigil/internal/write/writer.h.
   enum class Kind : uint8_t {
-    kWrite,
-    kRead,  // on any node; it is not forwarded
-    kCall,
-    kWait,
-    kTouch,
-    kLease,
-    kFill,
-    kRevokePrefix,
+    kWrite = 0,
+    kRead = 1,  // on any node; it is not forwarded
+    kCall = 2,
+    kWait = 3,
+    kTouch = 4,
+    kLease = 5,
+    kFill = 6,
+    kRevokePrefix = 7,
   };
   static constexpr Kind kLastKind = Kind::kRevokePrefix;
 

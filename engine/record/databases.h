@@ -69,7 +69,11 @@ inline constexpr std::string_view kMapKey = "map";
 inline constexpr std::string_view kFlushPrefix = "flush/";
 
 // Whether the data are a copy of another system's. See vigil::ExternalReplicaState.
-enum class ExternalReplicaPhase : uint8_t { kOff, kLoading, kFollowing };
+enum class ExternalReplicaPhase : uint8_t {
+  kOff = 0,
+  kLoading = 1,
+  kFollowing = 2
+};
 inline constexpr std::string_view kExternalReplicaKey = "mirror";
 // Apart from the phase, because it changes with every record, and so must be cheap to
 // apply and to rewind.

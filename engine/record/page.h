@@ -42,7 +42,7 @@ inline bool KeyLess(std::string_view a, std::string_view b) {
 
 // An element as its leaf has it.
 struct LeafEntry {
-  enum Form { kKeyAlone, kKey, kValue, kOverflow };
+  enum Form { kKeyAlone = 0, kKey = 1, kValue = 2, kOverflow = 3 };
 
   void AppendTo(ByteBuffer& leaf) const;
 

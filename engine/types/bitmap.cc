@@ -135,8 +135,8 @@ void BitmapInvert(Invocation& op) {
 
 // A vigil::BitField.
 struct BitmapField {
-  enum class Action : int64_t { kGet, kSet, kIncrement };
-  enum class Overflow : int64_t { kWrap, kSaturate, kFail };
+  enum class Action : int64_t { kGet = 0, kSet = 1, kIncrement = 2 };
+  enum class Overflow : int64_t { kWrap = 0, kSaturate = 1, kFail = 2 };
 
   static BitmapField Read(TupleReader& in) {
     return {Action{in.Integer()}, in.Unsigned(),

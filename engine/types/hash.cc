@@ -144,7 +144,12 @@ void HashIncrementDecimal(Invocation& op, Fields& hash) {
 // --- Expiry
 
 // The numbers of vigil::FieldExpiry, which are Redis'.
-enum class FieldExpiry { kNoSuchField = -2, kUnchanged = 0, kSet, kDeleted };
+enum class FieldExpiry {
+  kNoSuchField = -2,
+  kUnchanged = 0,
+  kSet = 1,
+  kDeleted = 2
+};
 
 FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field,
                         WallTime at, ExpireIf when) {

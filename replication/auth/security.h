@@ -28,7 +28,13 @@ struct TlsMaterial {
 
 // What a caller may do. Up to kMember, each level includes those before it. kWitness stands
 // aside: it includes none, and only kMember includes it.
-enum class Access : uint8_t { kRead, kWrite, kAdmin, kMember, kWitness };
+enum class Access : uint8_t {
+  kRead = 0,
+  kWrite = 1,
+  kAdmin = 2,
+  kMember = 3,
+  kWitness = 4
+};
 
 struct ClientCredential {
   std::string secret;

@@ -17,7 +17,15 @@
 namespace vigil::cli {
 namespace {
 
-enum Exit { kYes, kNo, kUsage, kNotNow, kRefused, kUnknown, kFailed };
+enum Exit {
+  kYes = 0,
+  kNo = 1,
+  kUsage = 2,
+  kNotNow = 3,
+  kRefused = 4,
+  kUnknown = 5,
+  kFailed = 6
+};
 
 constexpr char kFooter[] =
     R"(The secret is in --secret-file or in VIGIL_SECRET. A DURATION is like 500ms, 10s or 1h.

@@ -30,11 +30,11 @@ struct BitRange {
 // An integer within a bitmap, highest bit first, and what to do with it.
 struct BitField {
   enum class Action {
-    kGet,
-    kSet,        // to `value`; the result is the former number
-    kIncrement,  // by `value`; the result is the new number
+    kGet = 0,
+    kSet = 1,        // to `value`; the result is the former number
+    kIncrement = 2,  // by `value`; the result is the new number
   };
-  enum class Overflow { kWrap, kSaturate, kFail };
+  enum class Overflow { kWrap = 0, kSaturate = 1, kFail = 2 };
 
   Action action = Action::kGet;
   uint64_t offset = 0;  // in bits

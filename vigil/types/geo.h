@@ -37,7 +37,7 @@ struct GeoBox {
   double height = 0;
 };
 
-enum class GeoOrder { kNearestFirst, kFarthestFirst, kUnsorted };
+enum class GeoOrder { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };
 
 struct GeoQuery {
   // The middle of the area: set one of these two. The member must exist, if the key does.

@@ -21,7 +21,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-enum class ListEnd { kFront, kBack };
+enum class ListEnd { kFront = 0, kBack = 1 };
 
 struct ListPushOptions {
   bool only_if_exists = false;  // LPUSHX, RPUSHX

@@ -53,7 +53,7 @@ struct SortedRange {
   bool reverse = false;
 };
 
-enum class ScoreIf { kAlways, kGreater, kLess };
+enum class ScoreIf { kAlways = 0, kGreater = 1, kLess = 2 };
 
 struct ScoreOptions {
   When when = When::kAlways;  // of each member
@@ -72,14 +72,14 @@ struct ScoreResult {
   std::optional<double> score;
 };
 
-enum class ScoreEnd { kMin, kMax };
+enum class ScoreEnd { kMin = 0, kMax = 1 };
 
 struct PoppedMembers {
   std::vector<ScoredMember> members;  // empty if all sets were
   std::string key;                    // of the set that had them
 };
 
-enum class Aggregate { kSum, kMin, kMax };
+enum class Aggregate { kSum = 0, kMin = 1, kMax = 2 };
 
 // How the scores of several sets are combined.
 struct Weighting {

@@ -81,8 +81,8 @@ class ScoredCombination {
 
  private:
   // As in vigil/types/sorted_set.h.
-  enum Operation : int64_t { kUnion, kIntersection, kDifference };
-  enum Aggregate : int64_t { kSum, kMin, kMax };
+  enum Operation : int64_t { kUnion = 0, kIntersection = 1, kDifference = 2 };
+  enum Aggregate : int64_t { kSum = 0, kMin = 1, kMax = 2 };
 
   // As in Redis, ∞ - ∞ and 0 · ∞ are 0.
   static double Defined(double score) { return std::isnan(score) ? 0 : score; }

@@ -63,9 +63,9 @@ struct GeoHit {
 // Runs the query on the key `i`.
 std::vector<GeoHit> GeoFind(Invocation& op, size_t i) {
   enum Order : int64_t {
-    kNearestFirst,
-    kFarthestFirst,
-    kUnsorted
+    kNearestFirst = 0,
+    kFarthestFirst = 1,
+    kUnsorted = 2
   };  // vigil::GeoOrder
   const auto set = SortedSet::Open(op, i);
   const double unit = op.in.Real();

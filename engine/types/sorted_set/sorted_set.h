@@ -87,8 +87,8 @@ void OnSortedSet(Invocation& op) {
 // Adds members under the conditions of ZADD, and counts them.
 struct ScoreUpdate {
   // As vigil::When and vigil::ScoreIf.
-  enum When : int64_t { kAlways, kIfAbsent, kIfPresent };
-  enum ScoreIf : int64_t { kAny, kGreater, kLess };
+  enum When : int64_t { kAlways = 0, kIfAbsent = 1, kIfPresent = 2 };
+  enum ScoreIf : int64_t { kAny = 0, kGreater = 1, kLess = 2 };
 
   // The member's score afterwards. nullopt: a condition does not hold, or the rule has failed.
   std::optional<double> Apply(Invocation& op, SortedSet& set,

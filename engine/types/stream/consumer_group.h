@@ -89,7 +89,7 @@ class ConsumerGroup {
   std::optional<uint64_t> entries_read;  // nullopt: unknown
 
  private:
-  enum Section : uint64_t { kConsumers, kNames, kPending };
+  enum Section : uint64_t { kConsumers = 0, kNames = 1, kPending = 2 };
 
   std::string OwnKey() const { return NumericKey({0}).append(name_); }
   std::string ConsumerKey(std::string_view name) const {

@@ -7,7 +7,7 @@
 namespace vigil {
 namespace {
 
-enum Operation { kUnion, kIntersection, kDifference };
+enum Operation { kUnion = 0, kIntersection = 1, kDifference = 2 };
 
 }  // namespace
 

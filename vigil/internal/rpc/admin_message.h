@@ -240,12 +240,12 @@ struct ChangeMembersRequest {
   static constexpr Method kMethod{"ChangeMembers", Access::kAdmin};
   using Reply = Empty;
   enum class Kind {
-    kAddMember,
-    kAddReadReplica,
-    kRemove,
-    kReplace,
-    kMove,
-    kFinishUpgrade
+    kAddMember = 0,
+    kAddReadReplica = 1,
+    kRemove = 2,
+    kReplace = 3,
+    kMove = 4,
+    kFinishUpgrade = 5
   };
   Kind kind = Kind::kAddMember;
   std::string name = {};
@@ -302,7 +302,7 @@ struct ListDroppedRequest {
 };
 
 struct HealthReply {
-  enum class Serving { kUnknown, kYes, kNo };
+  enum class Serving { kUnknown = 0, kYes = 1, kNo = 2 };
   Serving status = Serving::kUnknown;
 };
 

@@ -53,7 +53,7 @@ struct AccessRequest {
 
 struct Denial {
   // In the order in which they are checked.
-  enum Reason : uint8_t { kCommand, kKey, kChannel };
+  enum Reason : uint8_t { kCommand = 0, kKey = 1, kChannel = 2 };
 
   Reason reason;
   size_t position;          // among the keys or the channels
