@@ -9,9 +9,11 @@
 #include "absl/time/clock.h"
 #include "engine/base/owner_files.h"
 #include "engine/base/random.h"
+#include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/direct_tables.h"
 #include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/formats.h"
 #include "engine/rocksdb/files/private_files.h"
 #include "engine/rocksdb/files/retrying_files.h"
 #include "engine/rocksdb/files/schema.h"
@@ -38,7 +40,7 @@ class NullLogger final : public rocksdb::Logger {
 };
 
 rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
-  rocksdb::DBOptions options;
+  rocksdb::DBOptions options = PinnedDatabaseOptions();
   options.env = env;
   options.create_if_missing = true;
   options.create_missing_column_families = true;
@@ -93,11 +95,8 @@ rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state) {
 
 std::vector<rocksdb::ColumnFamilyDescriptor> Families(
     const RocksDbOptions& options, uint64_t unit) {
-  rocksdb::ColumnFamilyOptions all;
-  all.compression = rocksdb::kNoCompression;
+  rocksdb::ColumnFamilyOptions all = PinnedFamilyOptions();
   all.write_buffer_size = std::min<uint64_t>(options.write_buffer_bytes, unit);
-  // The default changed in RocksDB 8.4. The same tables with every version.
-  all.level_compaction_dynamic_level_bytes = false;
   // A compaction has its input and its output on disk at once.
   all.target_file_size_base = unit;
   all.max_compaction_bytes = 4 * unit;
@@ -156,14 +155,38 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
   return {status, std::move(opened)};
 }
 
-absl::Status Damaged(const std::string& dir, const rocksdb::Status& s) {
-  return DirectoryDamaged(dir, s.ToString());
+// Converts an error of RocksDB. Only bad bytes and missing files are damage, because damage
+// makes a node give up its directory.
+absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
+  if (IsShortage(s)) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "data_dir '", dir, "' cannot be opened now: ", s.ToString(),
+        "; its data are intact: free some, and try again"));
+  }
+  if (s.IsCorruption() || s.IsPathNotFound())
+    return DirectoryDamaged(dir, s.ToString());
+  return absl::Status(
+      s.IsNotSupported() ? absl::StatusCode::kFailedPrecondition
+                         : absl::StatusCode::kInternal,
+      absl::StrCat("data_dir '", dir, "' cannot be opened: ", s.ToString()));
 }
 
-absl::Status Lacking(const std::string& dir, const rocksdb::Status& s) {
-  return absl::ResourceExhaustedError(
-      absl::StrCat("data_dir '", dir, "' cannot be opened now: ", s.ToString(),
-                   "; its data are intact: free some, and try again"));
+// Refuses tables of a newer RocksDB, such as version 0.4 wrote with RocksDB's defaults. RocksDB opens
+// a table only when it needs it, so all are checked here.
+absl::Status CheckTableFormats(const std::string& dir) {
+  const auto names = ListDirectory(dir);
+  if (!names.ok()) return names.status();
+  for (const std::string& name : *names) {
+    if (!name.ends_with(".sst")) continue;
+    if (const auto format = UnsupportedFormatOf(dir + "/" + name)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "'", dir, "' has the table ", name, " of RocksDB's format ", *format,
+          ", which RocksDB ", ROCKSDB_MAJOR, ".", ROCKSDB_MINOR,
+          " cannot read. The data are not damaged: use a build of Vigil with a "
+          "newer RocksDB"));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Foreign(const std::string& dir, const std::string& why) {
@@ -281,7 +304,7 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   }
   if (families.size() == 3) return absl::OkStatus();
   DbPointer opened = nullptr;
-  rocksdb::Options plain(options, rocksdb::ColumnFamilyOptions());
+  rocksdb::Options plain(options, PinnedFamilyOptions());
   if (!rocksdb::DB::OpenForReadOnly(plain, dir, &opened).ok())
     return absl::OkStatus();
   const std::unique_ptr<rocksdb::DB> db(std::move(opened));
@@ -326,8 +349,10 @@ absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
   const Opened cut =
       OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
                /*read_only=*/true);
-  if (IsShortage(cut.status)) return Lacking(dir, cut.status);
-  if (!cut.status.ok()) return Damaged(dir, cut.status);
+  if (!cut.status.ok()) return CannotOpen(dir, cut.status);
+  if (const auto mark = ReadWholeFile(dir, SyncedMark::kFileName);
+      !mark.ok() && !absl::IsNotFound(mark.status()))
+    return mark.status();
   if (!SyncedMark::Read(dir).has_value()) {
     return DirectoryDamaged(
         dir,
@@ -345,7 +370,7 @@ absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   const rocksdb::Status got =
       db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) return CheckFormatName(dir, format);
-  if (!got.IsNotFound()) return Damaged(dir, got);
+  if (!got.IsNotFound()) return CannotOpen(dir, got);
   // A new database has never been synced, and has no rows.
   if (SyncedMark::Read(dir) != SyncedMark::Value{} ||
       !IsEmpty(db.get(), db.log()) || ReadSuperblock(db).ok())
@@ -387,6 +412,7 @@ rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family,
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     const std::string& dir, const RocksDbOptions& options) {
+  if (absl::Status s = CheckTableFormats(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(dir, options); !s.ok()) return s;
   if (absl::Status s = CheckFormatIsKnown(dir, options); !s.ok()) return s;
@@ -408,13 +434,8 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     }
   }
   if (!opened.status.ok()) {
-    if (IsShortage(opened.status)) return Lacking(dir, opened.status);
-    if (IsInUse(dir)) return DirectoryInUse(dir);
-    if (opened.status.IsCorruption() || opened.status.IsPathNotFound()) {
-      return Damaged(dir, opened.status);
-    }
-    return absl::InternalError(absl::StrCat(
-        "data_dir '", dir, "' cannot be opened: ", opened.status.ToString()));
+    if (!IsShortage(opened.status) && IsInUse(dir)) return DirectoryInUse(dir);
+    return CannotOpen(dir, opened.status);
   }
   // Checked also without a break: a log may end early, or be missing
   // altogether.
@@ -428,6 +449,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
 
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
     const std::string& dir) {
+  if (absl::Status s = CheckTableFormats(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   Opened opened = OpenWith(dir, {}, WALRecoveryMode::kPointInTimeRecovery,
                            /*read_only=*/true);

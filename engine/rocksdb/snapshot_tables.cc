@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/rocksdb/files/directory.h"
+#include "engine/rocksdb/files/formats.h"
 #include "engine/rocksdb/files/schema.h"
 #include "rocksdb/metadata.h"
 #include "rocksdb/table.h"
@@ -19,7 +20,7 @@ constexpr size_t kReadaheadBytes = 2 << 20;
 rocksdb::Options SnapshotTableOptions(const RocksDb& db) {
   rocksdb::Options options = db->GetOptions(db.state());
   // The index of an open table is in memory, and has an entry for each block.
-  rocksdb::BlockBasedTableOptions blocks;
+  rocksdb::BlockBasedTableOptions blocks = PinnedTableOptions();
   blocks.block_size = 128 << 10;
   blocks.no_block_cache = true;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(blocks));
@@ -104,7 +105,7 @@ rocksdb::Status SnapshotWriter::FinishTable() {
 
 rocksdb::Status SnapshotWriter::Ingest() {
   if (rocksdb::Status s = FinishTable(); !s.ok() || paths_.empty()) return s;
-  rocksdb::IngestExternalFileOptions how;
+  rocksdb::IngestExternalFileOptions how = PinnedIngestOptions();
   how.move_files = true;
   how.snapshot_consistency = false;
   // Both would need a sequence number.

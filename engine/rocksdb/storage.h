@@ -17,8 +17,9 @@ namespace vigil::engine {
 // else is ever discarded. Its buffers follow the engine's `max_memory`.
 //   kFailedPrecondition  another node has it open, in this process or another;
 //                        or it holds something other than the data of a node;
-//                        or its format is unknown to this version; or
+//                        or its format is unknown to this version, or to its RocksDB; or
 //                        `check_meta` refuses it
+//   kInternal            a file cannot be read, for example because of an I/O error
 //   kPermissionDenied    it cannot be created or written
 //   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable

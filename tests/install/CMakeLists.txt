@@ -39,6 +39,12 @@ if(VIGIL_INSTALL)
   install_test(fetched exhaustive package_test.py ${PROJECT_BINARY_DIR} Fetched)
   set_tests_properties(install.fetched PROPERTIES RUN_SERIAL TRUE)
 endif()
+# `tests/run newest` builds this program in two trees. This tree's RocksDB reads what the newest wrote.
+vigil_program(portable_data SOURCES portable_data_main.cc LINK vigil)
+vigil_run(newest_rocksdb newest portable_data
+  read ${PROJECT_SOURCE_DIR}/build/newest/tests/install/portable_data)
+add_dependencies(demo_tests portable_data)
+
 if(TARGET vigil_c)
   # Debian's python3-redis is for Debian's Python.
   find_program(VIGIL_PYTHON_WITH_REDIS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)

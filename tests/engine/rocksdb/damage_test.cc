@@ -5,16 +5,20 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "engine/base/reason.h"
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
+#include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "engine/rocksdb/wal/wal_reader.h"
@@ -353,6 +357,106 @@ TEST(RocksDbDamage, OfATableFileIsReported) {
   ASSERT_GT(tables, 0);
   EXPECT_EQ(LastIndex(temp.path()).status().code(),
             absl::StatusCode::kDataLoss);
+}
+
+TEST(RocksDbFormats, ATableOfALaterFormatIsNoDamageButAFlippedFormatIs) {
+  const TempDir temp;
+  AppendInOpenings(temp.path(), 2);
+  const auto open_with_format = [&](bool has_new_footer) {
+    const CopiedDirectory copy(temp.path());
+    for (const auto& file : fs::directory_iterator(copy.path())) {
+      if (file.path().extension() != ".sst") continue;
+      std::string table = ReadFile(file.path());
+      EXPECT_EQ(table[table.size() - 12], 5) << "the pinned format_version";
+      table[table.size() - 12] = 69;
+      if (has_new_footer) table.replace(table.size() - 52, 4, ">\0z\0", 4);
+      Overwrite(file.path(), table);
+    }
+    return LastIndex(copy.path()).status();
+  };
+  const absl::Status later = open_with_format(/*has_new_footer=*/true);
+  EXPECT_EQ(later.code(), absl::StatusCode::kFailedPrecondition) << later;
+  EXPECT_FALSE(HasAdvice(later)) << "the node would give up its directory";
+  EXPECT_EQ(open_with_format(/*has_new_footer=*/false).code(),
+            absl::StatusCode::kDataLoss);
+}
+
+// From its `nth` call on, it can neither open a file for reading nor tell a file's size.
+class UnreadableFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  explicit UnreadableFiles(int nth)
+      : FileSystemWrapper(rocksdb::FileSystem::Default()), left_(nth) {}
+
+  bool failed() const { return left_ < 0; }
+
+  const char* Name() const override { return "UnreadableFiles"; }
+  rocksdb::IOStatus NewSequentialFile(
+      const std::string& path, const rocksdb::FileOptions& options,
+      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+      rocksdb::IODebugContext* debug) override {
+    return Or(target()->NewSequentialFile(path, options, file, debug));
+  }
+  rocksdb::IOStatus NewRandomAccessFile(
+      const std::string& path, const rocksdb::FileOptions& options,
+      std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+      rocksdb::IODebugContext* debug) override {
+    return Or(target()->NewRandomAccessFile(path, options, file, debug));
+  }
+  rocksdb::IOStatus GetFileSize(const std::string& path,
+                                const rocksdb::IOOptions& options,
+                                uint64_t* size,
+                                rocksdb::IODebugContext* debug) override {
+    return Or(target()->GetFileSize(path, options, size, debug));
+  }
+
+ private:
+  rocksdb::IOStatus Or(const rocksdb::IOStatus& status) {
+    return --left_ < 0 ? rocksdb::IOStatus::IOError("the disk has failed")
+                       : status;
+  }
+
+  std::atomic<int> left_;
+};
+
+TEST(RocksDbFormats, AnIoErrorAtAnyPointOfOpeningIsNoDamage) {
+  const TempDir temp;
+  AppendInOpenings(temp.path(), 2);
+  // A torn end, so that the opening takes its longest path.
+  const fs::path wal = NewestWal(temp.path());
+  Overwrite(wal, ReadFile(wal).substr(0, RecordBytes(wal)) + "a torn record");
+  for (int nth = 0;; ++nth) {
+    const CopiedDirectory copy(temp.path());
+    const auto files = std::make_shared<UnreadableFiles>(nth);
+    const absl::Status opened =
+        OpenRocksDbStorage(copy.path(), RocksDbOptions{.file_system = files})
+            .status();
+    EXPECT_NE(opened.code(), absl::StatusCode::kDataLoss)
+        << nth << ": " << opened;
+    if (files->failed()) continue;
+    EXPECT_EQ(opened, absl::OkStatus());
+    break;
+  }
+}
+
+TEST(RocksDbFormats, TheSuperblockKeepsItsBytes) {
+  Superblock all;
+  all.serial = 1;
+  all.next_generation = 2;
+  all.snapshot_generation = 3;
+  all.snapshot.begin_index = 4;
+  all.snapshot.end_index = 5;
+  all.snapshot.hash_seed = 6;
+  all.snapshot.stored_at = absl::FromUnixMillis(7);
+  all.snapshot.sums.blobs = 8;
+  all.snapshot.sums.entries = 9;
+  all.snapshot.sums.bytes = 10;
+  all.snapshot.sums.checksum = 11;
+  all.log_generation = 12;
+  all.log_begin = "b";
+  all.rewinds = {{13, 14}};
+  all.meta = {{"k", "v"}};
+  EXPECT_EQ(absl::BytesToHexString(EncodeSuperblock(all)),
+            "020406080a0c0e10121416180162021a1c0002016b017600");
 }
 
 // Fills `dir` with tables of the log and of a snapshot that follow each other in
