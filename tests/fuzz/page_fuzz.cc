@@ -33,7 +33,7 @@ void TryOne(std::string_view bytes) {
     stored.Set(number, in.String());
   const engine::Head head = engine::Head::Decode(stored.head);
   head.Orphan();
-  engine::ByteBuffer rewritten;
+  engine::SmallBuffer<64> rewritten;
   head.EncodeTo(rewritten);
   Require(!head.known || engine::Head::Decode(rewritten.view()).known,
           "a known head stays known");

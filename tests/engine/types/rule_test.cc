@@ -97,7 +97,7 @@ TEST(Rules, NoneReadsOrReplacesAHeadOfALaterVersion) {
                "new"),
       with_key(internal::Request({.rule = "set.store_union", .key = {"later"}}),
                "none")};
-  ByteBuffer encoded;
+  SmallBuffer<64> encoded;
   Head{}.EncodeTo(encoded);
   const std::string known(encoded.view());
   const int added = 1;

@@ -136,6 +136,17 @@ TEST_F(GrpcForwarding, ABadWriteIsRefusedAndHarmsNoOtherOfItsBatch) {
   EXPECT_EQ(sender_.Next()->call, 4u);
 }
 
+TEST_F(GrpcForwarding, AWriteWithAnUnknownArgumentIsRefused) {
+  Connect();
+  ForwardRequest later = ASet(2);
+  later.command = CopyCommand(
+      internal::Request({.rule = "string.append", .key = {"k"}}, 1).command());
+  Send({2, {later}});
+  const auto refused = sender_.Next();
+  EXPECT_EQ(refused->kind, ForwardReply::Kind::kRefused);
+  EXPECT_TRUE(absl::IsUnimplemented(refused->status));
+}
+
 TEST_F(GrpcForwarding, AWriteAboveTheMastersLimitIsRefusedAndTheStreamGoesOn) {
   Connect();
   Send({2, {ASet(2, 2 * kCommandBytesMax)}});

@@ -1,0 +1,49 @@
+// The bytes of heads and digests, as version 0.4 stores and sends them. If a test fails, nodes of two
+// versions would misread each other: change the code, not the bytes.
+#include <gtest/gtest.h>
+
+#include "absl/strings/escaping.h"
+#include "engine/record/digest.h"
+#include "engine/record/element_effect.h"
+#include "engine/record/head.h"
+
+namespace vigil::engine {
+namespace {
+
+std::string HexOfEncoded(const auto& value) {
+  SmallBuffer<64> bytes;
+  value.EncodeTo(bytes);
+  return absl::BytesToHexString(std::string(bytes.view()));
+}
+
+TEST(GoldenBytes, OfAHead) {
+  EXPECT_EQ(HexOfEncoded(Head{.roots = {{{1, 0, "L"}}}}), "0000000200014c");
+  const Head head{1, 2, 3, {4}, 5, "m", {{{6, 7, ""}, {8, 0, "L"}}}};
+  EXPECT_EQ(HexOfEncoded(head), "020406080a016d0c0e001000014c");
+}
+
+TEST(GoldenBytes, OfAnElementsEffect) {
+  const ElementEffect effect{ElementEffect::Kind::kGroup, "n", "v", 1, 2, 0.5};
+  EXPECT_EQ(HexOfEncoded(effect), "12016e01760204000000000000e03f");
+}
+
+TEST(GoldenBytes, OfADigestAndItsRequest) {
+  EXPECT_EQ(absl::BytesToHexString(EncodeDigestRequest({3, true, 16, 8, {5}})),
+            "06022010020a00");
+  EXPECT_EQ(absl::BytesToHexString(EncodeDigest({{{1, 2, 3, 4, "k"}}})),
+            "0202040608016b00");
+}
+
+// Other sums need another DigestAlgorithm.
+TEST(GoldenBytes, OfTheHashesOfADigest) {
+  const RecordView entry{.index = 7,
+                         .expires_at = {9},
+                         .key = "key",
+                         .value = "value",
+                         .database = 3};
+  EXPECT_EQ(PositionOf(entry), 807767270283984464u);
+  EXPECT_EQ(DigestOf(entry), 16312902561592487618u);
+}
+
+}  // namespace
+}  // namespace vigil::engine
