@@ -1,8 +1,12 @@
 #include "engine/rocksdb/open.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <cstdarg>
 #include <memory>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -178,7 +182,12 @@ absl::Status CheckTableFormats(const std::string& dir) {
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
     if (!name.ends_with(".sst")) continue;
-    if (const auto format = UnsupportedFormatOf(dir + "/" + name)) {
+    const std::string path = dir + "/" + name;
+    // RocksDB also reports it as corruption if it cannot get a table's size.
+    if (struct stat status; stat(path.c_str(), &status) != 0 && errno != ENOENT)
+      return CannotOpen(dir, rocksdb::Status::IOError(
+                                 name, std::generic_category().message(errno)));
+    if (const auto format = UnsupportedFormatOf(path)) {
       return absl::FailedPreconditionError(absl::StrCat(
           "'", dir, "' has the table ", name, " of RocksDB's format ", *format,
           ", which RocksDB ", ROCKSDB_MAJOR, ".", ROCKSDB_MINOR,
