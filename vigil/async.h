@@ -144,8 +144,6 @@ class Async : public Collections<Async> {
       const SetManyOptions& options = {});
   Deferred<DeleteResult> Delete(std::string_view key,
                                 const DeleteOptions& options = {});
-  template <std::same_as<Ack::Level> Level>  // as in WriteCommands
-  void Delete(std::string_view, std::initializer_list<Level>) = delete;
   Deferred<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
                                         const WriteOptions& options = {});
   Deferred<IncrementResult> Increment(std::string_view key, int64_t delta = 1,

@@ -31,7 +31,7 @@ struct FreshValue : Value {
 };
 
 struct Freshness {
-  enum Level {
+  enum class Level {
     // The data of this node as they are. They may be older than the master's,
     // and may for a moment include a write that no quorum holds yet (whatever
     // its Ack is), and that a failover takes back.
@@ -50,6 +50,11 @@ struct Freshness {
     // replica. Costs a round trip to a quorum, which all waiting reads share.
     kLinearizable = 3,
   };
+  // A level is written as Freshness::kLocal. It does not convert to a number.
+  static constexpr Level kLocal = Level::kLocal;
+  static constexpr Level kMaxStaleness = Level::kMaxStaleness;
+  static constexpr Level kAtLeast = Level::kAtLeast;
+  static constexpr Level kLinearizable = Level::kLinearizable;
 
   static Freshness Local() { return {}; }
   static Freshness MaxStaleness(Duration age) {

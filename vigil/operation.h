@@ -48,7 +48,7 @@ inline constexpr int kProtectedDatabase = 126;
 // writes in memory only.
 class Ack {
  public:
-  enum Level : int {
+  enum class Level : int {
     // Applied on the master. A crash of the master may lose the write.
     kMemory = 0,
     // Synced to the master's disk. A crash of the master or a power cut does
@@ -67,6 +67,13 @@ class Ack {
     // The default_ack of the Node or Client that is called.
     kDefault = 5,
   };
+  // A level is written as Ack::kQuorum. It does not convert to a number.
+  static constexpr Level kMemory = Level::kMemory;
+  static constexpr Level kDisk = Level::kDisk;
+  static constexpr Level kReplicas = Level::kReplicas;
+  static constexpr Level kQuorum = Level::kQuorum;
+  static constexpr Level kQuorumDurable = Level::kQuorumDurable;
+  static constexpr Level kDefault = Level::kDefault;
 
   // kReplicas by itself means one replica.
   constexpr Ack(Level level)  // NOLINT: a level is an Ack.

@@ -93,9 +93,6 @@ class WriteCommands : public Collections<WriteCommands> {
   // A key that does not exist is not an error: `existed` is false.
   absl::StatusOr<DeleteResult> Delete(std::string_view key,
                                       const DeleteOptions& options = {});
-  // Write `{.ack = Ack::kQuorum}`: without its name, the level would be taken for a version.
-  template <std::same_as<Ack::Level> Level>
-  void Delete(std::string_view key, std::initializer_list<Level>) = delete;
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
   absl::StatusOr<DeleteManyResult> DeleteMany(Items<std::string_view> keys,

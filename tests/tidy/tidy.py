@@ -360,6 +360,8 @@ def public_header(tree, source):
     for number, _ in source.find("^namespace vigil"):
         if EXPORT not in source.code:
             yield number, f"libvigil.so exports only what follows {EXPORT}"
+    for number, _ in source.find(r"^ *enum (?!class )\w"):
+        yield number, "make it an enum class, or it converts to a number"
     for options in re.finditer(r"^struct \w*Options \{.*?^\};", source.code, re.M | re.S):
         above = source.code.count("\n", 0, options.start())
         for number, _ in source.find(r"^  \w[^=]* \w+(?<! const);", options[0]):

@@ -1,5 +1,6 @@
 // What the API refuses to compile, and the calls of a store that no other test has.
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "tests/vigil/collections/private_store.h"
@@ -25,6 +26,20 @@ template <typename T>
 concept SetsTheLevel = requires(T& options) {
   options.ack.level = Ack::kQuorum;
 };
+template <typename T>
+concept IncrementsByAnAck = requires(T& store) {
+  store.Increment("n", {Ack::kQuorum});
+};
+template <typename T>
+concept TakesAnAckForAVersion = requires(T& store) {
+  store.Delete("k", {Ack::kQuorum});
+};
+static_assert(!IncrementsByAnAck<Store> && !IncrementsByAnAck<Async> &&
+              !IncrementsByAnAck<HashHandle<>>);
+static_assert(!TakesAnAckForAVersion<Store> && !TakesAnAckForAVersion<Async>);
+// tests/tidy checks that all other enums of the API are scoped, too.
+static_assert(!std::is_convertible_v<decltype(Ack::kQuorum), int64_t>);
+static_assert(!std::is_convertible_v<decltype(Freshness::kLocal), int64_t>);
 
 using Api = PrivateStoreTest;
 

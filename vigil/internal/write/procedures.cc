@@ -25,7 +25,7 @@ std::string ProcedureAnswer::Encode() const {
 ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
   engine::TupleReader in(tuple);
   const auto level = static_cast<Ack::Level>(
-      std::min<uint64_t>(in.Unsigned(), Ack::kQuorumDurable));
+      std::min(in.Unsigned(), static_cast<uint64_t>(Ack::kQuorumDurable)));
   const Ack needed = internal::AckOf(level, in.Read<int>());
   const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());

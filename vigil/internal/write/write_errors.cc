@@ -71,8 +71,8 @@ std::optional<Receipt> ReceiptOf(const absl::Status& status) {
   int level = 0, replicas = 0;
   if (!words || !absl::SimpleAtoi((*words)[0], &receipt.epoch) ||
       !absl::SimpleAtoi((*words)[1], &receipt.index) ||
-      !absl::SimpleAtoi((*words)[2], &level) || level < Ack::kMemory ||
-      level > Ack::kQuorumDurable ||
+      !absl::SimpleAtoi((*words)[2], &level) || level < 0 ||
+      level > static_cast<int>(Ack::kQuorumDurable) ||
       !absl::SimpleAtoi((*words)[3], &replicas) ||
       !absl::SimpleAtoi((*words)[4], &receipt.leader)) {
     return std::nullopt;
