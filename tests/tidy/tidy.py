@@ -362,6 +362,10 @@ def public_header(tree, source):
             yield number, f"libvigil.so exports only what follows {EXPORT}"
     for number, _ in source.find(r"^ *enum (?!class )\w"):
         yield number, "make it an enum class, or it converts to a number"
+    for options in re.finditer(r"^struct \w*(Options|Range|Query) \{.*?^\};", source.code, re.M | re.S):
+        above = source.code.count("\n", 0, options.start())
+        for number, _ in source.find(r"^  [^(=]*(string_view|Span<|Items<|KeyName|char\*)[^(=]* \w+ =", options[0]):
+            yield above + number, "options own their strings: a view of a temporary would dangle"
     for options in re.finditer(r"^struct \w*Options \{.*?^\};", source.code, re.M | re.S):
         above = source.code.count("\n", 0, options.start())
         for number, _ in source.find(r"^  \w[^=]* \w+(?<! const);", options[0]):

@@ -72,6 +72,7 @@ SEEDED = {
     ],
     "public-header": [
         ("vigil/private.h", "", 1),
+        ("vigil/node.h", "\nstruct GetOptions {\n  std::string_view prefix = {};\n};\n", 3),
         ("vigil/node.h", "\n  enum Level { kLow };\n", 2),
         ("vigil/node.h", "\nstruct GetOptions {\n  std::string prefix;\n};\n", 3),
         ("vigil/node.h", "\nnamespace vigil {}\n", 2),

@@ -77,7 +77,7 @@ struct PendingRange {
   StreamId last = StreamId::Max();
   uint64_t count = UINT64_MAX;
   Duration idle_min = absl::ZeroDuration();  // since the last delivery
-  std::optional<std::string_view> consumer = {};
+  Owned<std::optional<std::string>> consumer = {};
 };
 
 template <typename Target = WriteCommands>

@@ -42,7 +42,7 @@ enum class GeoOrder { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };
 struct GeoQuery {
   // The middle of the area: set one of these two. The member must exist, if the key does.
   std::optional<GeoPoint> center = {};
-  std::optional<std::string_view> member = {};
+  Owned<std::optional<std::string>> member = {};
   // Its shape: set one of these two.
   std::optional<double> radius = {};
   std::optional<GeoBox> box = {};

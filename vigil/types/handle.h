@@ -59,7 +59,7 @@ struct PopOptions {
 struct MemberScanOptions {
   uint64_t cursor = 0;  // 0: from the beginning
   // Members or fields must match it: * ? [a-z] and \ are as in Redis. At most as long as a key.
-  std::string_view pattern = "*";
+  Owned<std::string> pattern = "*";
   // How many elements to examine. The rest of their page, about 2 KiB, comes with them.
   uint64_t count = 10;
 };

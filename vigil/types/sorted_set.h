@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -33,9 +34,12 @@ struct ScoredMember {
 
 template <typename T>
 struct Interval {
+  using Bound = std::conditional_t<std::is_arithmetic_v<T>, std::optional<T>,
+                                   Owned<std::optional<T>>>;
+
   // nullopt: no bound.
-  std::optional<T> min = {};
-  std::optional<T> max = {};
+  Bound min = {};
+  Bound max = {};
   bool exclude_min = false;
   bool exclude_max = false;
 };
@@ -44,7 +48,7 @@ struct Interval {
 struct SortedRange {
   Interval<double> scores = {};
   // For members that have the same score. Among others, the choice is unspecified.
-  Interval<std::string_view> members = {};
+  Interval<std::string> members = {};
   // Ranks from 0, both included. Negative ones count from the end.
   int64_t first = 0;
   int64_t last = -1;

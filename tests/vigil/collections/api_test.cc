@@ -78,6 +78,21 @@ TEST_F(Api, AHandleOwnsAKeyOfAnyLength) {
   }
 }
 
+TEST_F(Api, OptionsOwnTheirStrings) {
+  std::string text = "a text that is on the heap";
+  const std::string given = text;
+  const MemberScanOptions scan{.pattern = text};
+  const SortedRange range{.members = {.min = text, .max = text}};
+  const GeoQuery query{.member = text};
+  const PendingRange pending{.consumer = text};
+  text.front() = '?';
+  EXPECT_EQ(scan.pattern, given);
+  EXPECT_EQ(range.members.min.value(), given);
+  EXPECT_EQ(range.members.max.value(), given);
+  EXPECT_EQ(query.member.value(), given);
+  EXPECT_EQ(pending.consumer.value(), given);
+}
+
 TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       Node::Open({.default_ack = Ack::kDefault}).status()));

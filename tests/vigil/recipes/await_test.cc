@@ -162,6 +162,7 @@ Begun AwaitSortedSets(Async& async) {
   EXPECT_AWAITS(set.Sample());
   EXPECT_AWAITS(set.Scan());
   EXPECT_AWAITS(set.Range({.scores = {.min = 1}}));
+  EXPECT_AWAITS(set.Range({.members = {.min = kLongText, .max = "z"}}));
   EXPECT_AWAITS(set.Count({}));
   EXPECT_AWAITS(set.Union(kOther));
   EXPECT_AWAITS(set.Union(kOther, {.weights = two}));
@@ -234,7 +235,7 @@ Begun AwaitStreams(Async& async) {
   EXPECT_AWAITS(group.Exists());
   EXPECT_AWAITS(group.Info());
   EXPECT_AWAITS(group.Consumers());
-  EXPECT_AWAITS(group.Pending({.consumer = "bob"}));
+  EXPECT_AWAITS(group.Pending({.consumer = kLongText}));
   EXPECT_AWAITS(group.Acknowledge(ids));
   EXPECT_AWAITS(group.RemoveConsumer("ann"));
   EXPECT_AWAITS(group.Destroy());

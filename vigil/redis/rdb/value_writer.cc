@@ -253,7 +253,9 @@ class CollectionWriter {
     ById(
         [&](StreamId first) {
           return group.Pending(
-              {.first = first, .count = page_size_, .consumer = consumer});
+              {.first = first,
+               .count = page_size_,
+               .consumer = std::optional<std::string>(consumer)});
         },
         [&](absl::Span<const PendingStreamEntry> entries) {
           for (const PendingStreamEntry& each : entries) {

@@ -32,7 +32,7 @@ std::optional<double> ParseScoreBound(std::string_view text) {
 }
 
 bool ParseMemberBound(std::string_view text,
-                      std::optional<std::string_view>& bound) {
+                      std::optional<std::string>& bound) {
   if (text.starts_with('(') || text.starts_with('[')) bound = text.substr(1);
   return bound || text == "-" || text == "+";
 }
