@@ -15,6 +15,7 @@
 
 namespace vigil::internal {
 struct Access;  // the library's way to what is private in the API
+struct AckAccess;
 struct Command;
 struct Outcome;
 }  // namespace vigil::internal
@@ -46,6 +47,11 @@ inline constexpr int kProtectedDatabase = 126;
 // A node *holds* a write once it has handed it to the operating system: the
 // write then survives if the process is killed. A node without a data_dir holds
 // writes in memory only.
+//
+// A write can be asked for two Acks: by a transaction and a write in it, or by
+// default_ack and a recipe. The write then waits for both. kDisk and kQuorum
+// together are kQuorumDurable. Replicas(n) and another level together are a
+// combined Ack, which has that level() and n replicas().
 class Ack {
  public:
   enum class Level : int {
@@ -64,7 +70,8 @@ class Ack {
     // Synced to disk by a majority of the members. Survives all that kQuorum
     // does, and a power cut of all machines at once.
     kQuorumDurable = 4,
-    // The default_ack of the Node or Client that is called.
+    // The default_ack of the Node or Client that is called. For a lock, a queue,
+    // a rate limiter and an import, that Ack together with kQuorum.
     kDefault = 5,
   };
   // A level is written as Ack::kQuorum. It does not convert to a number.
@@ -86,10 +93,12 @@ class Ack {
   }
 
   constexpr Level level() const { return level_; }
-  constexpr int replicas() const { return replicas_; }  // of kReplicas
+  // Of kReplicas, and of a combined Ack; otherwise 0.
+  constexpr int replicas() const { return replicas_; }
   friend constexpr bool operator==(const Ack&, const Ack&) = default;
 
  private:
+  friend struct internal::AckAccess;
   friend struct internal::Command;
 
   Level level_;

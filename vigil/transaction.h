@@ -26,10 +26,9 @@
 // has one for all. Until then a key that it has changed has the version UINT64_MAX.
 // Wait and Call are refused.
 //
-// The transaction gets the strongest Ack that its options or any of its writes ask
-// for; kDisk and kQuorum together are kQuorumDurable. It fails with
-// kInvalidArgument if kReplicas is mixed with one of those three, because no Ack
-// promises both, or if a write names another `timeout` than the transaction's.
+// The transaction waits for every Ack that its options or any of its writes ask for
+// (see Ack). It fails with kInvalidArgument if a write names another `timeout` than
+// the transaction's.
 //
 // All changes and messages together may be as large as a batch
 // (WriteCommands::Write). The memory that a transaction holds, for those and for

@@ -60,8 +60,10 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kDeadlineExceeded    the outcome is unknown: the write was applied, but
   //                        did not reach its Ack in time or before this node
   //                        lost its role; or it was forwarded, and no answer
-  //                        came in time. If it is known to have been applied,
-  //                        ReceiptOf(status) returns its receipt
+  //                        came in time; or it was forwarded with a combined
+  //                        Ack, and the group has fewer replicas. If it is
+  //                        known to have been applied, ReceiptOf(status)
+  //                        returns its receipt
   //   kCancelled           the node is being destroyed. With a
   //                        ReceiptOf(status) the write was applied, and its
   //                        outcome is unknown. Without one nothing was applied,

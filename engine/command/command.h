@@ -7,6 +7,7 @@
 #ifndef VIGIL_ENGINE_COMMAND_COMMAND_H_
 #define VIGIL_ENGINE_COMMAND_COMMAND_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -40,16 +41,48 @@ auto TupleMembers(MaybeConst<LockStatus> auto& s) {
 
 namespace vigil::internal {
 
-// The only place that replaces Ack::kDefault. The entry points of the API call it, so the
-// layers behind them never see that level.
-inline Ack Resolve(Ack ack, Ack default_ack) {
-  return ack.level() == Ack::kDefault ? default_ack : ack;
+// Makes an Ack from its two numbers, as they are sent.
+struct AckAccess {
+  static Ack Make(Ack::Level level, int replicas) {
+    Ack ack(level);
+    if (level != Ack::kMemory) ack.replicas_ = replicas;
+    return ack;
+  }
+};
+inline Ack AckOf(Ack::Level level, int replicas) {
+  return AckAccess::Make(level, replicas);
 }
 
-// From the two numbers that are sent.
-inline Ack AckOf(Ack::Level level, int replicas) {
-  return level == Ack::kReplicas ? Ack::Replicas(replicas) : Ack(level);
+// Whether `ack` asks for a number of replicas in addition to another level.
+inline bool IsCombined(Ack ack) {
+  return ack.replicas() != 0 && ack.level() != Ack::kReplicas &&
+         ack.level() != Ack::kMemory;
 }
+
+// Returns the weakest Ack that promises all that `a` and `b` do. REQUIRES: neither is kDefault.
+inline Ack AckForBoth(Ack a, Ack b) {
+  if (a == b || b == Ack::kMemory) return a;
+  if (a == Ack::kMemory) return b;
+  Ack::Level level = a.level();
+  if (level == Ack::kReplicas) {
+    level = b.level();
+  } else if (b.level() != Ack::kReplicas && b.level() != level) {
+    level = Ack::kQuorumDurable;  // two of kDisk, kQuorum and kQuorumDurable
+  }
+  return AckOf(level, std::max(a.replicas(), b.replicas()));
+}
+
+// Returns the Ack that a call waits for. A call that names an Ack gets that Ack. Any other call
+// gets both the default of its store and the `minimum` of its recipe.
+//
+// This is the only place that replaces Ack::kDefault. The entry points of the API call it, so
+// the layers behind them never see that level.
+inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
+  return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
+}
+
+// The minimum of the recipes: with less, a failover could lose a job or grant a lock twice.
+inline constexpr Ack kRecipeAck = Ack::kQuorum;
 
 // A rule, by the FNV-1a hash of its name. So no list of numbers has to be kept.
 struct RuleId {

@@ -21,8 +21,9 @@ namespace vigil::internal {
 struct Access {
   // --- The entry point of all blocking commands.
 
-  static Ack Resolve(const WriteCommands& target, Ack ack) {
-    return internal::Resolve(ack, target.default_ack_);
+  static Ack Resolve(const WriteCommands& target, Ack ack,
+                     Ack minimum = Ack::kMemory) {
+    return internal::Resolve(ack, target.default_ack_, minimum);
   }
   // It resolves the Ack of `command`. `outcome` means something only if it returns OK.
   static absl::Status ExecuteInPlace(WriteCommands& target, Command& command,

@@ -164,9 +164,9 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("refuse_writes_when_isolated", o.refuse_writes_when_isolated));
   visit(OptionRow("forward_writes", o.forward_writes));
   visit(OptionRow("default_ack", o.default_ack)
-      .Where(ack != Ack::kDefault &&
+      .Where(ack != Ack::kDefault && (ack == Ack::kReplicas || o.default_ack.replicas() == 0) &&
                  (!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty()))),
-             "not kDefault; in a private store kMemory or kQuorum; with a data_dir also "
+             "not kDefault or a combined Ack; in a private store kMemory or kQuorum; with a data_dir also "
              "kDisk or kQuorumDurable"));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));
   visit(OptionRow("databases", o.databases).In(1, kProtectedDatabase)

@@ -35,6 +35,14 @@ inline absl::Status InvalidOption(const std::string& option,
                                     "; allowed: " + allowed);
 }
 
+// Returns `options`, with the Ack that the recipe's writes on `target` wait for.
+template <typename Options>
+Options WithResolvedAck(const WriteCommands& target, Options options) {
+  options.ack =
+      internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
+  return options;
+}
+
 inline HookedAsync& HooksOf(Store& store) { return Hooks(store.async()); }
 
 // One command, or why there is none; and what makes a result of its outcome.

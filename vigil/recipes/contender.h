@@ -22,7 +22,7 @@
 
 namespace vigil::recipes {
 
-// The commands of engine/types/recipes/lock.cc.
+// The commands of engine/types/recipes/lock.cc. REQUIRES: options.ack is resolved.
 struct LockCommands {
   SharedCommand Renew(uint64_t grant) const {
     return Make({.rule = "lock.renew"}, grant);

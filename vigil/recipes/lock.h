@@ -44,7 +44,8 @@ struct LockOptions {
   // or a private store, "HOST/PID". Range: up to 256 bytes.
   Owned<std::string> holder = {};
   // kQuorum; or kQuorumDurable, so that tokens also grow over a power cut of all machines.
-  Ack ack = Ack::kQuorum;
+  // The default is kQuorum together with the store's default_ack.
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);  // of each write. Range: positive.
 };
 

@@ -160,7 +160,8 @@ absl::Status WorkOn(const recipes::Popper& popper,
 Queue::Queue(StoreOrTransaction target, std::string_view name,
              const QueueOptions& options)
     : target_(target),
-      commands_(std::make_shared<QueueCommands>(name, options)) {}
+      commands_(std::make_shared<QueueCommands>(
+          name, recipes::WithResolvedAck(target.commands(), options))) {}
 
 Queue Queue::In(Transaction& transaction) const {
   QueueOptions options = commands_->options;

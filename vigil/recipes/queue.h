@@ -49,8 +49,9 @@ struct QueueOptions {
   // after each further one, up to `backoff_max`. Range: finite, and not negative.
   Duration backoff = absl::Seconds(1);
   Duration backoff_max = absl::Minutes(10);
-  // With a weaker Ack, a failover can lose jobs.
-  Ack ack = Ack::kQuorum;
+  // The default is kQuorum together with the store's default_ack. With less than kQuorum, a
+  // failover can lose jobs.
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);  // of each write
   // When a handler of Work() has run for so long, its stop token is requested, and its lease is
   // no longer extended. So even if it never returns, the attempt fails within one more `lease`.

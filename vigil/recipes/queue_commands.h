@@ -27,6 +27,7 @@ auto TupleMembers(MaybeConst<Job> auto& s) {
 namespace vigil::recipes {
 
 struct QueueCommands {
+  // REQUIRES: given.ack is resolved.
   QueueCommands(std::string_view queue, const QueueOptions& given);
 
   // REQUIRES: `push` has an id.

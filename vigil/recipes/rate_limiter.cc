@@ -54,12 +54,15 @@ recipes::OneCall<Decision> TakeCall(const std::string& name,
 
 absl::StatusOr<Decision> RateLimiter::Take(std::string_view key,
                                            int64_t cost) const {
-  return TakeCall(name_, options_, key, cost).Run(*store_);
+  return TakeCall(name_, recipes::WithResolvedAck(*store_, options_), key, cost)
+      .Run(*store_);
 }
 
 Deferred<Decision> AsyncRateLimiter::Take(std::string_view key,
                                           int64_t cost) const {
-  return TakeCall(limiter_.name_, limiter_.options_, key, cost)
+  return TakeCall(limiter_.name_,
+                  recipes::WithResolvedAck(*limiter_.store_, limiter_.options_),
+                  key, cost)
       .Defer(limiter_.store_);
 }
 

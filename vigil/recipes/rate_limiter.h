@@ -31,9 +31,10 @@ namespace vigil {
 struct RateLimiterOptions {
   int64_t limit = 1;                   // Range: positive.
   Duration window = absl::Seconds(1);  // Range: positive.
+  // The default is kQuorum together with the store's default_ack.
   // kMemory is quicker. But then a failover may forget the last calls, and a master that is cut off
   // allows the limit once more.
-  Ack ack = Ack::kQuorum;
+  Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 

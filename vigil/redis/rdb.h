@@ -60,8 +60,9 @@ struct ImportOptions {
   bool skip_unsupported = false;
   std::function<void(const RdbUnsupported&)> on_unsupported = {};
   OnRdbProgress on_progress = {};  // for the check, and again for the import
-  Ack ack = Ack::kQuorum;          // of each write
-  Duration timeout = absl::Seconds(30);  // likewise
+  // Of each write. The default is kQuorum together with the store's default_ack.
+  Ack ack = Ack::kDefault;
+  Duration timeout = absl::Seconds(30);  // of each write
 };
 
 // Checks the whole file, and then writes its keys. They replace keys of the same names;

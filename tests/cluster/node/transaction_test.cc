@@ -133,7 +133,7 @@ TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
   EXPECT_THAT(update({.ack = Ack::kDisk}), HasSubstr("without data_dir"));
   EXPECT_THAT(update({.ack = Ack::Replicas(1)}), HasSubstr("has 0 replicas"));
   EXPECT_THAT(update({.ack = Ack::Replicas(1)}, {.ack = Ack::kQuorum}),
-              HasSubstr("no Ack promises both"));
+              HasSubstr("has 0 replicas"));
   EXPECT_THAT(update({.timeout = absl::Seconds(1)}),
               HasSubstr("TransactOptions::timeout"));
   EXPECT_THAT(update({}, {.read_only = true, .ack = Ack::kQuorum}),

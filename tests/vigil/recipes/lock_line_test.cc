@@ -106,7 +106,7 @@ class WaitingLine {
     }
   }
 
-  const LockCommands commands_{"x", {.holder = "ann"}};
+  const LockCommands commands_{"x", {.holder = "ann", .ack = Ack::kQuorum}};
   ManualClock clock_;
   MonoTime began_ = clock_.Mono();
   Random random_{1};

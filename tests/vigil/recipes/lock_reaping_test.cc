@@ -16,12 +16,12 @@ class LockReaping : public ::testing::Test, private Clock {
 
   // The grant is 7.
   void Acquire(const std::string& name) {
-    const LockCommands lock{name, {}};
+    const LockCommands lock{name, {.ack = Ack::kQuorum}};
     ASSERT_TRUE(
         Run(*lock.Make({.rule = "lock.acquire"}, 1, lock.options.ttl, 7)));
   }
   bool Renew(const std::string& name) {
-    return Run(*LockCommands{name, {}}.Renew(7));
+    return Run(*LockCommands{name, {.ack = Ack::kQuorum}}.Renew(7));
   }
   // The housekeeper runs every second. Returns how many keys are left: two for each lock.
   uint64_t Pass(int seconds) {
@@ -72,7 +72,8 @@ TEST_F(LockReaping, ALockOfAnUnknownFormatStaysAndHoldsUpNoOther) {
 
   std::string renewals;
   for (const char* name : {"new", "old"})
-    internal::TupleWriter(renewals).Add(*LockCommands{name, {}}.Renew(7));
+    internal::TupleWriter(renewals).Add(
+        *LockCommands{name, {.ack = Ack::kQuorum}}.Renew(7));
   ASSERT_TRUE(
       master_->Execute({.rule = "batch", .value = renewals}, outcome).ok());
   internal::TupleReader results(outcome.tuple.view());

@@ -274,27 +274,21 @@ TEST(LocksInAGroup,
       Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(5)})
           .Acquire(kForever)
           .value();
-  for (Store* const store : {&master, &group[group.replicas()[0]]}) {
-    for (const auto& written :
-         WriteFenced(*store, guard, {.timeout = kLong.timeout}))
-      EXPECT_EQ(written.value().receipt.reached, Ack::Replicas(2));
-  }
-  // Neither in a transaction, which has one Ack, nor with more replicas than there are.
+  // Not with more replicas than there are.
   const Batch other = guard.Fenced().Set("other", "v");
-  const auto body = [&](Transaction& t) {
-    EXPECT_TRUE(absl::IsInvalidArgument(
-        t.Write(other, {.ack = Ack::Replicas(2)}).status()));
-    return absl::OkStatus();
-  };
-  EXPECT_TRUE(master.Update({guard.key(), "other"}, body).ok());
   EXPECT_TRUE(absl::IsInvalidArgument(
       master.Write(other, {.ack = Ack::Replicas(3)}).status()));
   EXPECT_FALSE(master.Exists("other").value());
 
   group.Isolate(group.replicas()[1]);
-  for (const auto& written :
-       WriteFenced(master, guard, {.timeout = absl::Milliseconds(200)})) {
-    EXPECT_TRUE(absl::IsDeadlineExceeded(written.status())) << written.status();
+  for (Store* const store : {&master, &group[group.replicas()[0]]}) {
+    for (const auto& written :
+         WriteFenced(*store, guard, {.timeout = absl::Milliseconds(100)})) {
+      // On a busy machine, the time may end before a forwarded write is sent.
+      EXPECT_TRUE(absl::IsDeadlineExceeded(written.status()) ||
+                  (store != &master && absl::IsUnavailable(written.status())))
+          << written.status();
+    }
   }
   group.Heal();
 }

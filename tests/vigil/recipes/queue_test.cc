@@ -475,7 +475,7 @@ class QueueRules : public ::testing::Test {
   const std::unique_ptr<engine::Engine> master_ =
       engine::Engine::Open({.background = false}, nullptr, clock_, nullptr)
           .value();
-  const recipes::QueueCommands queue_{"q", {}};
+  const recipes::QueueCommands queue_{"q", {.ack = Ack::kQuorum}};
   internal::Outcome outcome_;
 };
 

@@ -148,18 +148,7 @@ Deferred<BatchResult> Async::Write(const Batch& batch,
                                    const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Hooks(*this).Resolve(given.ack);
-  if (const std::optional<Ack> ack = AckOfBatch(batch, options.ack)) {
-    options.ack = *ack;
-    return Defer<BatchResult>(*this,
-                              internal::Access::CommandOf(batch, options));
-  }
-  return [this,
-          prepared = FencedWrite(batch, options)](Done<BatchResult> done) {
-    const auto write = std::make_shared<FencedWrite>(prepared);
-    return Hooks(*this).Start(write, [write, done = std::move(done)]() mutable {
-      if (done) done(std::move(write->result));
-    });
-  };
+  return Defer<BatchResult>(*this, CommandOfBatch(batch, options));
 }
 
 Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body,

@@ -129,21 +129,8 @@ absl::StatusOr<BatchResult> WriteCommands::Write(const Batch& batch,
                                                  const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Access::Resolve(*this, given.ack);
-  if (const std::optional<Ack> ack = AckOfBatch(batch, options.ack)) {
-    options.ack = *ack;
-    return Access::Execute<BatchResult>(
-        *this, internal::Request(Access::CommandOf(batch, options)));
-  }
-  FencedWrite write(batch, options);
-  CallStep step = write.Start(SystemClock().Mono());
-  while (step.kind != CallStep::kEnd) {
-    internal::Outcome outcome;
-    const absl::Status status = Access::Execute(*this, *step.command, outcome);
-    step = status.ok()
-               ? write.OnOutcome(std::move(outcome), SystemClock().Mono())
-               : write.Abort(status);
-  }
-  return std::move(write.result);
+  return Access::Execute<BatchResult>(
+      *this, internal::Request(CommandOfBatch(batch, options)));
 }
 
 }  // namespace vigil

@@ -206,8 +206,9 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 // record that does not exist. A large outcome could not be told again.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
                                         const PendingAck& ack) {
-  if (ack.to_disk || ack.to_group != Ack::kQuorum || !ack.verdict.ok() ||
-      request.in_doubt || request.command->kind == Command::Kind::kWait ||
+  if (ack.to_disk || ack.to_group != Ack::kQuorum ||
+      ack.combined != Ack::kMemory || !ack.verdict.ok() || request.in_doubt ||
+      request.command->kind == Command::Kind::kWait ||
       (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))
     return false;
   Complete(Receipt(ack.receipt, Ack::kQuorum));

@@ -105,9 +105,24 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   size_t bytes() const;
 
  private:
+  // A combined Ack is not sent, because a master of version 0.4 would ignore its replicas. The
+  // write is sent with the level alone, and then a Wait for the replicas takes its place.
+  struct CombinedWait {
+    // Returns the result of the write, given the result of the Wait.
+    ForwardReply Conclude(const absl::StatusOr<ForwardReply>& waited) &&;
+
+    Ack ack;
+    MonoTime deadline;
+    bool cancelled = false;
+    // These are set when the master has confirmed the write.
+    uint64_t number = 0;  // that Begin() has returned
+    std::shared_ptr<const Command> write = {};
+    ForwardReply reply = {};
+  };
   struct Pending {
     std::shared_ptr<const Command> command;
     Done done;
+    std::unique_ptr<CombinedWait> combined = {};
   };
 
   // --- Listener
@@ -129,6 +144,10 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
+  // If the write of `finish` has reached the level of a combined Ack, begins the Wait for its
+  // replicas. Returns whether the Wait has begun; if it cannot, `finish` gets the error.
+  bool BeginCombinedWait(ForwardCore::Finish& finish)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();

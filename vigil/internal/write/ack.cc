@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/command.h"
 #include "vigil/internal/write/write_errors.h"
 #include "vigil/operation.h"
 
@@ -25,18 +26,6 @@ absl::Status Unconfirmed(const char* why) {
 
 }  // namespace
 
-absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b) {
-  if (a == b || b == Ack::kMemory) return a;
-  if (a == Ack::kMemory) return b;
-  if (a.level() == b.level()) return a.replicas() > b.replicas() ? a : b;
-  if (a.level() != Ack::kReplicas && b.level() != Ack::kReplicas)
-    return Ack(Ack::kQuorumDurable);
-  return absl::InvalidArgumentError(absl::StrCat(
-      "the transaction asks for both '", ToString(a), "' and '", ToString(b),
-      "', and no Ack promises both; nothing was applied. Ask for one, and call "
-      "Wait for the other"));
-}
-
 int Holders(uint64_t index, const replication::CommitPoint& group) {
   int holders = 0;
   while (holders < group.replicas &&
@@ -47,6 +36,10 @@ int Holders(uint64_t index, const replication::CommitPoint& group) {
 }
 
 std::string ToString(const Ack& ack) {
+  if (internal::IsCombined(ack)) {
+    return absl::StrCat(ToString(Ack(ack.level())), " and ",
+                        ToString(Ack::Replicas(ack.replicas())));
+  }
   switch (ack.level()) {
     case Ack::kMemory:
       return "kMemory";
@@ -102,16 +95,22 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
     ack.receipt.reached = Ack::kDisk;
     if (ack.reached()) return;
   }
-  if (IndexAt(MarkOf(ack), progress) >= index) {
+  const bool combined = ack.combined != Ack::kMemory;
+  while (IndexAt(MarkOf(ack), progress) >= index) {
     ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
-    return;
+    if (!combined) return;
+    if (ack.receipt.reached.level() == Ack::kReplicas) {
+      ack.receipt.reached = ack.combined;
+      return;
+    }
+    ack.to_group = Ack::Replicas(ack.combined.replicas());
   }
   // Record what is reached so far: the error has it if the rest does not come in
   // time.
   if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
     ack.receipt.reached = Ack::kQuorum;
   if (const int holders = Holders(index, progress.group);
-      ack.to_group.level() == Ack::kReplicas && holders > 0) {
+      ack.to_group.level() == Ack::kReplicas && holders > 0 && !combined) {
     ack.receipt.reached = Ack::Replicas(holders);
   }
 }

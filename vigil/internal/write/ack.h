@@ -44,6 +44,9 @@ struct PendingAck {
   // kQuorum or kQuorumDurable; kMemory: nothing).
   bool to_disk = false;
   Ack to_group = Ack::kMemory;
+  // The Ack that was asked for, if that is a combined one; otherwise kMemory. The write
+  // waits for the level of a combined Ack first, and then for its replicas.
+  Ack combined = Ack::kMemory;
   // False: the write changed nothing. Its errors then have no receipt, because
   // a receipt says that the write was applied.
   bool applied = true;
@@ -53,12 +56,9 @@ struct PendingAck {
   bool reached() const { return !to_disk && to_group == Ack::kMemory; }
 };
 
-// The weakest Ack that promises all that both do. kInvalidArgument: there is none.
-absl::StatusOr<Ack> AckForBoth(const Ack& a, const Ack& b);
-
 // How many replicas hold the record `index`.
 int Holders(uint64_t index, const replication::CommitPoint& group);
-// "kReplicas(2)"
+// "kReplicas(2)", or "kQuorum and kReplicas(2)"
 std::string ToString(const Ack& ack);
 
 // The watermarks that a write can wait for. The wait ends when the watermark

@@ -47,10 +47,8 @@ absl::Status RunningTransaction::Adopt(const Command& command) {
         absl::FormatDuration(timeout_),
         "; nothing was applied. Set TransactOptions::timeout instead"));
   }
-  if (command.ack == Ack::kMemory) return absl::OkStatus();
-  const absl::StatusOr<Ack> both = AckForBoth(ack_, command.ack);
-  if (both.ok()) ack_ = *both;
-  return both.status();
+  ack_ = internal::AckForBoth(ack_, command.ack);
+  return absl::OkStatus();
 }
 
 absl::Status RunningTransaction::Admit(const Command& command) {

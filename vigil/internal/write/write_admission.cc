@@ -102,17 +102,18 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
     if (absl::Status health = engine_.health(); !health.ok()) return health;
     return port_.NotMaster();
   }
-  const bool durable = ack == Ack::kDisk || ack == Ack::kQuorumDurable;
+  const bool durable =
+      ack.level() == Ack::kDisk || ack.level() == Ack::kQuorumDurable;
   if (durable && engine_.memory_only()) {
     return absl::InvalidArgumentError(
         absl::StrCat("ack is '", ToString(ack),
                      "' on a node without data_dir; allowed: kMemory, "
                      "kReplicas, kQuorum"));
   }
-  if (ack == Ack::kDisk) {
+  if (ack.level() == Ack::kDisk) {
     if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
   }
-  if (ack.level() == Ack::kReplicas) {
+  if (ack.level() == Ack::kReplicas || internal::IsCombined(ack)) {
     const replication::CommitPoint point = port_.commit_point();
     const int replicas = point.replicas;
     if (ack.replicas() < 1 || ack.replicas() > replicas) {

@@ -339,8 +339,15 @@ void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send,
   pending.receipt.leader = pending.epoch.leader.value;
   pending.receipt.index = index;
   if (!Waits(ack)) return;
-  pending.to_disk = ack == Ack::kDisk || SyncsAll();
-  if (ack != Ack::kDisk) pending.to_group = ack;
+  pending.to_disk = ack.level() == Ack::kDisk || SyncsAll();
+  if (internal::IsCombined(ack)) {
+    pending.combined = ack;
+    pending.to_group =
+        IsQuorum(ack) ? Ack(ack.level()) : Ack::Replicas(ack.replicas());
+    if (IsQuorum(ack)) port_.AskHeld(index);
+  } else if (ack != Ack::kDisk) {
+    pending.to_group = ack;
+  }
   if (pending.to_disk) port_.RequestSync(index);
   switch (pending.to_group.level()) {
     case Ack::kMemory:

@@ -14,6 +14,7 @@
 #include "engine/base/input_file.h"
 #include "vigil/backup.h"
 #include "vigil/client.h"
+#include "vigil/internal/access.h"
 #include "vigil/node.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/libraries.h"
@@ -48,6 +49,8 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
     return absl::NotFoundError(path + ": " +
                                std::generic_category().message(errno));
   rdb::LoadPlan plan{*limits, options};
+  plan.options.ack =
+      internal::Access::Resolve(store, options.ack, Ack::kQuorum);
   const auto load = [&] {
     rdb::Input in(file.get());
     return rdb::Load(in, store, plan);

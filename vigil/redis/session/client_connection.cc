@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/command/command.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/ack_batch.h"
 
@@ -156,9 +157,9 @@ Context ClientConnection::NewContext() const {
 }
 
 Ack ClientConnection::AckFor(uint32_t flags) const {
-  if ((flags & kRecipe) == 0 || state_.ack) return ack();
-  if (options_->ack == Ack::kMemory) return Ack::kQuorum;
-  return options_->ack == Ack::kDisk ? Ack(Ack::kQuorumDurable) : options_->ack;
+  if ((flags & kRecipe) == 0) return ack();
+  return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack,
+                           internal::kRecipeAck);
 }
 
 RunMode ClientConnection::run_mode(Ack ack) const {
