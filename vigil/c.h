@@ -66,6 +66,9 @@ void vigil_free(char* bytes);
 int vigil_error_code(const vigil_error* error);
 /* Says what to do. Valid until the error is destroyed. */
 const char* vigil_error_message(const vigil_error* error);
+/* Of the error of a set or a delete: 1 if the write may have been applied all the same; 0 if it
+ * was not, and is safe to repeat. */
+int vigil_error_may_have_been_applied(const vigil_error* error);
 void vigil_error_destroy(vigil_error* error);
 
 /* --- The options of a get, set or delete; NULL stands for the defaults. Many threads may use one

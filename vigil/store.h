@@ -237,6 +237,15 @@ struct MasterHint {
 };
 std::optional<MasterHint> MasterOf(const absl::Status& status);
 
+// Returns whether the write that has returned `status` may have changed the data. If it returns
+// false, nothing was applied, and the write is safe to repeat. It is true for OK, for
+// kDeadlineExceeded, for an error with a receipt, for a write that was cancelled after it was
+// sent, and for a call of several writes (such as DeletePrefix) that has done some of them.
+//
+// It says nothing about the write that a failed Wait was asked about. A Lock::Acquire or
+// Queue::Pop that fails undoes its own steps, or leaves them to expire.
+bool MayHaveBeenApplied(const absl::Status& status);
+
 // The receipt of a write whose outcome is unknown; nullopt if the status has
 // none.
 std::optional<Receipt> ReceiptOf(const absl::Status& status);

@@ -64,11 +64,8 @@ class WriteCommands : public Collections<WriteCommands> {
   //                        Ack, and the group has fewer replicas. If it is
   //                        known to have been applied, ReceiptOf(status)
   //                        returns its receipt
-  //   kCancelled           the node is being destroyed. With a
-  //                        ReceiptOf(status) the write was applied, and its
-  //                        outcome is unknown. Without one nothing was applied,
-  //                        unless the message says that the outcome is unknown
-  //                        (of a forwarded write)
+  //   kCancelled           the node is being destroyed. MayHaveBeenApplied(status)
+  //                        tells whether the outcome is unknown
   //   kInternal            the storage failed. Writes are refused until the
   //                        node is opened again, even if the disk recovers
   //                        (OnStorageFailure). With a ReceiptOf(status) the

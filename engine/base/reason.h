@@ -84,6 +84,15 @@ inline bool HasAdvice(const absl::Status& status) {
   return status.GetPayload(kAdvicePayload).has_value();
 }
 
+// Marks the error of a write that may have been applied, where neither the code nor a receipt
+// says so (MayHaveBeenApplied). The caller's own node or client sets the mark; it is not sent.
+inline constexpr char kOutcomePayload[] = "vigil/outcome";
+
+inline absl::Status WithUnknownOutcome(absl::Status status) {
+  status.SetPayload(kOutcomePayload, absl::Cord("unknown"));
+  return status;
+}
+
 // Back-pressure: a kResourceExhausted error that is temporary. It ends when the
 // disk has caught up with the log, when the memory of large values has been
 // freed, or when the group has caught up with its master. The caller may wait

@@ -88,7 +88,10 @@ class RocksDbStorage final : public Storage {
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     absl::StatusOr<LogSlice> read = log_.Read(from, bytes_max);
     if (read.ok() || absl::IsOutOfRange(read.status())) return read;
-    return Explain(dir_, read.status());
+    // A damaged record needs no advice, because a full sync replaces it.
+    return absl::Status(
+        read.status().code(),
+        absl::StrCat("data_dir '", dir_, "': ", read.status().message()));
   }
   absl::Status TrimLog(uint64_t bytes_kept) override {
     return log_.Trim(bytes_kept);

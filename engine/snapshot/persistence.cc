@@ -136,14 +136,12 @@ absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from,
   if (bytes_max > 1)
     return ReadStoredLog(from, 1);  // this record may be intact
   if (!warned_of_log_.exchange(true)) {
-    const std::string_view why(read.status().message().data(),
-                               read.status().message().size());
     LogMessage(
         logger_, LogSeverity::kWarning,
         absl::StrCat("record ", from,
                      " of the log on disk cannot be read. A replica that "
                      "needs it gets a full sync. Check the disk: ",
-                     std::string(why.substr(0, why.find("; restore")))));
+                     read.status().message()));
   }
   if (!absl::IsDataLoss(read.status())) return read;  // it may pass
   uint64_t before = unreadable_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/concurrency/fork.h"
 #include "vigil/internal/option_text.h"
 
@@ -53,6 +54,9 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline,
     if (answer->result) take(*answer->result);
     const MutexLock lock(mutex_);
     idle_.push_back(*std::move(connection));
+    // The answer has no receipt to show whether the disk failed before or after the write.
+    if (request.writes() && absl::IsInternal(answer->status))
+      return {engine::WithUnknownOutcome(answer->status)};
     return {answer->status};
   }
   CloseIdle();  // they lead to the same owner

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/c/shared_node.h"
+#include "vigil/store.h"
 
 // Never freed, so that a call after vigil_close finds out instead of crashing.
 struct vigil_node {
@@ -29,6 +30,7 @@ struct vigil_options : vigil::c::RequestOptions {};
 struct vigil_error {
   int code;
   const char* message;  // in the same allocation
+  bool may_have_been_applied;
 };
 
 namespace vigil::c {
@@ -42,16 +44,17 @@ std::atomic<vigil_node*> newest_node = nullptr;
 
 // For when there is no room for another error.
 constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED,
-                                    "the process is out of memory"};
+                                    "the process is out of memory", true};
 
-int Report(int code, std::string_view text, vigil_error** error) {
+int Report(int code, std::string_view text, bool may_have_been_applied,
+           vigil_error** error) {
   if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND)
     return code;
   vigil_error_destroy(std::exchange(*error, &out_of_memory));
   if (void* const room = std::malloc(sizeof(vigil_error) + text.size() + 1)) {
     char* const message = static_cast<char*>(room) + sizeof(vigil_error);
     message[text.copy(message, text.size())] = '\0';
-    *error = new (room) vigil_error{code, message};
+    *error = new (room) vigil_error{code, message, may_have_been_applied};
   }
   return code;
 }
@@ -61,12 +64,13 @@ int Guard(vigil_error** error, auto work) noexcept {
   try {
     const absl::Status status = work();
     return Report(static_cast<int>(status.code()),
-                  {status.message().data(), status.message().size()}, error);
+                  {status.message().data(), status.message().size()},
+                  MayHaveBeenApplied(status), error);
   } catch (const std::bad_alloc&) {
-    return Report(out_of_memory.code, out_of_memory.message, error);
+    return Report(out_of_memory.code, out_of_memory.message, true, error);
   } catch (const std::exception& thrown) {
     return Report(static_cast<int>(absl::StatusCode::kUnknown), thrown.what(),
-                  error);
+                  true, error);
   }
 }
 
@@ -205,6 +209,10 @@ int vigil_error_code(const vigil_error* error) {
 
 const char* vigil_error_message(const vigil_error* error) {
   return error == nullptr ? "" : error->message;
+}
+
+int vigil_error_may_have_been_applied(const vigil_error* error) {
+  return error == nullptr || error->may_have_been_applied;
 }
 
 void vigil_error_destroy(vigil_error* error) {

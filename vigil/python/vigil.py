@@ -52,11 +52,13 @@ _SOCKET_PATH_BYTES_MAX = 107
 
 
 class Error(Exception):
-    """`code` is one of vigil/c.h. After 4, the time-out, a write may still take effect."""
+    """`code` is one of vigil/c.h. If `may_have_been_applied`, a write may take effect although it has failed."""
 
     def __init__(self, code: int, text: str):
         super().__init__(code, text)
         self.code = code
+        # The error of a recipe comes from the Redis port, which does not tell more than the code.
+        self.may_have_been_applied = code in (1, 2, 4, 13)  # cancelled, unknown, timed out, or the disk has failed
 
     def __str__(self) -> str:
         return self.args[1]
@@ -84,6 +86,7 @@ _OUT = POINTER(c_void_p)
 _KEY = c_void_p, c_void_p, c_char_p, c_size_t
 _free = _bind("free", None, c_void_p)
 _error_message = _bind("error_message", c_char_p, c_void_p)
+_error_may_have_been_applied = _bind("error_may_have_been_applied", c_int, c_void_p)
 _error_destroy = _bind("error_destroy", None, c_void_p)
 _options_create = _bind("options_create", c_void_p)
 _options_set = _bind("options_set", c_int, c_void_p, c_char_p, c_char_p, _OUT)
@@ -105,9 +108,10 @@ __version__: str = _bind("version", c_char_p)().decode()
 def _succeeded(code, error):
     """False if the key does not exist. Raises other errors."""
     if code and code != _NOT_FOUND:
-        text = _error_message(error).decode(errors="replace")
+        failure = Error(code, _error_message(error).decode(errors="replace"))
+        failure.may_have_been_applied = bool(_error_may_have_been_applied(error))
         _error_destroy(error)
-        raise Error(code, text)
+        raise failure
     return not code
 
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
+#include "engine/base/reason.h"
 #include "vigil/recipes/lease_keeper.h"
 #include "vigil/recipes/queue_commands.h"
 
@@ -86,7 +87,9 @@ absl::StatusOr<uint64_t> MoveDeadLetters(const StoreOrTransaction& target,
   for (uint64_t left = id ? 1 : UINT64_MAX; left > 0;) {
     const auto turn = Query<std::pair<uint64_t, uint64_t>>(
         target, queue.Make({.rule = "queue.redrive"}, removes, left, id));
-    if (!turn.ok()) return turn.status();
+    if (!turn.ok())
+      return moved == 0 ? turn.status()
+                        : engine::WithUnknownOutcome(turn.status());
     moved += turn->first;
     left = turn->first == 0 ? 0 : std::min(left - turn->first, turn->second);
   }

@@ -609,13 +609,33 @@ TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
   Restart(std::nullopt);
   const uint64_t waits = Begin();
   core_.Cancel(waits);
-  EXPECT_EQ(Ended().message(), "the write was cancelled; nothing was applied");
+  EXPECT_TRUE(absl::IsCancelled(Ended()));
+  EXPECT_FALSE(MayHaveBeenApplied(Ended()));
   ended_.reset();
   core_.OnRoute(kA, now_);
   const uint64_t sent = Begin();
   core_.Cancel(sent);
   EXPECT_TRUE(absl::IsCancelled(Ended()));
-  EXPECT_TRUE(absl::StrContains(Ended().message(), "unknown"));
+  EXPECT_TRUE(MayHaveBeenApplied(Ended()));
+}
+
+// A master sends only a code and a reason, so this holds with a master of any version.
+TEST_F(ForwardCoreTest, ARefusedWriteMayHaveBeenAppliedOnlyIfACopyWasLost) {
+  for (const absl::Status& refusal :
+       {absl::UnavailableError(""), absl::ResourceExhaustedError(""),
+        absl::InvalidArgumentError(""), absl::InternalError(""),
+        absl::CancelledError("")}) {
+    for (const bool lost : {false, true}) {
+      Restart(kA);
+      Begin();
+      if (lost) Answer(TheSend(), kBroken);
+      for (auto sends = Sends(); !ended_; sends = Sends()) {
+        for (const auto& send : sends) Answer(send, Refused(refusal));
+        if (sends.empty()) Wait();
+      }
+      EXPECT_EQ(MayHaveBeenApplied(Ended()), lost) << Ended();
+    }
+  }
 }
 
 TEST_F(ForwardCoreTest, AnAnsweredWriteEndsWithItsResultEvenIfItIsCancelled) {

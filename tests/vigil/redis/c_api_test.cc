@@ -105,6 +105,7 @@ TEST_F(CApi, AMistakeIsAnErrorWithACodeAndAText) {
   EXPECT_EQ(other, nullptr);
   EXPECT_EQ(vigil_error_code(error_), VIGIL_INVALID_ARGUMENT);
   EXPECT_THAT(vigil_error_message(error_), HasSubstr("data_dir"));
+  EXPECT_EQ(vigil_error_may_have_been_applied(error_), 0);
 }
 
 TEST_F(CApi, ClosingEndsTheCallsAndConnectionsOfOtherThreads) {

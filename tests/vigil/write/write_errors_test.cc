@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "vigil/internal/write/ack.h"
+
 namespace vigil {
 namespace {
 
@@ -29,6 +31,25 @@ TEST(WithReceipt, IsReadBackByReceiptOf) {
       WithReceipt(absl::DeadlineExceededError("unknown"), receipt);
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(ReceiptOf(status), receipt);
+}
+
+TEST(MayHaveBeenApplied, IsTrueOfAWaitThatEndsEarlyOnlyIfTheWriteChangedData) {
+  const Epoch epoch{1, NodeId{7}};
+  const AckProgress role_lost;
+  const AckProgress disk_failed{.group = {.epoch = epoch},
+                                .health = absl::InternalError("disk")};
+  for (const bool applied : {false, true}) {
+    PendingAck ack{.epoch = epoch,
+                   .receipt = {{1, 1, 5}, Ack::kMemory},
+                   .to_group = Ack::kQuorum,
+                   .applied = applied};
+    for (const absl::Status& status :
+         {TimedOut(ack), Cancelled(ack), Evaluate(ack, role_lost)->status(),
+          Evaluate(ack, disk_failed)->status()})
+      EXPECT_EQ(MayHaveBeenApplied(status), applied) << status;
+  }
+  EXPECT_TRUE(MayHaveBeenApplied(absl::OkStatus()));
+  EXPECT_FALSE(MayHaveBeenApplied(NotMasterError({})));
 }
 
 TEST(ReceiptOf, IsEmptyForOtherErrorsAndForDamagedPayloads) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/base/reason.h"
 #include "vigil/internal/access.h"
 #include "vigil/operation.h"
 
@@ -63,8 +64,10 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
         if (last.ok()) deleted += last->deleted;
         return last.ok();
       });
-  if (!scanned.ok()) return scanned;
-  if (last.ok()) last->deleted = deleted;
+  if (const absl::Status failed = scanned.ok() ? last.status() : scanned;
+      !failed.ok())
+    return deleted == 0 ? failed : engine::WithUnknownOutcome(failed);
+  last->deleted = deleted;
   return last;
 }
 

@@ -42,13 +42,17 @@ absl::Duration ForTheMaster(absl::Duration left) {
   return left - std::min(left / 10, absl::Milliseconds(50));
 }
 
-// Why the last copy failed, as a remark. That nothing was applied holds for that
-// copy only, and must not be said of a write in doubt.
+// Returns why the last copy failed, as a remark. Only the message of a kDeadlineExceeded is
+// quoted. Any other may say that nothing was applied, which is true of that copy alone.
 std::string CauseIn(const absl::Status& last) {
-  std::string cause(last.message());
-  cause = cause.substr(0, cause.find("nothing was applied"));
-  cause.erase(cause.find_last_not_of("; ") + 1);
-  return cause.empty() ? "" : absl::StrCat(" (", cause, ")");
+  if (last.ok()) return "";
+  if (absl::IsDeadlineExceeded(last))
+    return absl::StrCat(" (", last.message(), ")");
+  const Reason reason = engine::ReasonIn(last);
+  return absl::StrCat(" (the last attempt has ended with ",
+                      absl::StatusCodeToString(last.code()),
+                      reason == Reason::kNone ? "" : ", ",
+                      engine::kReasonNames[static_cast<int>(reason)], ")");
 }
 
 }  // namespace
@@ -272,10 +276,12 @@ void ForwardCore::EndCancelled(uint64_t number, Write& write) {
   // The master has answered, so the outcome is known.
   if (write.state == State::kCatchingUp)
     return End(number, *std::move(write.done));
-  absl::Status status = absl::CancelledError(
+  absl::Status status =
       write.may_be_applied()
-          ? "the wait for the write was cancelled: its outcome is unknown"
-          : "the write was cancelled; nothing was applied");
+          ? engine::WithUnknownOutcome(absl::CancelledError(
+                "the wait for the write was cancelled: its outcome is unknown"))
+          : absl::CancelledError(
+                "the write was cancelled; nothing was applied");
   if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
   End(number, std::move(status));
 }

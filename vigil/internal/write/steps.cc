@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "engine/base/reason.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/wait_loop.h"
@@ -183,8 +184,8 @@ absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command,
   if (answer->Await(Limit::In(absl::InfiniteDuration(), cancel)) ||
       answer->Await(Limit::In(kAfterCancel)))
     return std::move(answer->Get());
-  return absl::CancelledError(
-      "the wait for the write was cancelled: its outcome is unknown");
+  return engine::WithUnknownOutcome(absl::CancelledError(
+      "the wait for the write was cancelled: its outcome is unknown"));
 }
 
 AsyncOperation HookedAsync::Call(const Command& command, Done<Outcome> done) {

@@ -65,6 +65,12 @@ std::optional<MasterHint> MasterOf(const absl::Status& status) {
   return MasterHint{.name = (*words)[0], .address = (*words)[1]};
 }
 
+bool MayHaveBeenApplied(const absl::Status& status) {
+  return status.ok() || absl::IsDeadlineExceeded(status) ||
+         status.GetPayload(kReceiptPayload).has_value() ||
+         status.GetPayload(engine::kOutcomePayload).has_value();
+}
+
 std::optional<Receipt> ReceiptOf(const absl::Status& status) {
   const auto words = Words(status, kReceiptPayload, 5);
   Receipt receipt;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
+#include "engine/base/reason.h"
 #include "vigil/backup.h"
 #include "vigil/client.h"
 #include "vigil/internal/access.h"
@@ -65,14 +66,14 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
   const absl::StatusOr<NodeStatus> before = ask();
   if (!before.ok()) return before.status();
   const absl::StatusOr<RdbProgress> loaded = load();
-  if (!loaded.ok()) return loaded;
+  if (!loaded.ok()) return engine::WithUnknownOutcome(loaded.status());
   const absl::StatusOr<NodeStatus> after = ask();
-  if (!after.ok()) return after.status();
+  if (!after.ok()) return engine::WithUnknownOutcome(after.status());
   if (after->evicted_keys <= before->evicted_keys) return loaded;
-  return absl::ResourceExhaustedError(absl::StrCat(
+  return engine::WithUnknownOutcome(absl::ResourceExhaustedError(absl::StrCat(
       "all keys were written, but the store has evicted ",
       after->evicted_keys - before->evicted_keys,
-      " keys meanwhile. Raise max_memory, and import the file again"));
+      " keys meanwhile. Raise max_memory, and import the file again")));
 }
 
 absl::Status AddKeys(Store& store, int database,
