@@ -20,25 +20,22 @@ enum class Fsync {
   kAlways = 2,       // every write waits for the disk, whatever its Ack
 };
 
-// Which key is evicted when max_memory is reached. All but the last two are
+// Which key is evicted when max_memory is reached. All but the last are
 // policies of Redis. The volatile ones evict only keys that have an expiry. A
 // key is used when it is read or written.
 enum class Eviction {
-  kNoEviction,  // none: writes that need memory get kResourceExhausted
-  kAllkeysLru,  // the one used longest ago, of a sample
-  kAllkeysLfu,  // the one used least often, of a sample
-  kAllkeysRandom,
-  kVolatileLru,
-  kVolatileLfu,
-  kVolatileRandom,
-  kVolatileTtl,  // the one that expires soonest, of a sample
+  kNoEviction = 0,  // none: writes that need memory get kResourceExhausted
+  kAllkeysLru = 1,  // the one used longest ago, of a sample
+  kAllkeysLfu = 2,  // the one used least often, of a sample
+  kAllkeysRandom = 3,
+  kVolatileLru = 4,
+  kVolatileLfu = 5,
+  kVolatileRandom = 6,
+  kVolatileTtl = 7,  // the one that expires soonest, of a sample
   // A key that was not used again soon after it was added, or not for long.
   // The default, and the best choice for a cache: a scan over many keys does
   // not push out the others.
-  kS3Fifo,
-  // A key that was not used since the policy last looked at it. As good as
-  // kS3Fifo on skewed reads, and needs less memory.
-  kSieve,
+  kS3Fifo = 8,
 };
 
 // What writes do after the disk has failed (an I/O error, a failed fsync). Reads

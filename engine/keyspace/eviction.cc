@@ -139,8 +139,6 @@ std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
       return nullptr;
     case Eviction::kS3Fifo:
       return MakeS3Fifo(pool);
-    case Eviction::kSieve:
-      return MakeSieve(pool);
     case Eviction::kAllkeysLru:
     case Eviction::kAllkeysLfu:
     case Eviction::kAllkeysRandom:

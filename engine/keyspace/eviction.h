@@ -2,7 +2,7 @@
 //
 // It is notified when a key is inserted, read or erased, except for the
 // engine's own keys. It keeps what it needs to know in the 24 access bits of
-// each cell, and S3-FIFO and SIEVE also in queues beside the table. The other
+// each cell, and S3-FIFO also in queues beside the table. The other
 // policies have the names and the meaning that they have in Redis.
 //
 // Time: ticks of a tenth of a second, set by SetTick. Randomness: seeded.

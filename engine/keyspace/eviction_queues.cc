@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <utility>
 #include <vector>
 
 #include "engine/memory/slab_allocator.h"
@@ -39,11 +38,6 @@ constexpr uint32_t kReadsMax = 3;
 // of them were read, the next one is evicted even if it was read, too: a write
 // must not fail because every key is in use.
 constexpr size_t kSecondChancesMax = 64;
-
-// SIEVE's values of QueueMark::reads. It evicts a spared key like one that was
-// never read; only Rank() tells them apart.
-constexpr uint32_t kVisited = 1;
-constexpr uint32_t kSpared = 2;
 
 // How many positions are purged at a time, and at each insertion: more than one
 // there, so that purging is faster than inserting.
@@ -100,18 +94,14 @@ class HashQueue {
   }
 
   // If needs_purge(), checks up to `count` more positions and removes those of
-  // deleted keys; the other cells get new positions. Returns the new position
-  // of what was at `follow`, or else of what came after it.
-  size_t Purge(const HashTable& table, size_t count, size_t follow = 0) {
-    if (!needs_purge()) return follow;
-    // `follow` is in the part that is empty: follow what comes after that.
-    if (follow >= write_) follow = std::max(follow, read_);
+  // deleted keys; the other cells get new positions.
+  void Purge(const HashTable& table, size_t count) {
+    if (!needs_purge()) return;
     const size_t end = std::min(read_ + count, hashes_.size());
     for (; read_ < end; ++read_) {
       if (read_ + kPurgeAhead < end)
         table.PrefetchBucket(hashes_[read_ + kPurgeAhead]);
       Cell* const cell = At(read_, table);
-      if (follow == read_) follow = write_;  // even if that key was deleted
       if (cell == nullptr) continue;
       QueueMark mark = QueueMark::Of(*cell);
       mark.position = static_cast<uint32_t>((first_position_ + write_) &
@@ -119,10 +109,9 @@ class HashQueue {
       mark.WriteTo(*cell);
       hashes_[write_++] = hashes_[read_];
     }
-    if (read_ < hashes_.size()) return follow;
+    if (read_ < hashes_.size()) return;
     hashes_.resize(write_);
-    read_ = 0;
-    return std::min(follow, std::exchange(write_, 0));
+    read_ = write_ = 0;
   }
 
   size_t size() const { return hashes_.size(); }
@@ -169,10 +158,9 @@ class Ghost {
   std::vector<uint32_t> marks_;
 };
 
-// What both policies have.
-class QueueEvictor : public Evictor {
+class S3Fifo final : public Evictor {
  public:
-  explicit QueueEvictor(PageSource& pool) : blocks_(pool) {}
+  explicit S3Fifo(PageSource& pool) : blocks_(pool) {}
 
   // Keys that were never read go first, the oldest first. The others are equal:
   // their reads count only against the keys of their own shard, where they fade.
@@ -182,16 +170,7 @@ class QueueEvictor : public Evictor {
                                         : -static_cast<double>(cell.version());
   }
 
-  bool searching() const final { return skipped_ >= kSkippedMax; }
-
- protected:
-  DequeBlocks blocks_;
-  size_t skipped_ = 0;  // positions of deleted keys, in this search
-};
-
-class S3Fifo final : public QueueEvictor {
- public:
-  using QueueEvictor::QueueEvictor;
+  bool searching() const override { return skipped_ >= kSkippedMax; }
 
   void Inserted(uint64_t hash, Cell& cell, bool loaded,
                 const HashTable& table) override {
@@ -291,79 +270,18 @@ class S3Fifo final : public QueueEvictor {
     return nullptr;
   }
 
+  DequeBlocks blocks_;
+  size_t skipped_ = 0;  // positions of deleted keys, in this search
   HashQueue small_{false, blocks_};
   HashQueue main_{true, blocks_};
   Ghost ghost_;
   size_t evictions_ = 0;  // from small_
 };
 
-class Sieve final : public QueueEvictor {
- public:
-  using QueueEvictor::QueueEvictor;
-
-  void Inserted(uint64_t hash, Cell& cell, bool,
-                const HashTable& table) override {
-    queue_.Push(hash, cell, 0);
-    hand_ = queue_.Purge(table, kPurgedAtInsert, hand_);
-  }
-
-  void Accessed(Cell& cell) override {
-    QueueMark mark = QueueMark::Of(cell);
-    if (mark.reads == kVisited) return;
-    mark.reads = kVisited;
-    mark.WriteTo(cell);
-  }
-
-  void Erased(uint64_t, const Cell&, bool) override { queue_.Left(); }
-
-  const Cell* Victim(const HashTable& table) override {
-    size_t second_chances = 0;
-    skipped_ = 0;
-    // At most two rounds: in the first one every key may get a second chance.
-    while (queue_.live() > 0 && !searching()) {
-      if (hand_ >= queue_.size()) hand_ = 0;
-      Cell* const cell = queue_.At(hand_, table);
-      if (cell == nullptr) {
-        ++hand_;
-        ++skipped_;
-        continue;
-      }
-      QueueMark mark = QueueMark::Of(*cell);
-      if (mark.reads != kVisited || second_chances == kSecondChancesMax) {
-        // After the youngest key comes the oldest, not the one that is inserted
-        // next.
-        if (++hand_ == queue_.size()) hand_ = 0;
-        return cell;
-      }
-      ++second_chances;
-      ++hand_;
-      mark.reads = kSpared;
-      mark.WriteTo(*cell);
-    }
-    return nullptr;
-  }
-
-  bool needs_purge() const override { return queue_.needs_purge(); }
-
-  void Purge(const HashTable& table) override {
-    hand_ = queue_.Purge(table, kPurgedAtOnce, hand_);
-  }
-
-  size_t bytes() const override { return blocks_.used_bytes(); }
-
- private:
-  HashQueue queue_{false, blocks_};
-  size_t hand_ = 0;
-};
-
 }  // namespace
 
 std::unique_ptr<Evictor> MakeS3Fifo(PageSource& pool) {
   return std::make_unique<S3Fifo>(pool);
-}
-
-std::unique_ptr<Evictor> MakeSieve(PageSource& pool) {
-  return std::make_unique<Sieve>(pool);
 }
 
 }  // namespace vigil::engine

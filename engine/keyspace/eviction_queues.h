@@ -1,15 +1,10 @@
-// S3-FIFO and SIEVE: the policies that keep keys in order of insertion.
+// S3-FIFO: the eviction policy that keeps keys in order of insertion.
 //
 //   S3-FIFO   new ─▶ small (5 %) ─▶ read? ─ yes ─▶ main ─▶ read? again
 //               ▲                     │ no                   │ no
 //               └── ghost remembers ◀─┴───── evicted ◀───────┘
 //                   (a key that returns goes to main)
 //   Yang et al., "FIFO queues are all you need for cache eviction", SOSP 2023.
-//
-//   SIEVE     new ─▶ one queue; a hand passes over it, from the oldest key on,
-//             gives a second chance to keys that were read since it last
-//             passed, and evicts the first that was not.
-//   Zhang et al., "SIEVE is simpler than LRU", NSDI 2024.
 //
 // A read changes a bit or two in the cell and touches no queue. Queues hold
 // hashes. A cell and its position in a queue share a number; where no cell has
@@ -31,9 +26,8 @@ namespace vigil::engine {
 // may be in a row.
 inline constexpr size_t kSkippedMax = 256;
 
-// `pool` outlives them.
+// `pool` outlives the result.
 std::unique_ptr<Evictor> MakeS3Fifo(PageSource& pool);
-std::unique_ptr<Evictor> MakeSieve(PageSource& pool);
 
 }  // namespace vigil::engine
 

@@ -202,7 +202,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     const bool few_keys = shard.evictable_cells() < kFewKeys;
     if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
-    // SIEVE would loop for ever if only exempt keys are left.
+    // A search is in vain if only exempt keys are left.
     searching = victim == nullptr && shard.searching_victim() &&
                 exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;

@@ -96,8 +96,8 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
 TEST_F(EngineCollections,
        EveryPolicyEvictsWholeCollectionsAndNoMoreThanItMust) {
   options_.max_memory = 1 << 20;
-  for (const Eviction policy : {Eviction::kAllkeysLru, Eviction::kAllkeysRandom,
-                                Eviction::kS3Fifo, Eviction::kSieve}) {
+  for (const Eviction policy :
+       {Eviction::kAllkeysLru, Eviction::kAllkeysRandom, Eviction::kS3Fifo}) {
     options_.eviction = policy;
     OpenMasterInMemory();
     for (int i = 0; i < 40; ++i) ASSERT_TRUE(Fill(std::to_string(i)).ok());

@@ -155,8 +155,8 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
 // Regression test: the oldest key was evicted for its own increment, which then
 // began again at 1.
 TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
-  for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom,
-                                kVolatileTtl, kS3Fifo, kSieve}) {
+  for (const Eviction policy :
+       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kVolatileTtl, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     constexpr int kOwn = 200;
@@ -200,7 +200,7 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
 
 TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
   for (const Eviction policy :
-       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo, kSieve}) {
+       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo}) {
     Open(policy);
     for (int i = 0; i < 3000; ++i) {
       ASSERT_TRUE(Write(Key(i)).ok()) << i;
@@ -221,7 +221,7 @@ TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
   options_.shards = 64;
   options_.background = false;
   constexpr int kUses = 3000;
-  for (const Eviction policy : {kS3Fifo, kSieve, kAllkeysLfu, kAllkeysLru}) {
+  for (const Eviction policy : {kS3Fifo, kAllkeysLfu, kAllkeysLru}) {
     Open(policy);
     const auto use = [&](const std::string& key) {
       return engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
@@ -238,18 +238,17 @@ TEST_F(EngineMaxMemory, HotKeysStayAlthoughAShardHasOnlyOneKeyOrTwo) {
 TEST_F(EngineMaxMemory, KeysThatWereHotGiveWayToNewHotOnesInOtherShards) {
   options_.shards = 64;
   options_.background = false;
-  for (const Eviction policy : {kS3Fifo, kSieve}) {
-    Open(policy);
-    int hits = 0;
-    for (const auto& [name, keys] : {std::pair("old", 80), {"new", 30}}) {
-      hits = 0;
-      for (int i = 0; i < 100 * keys; ++i) {
-        const std::string key = name + Key(i % keys);
-        hits += engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
-      }
+  const Eviction policy = kS3Fifo;
+  Open(policy);
+  int hits = 0;
+  for (const auto& [name, keys] : {std::pair("old", 80), {"new", 30}}) {
+    hits = 0;
+    for (int i = 0; i < 100 * keys; ++i) {
+      const std::string key = name + Key(i % keys);
+      hits += engine_->Touch(key) || !Write(key, kMaxMemory / 80).ok();
     }
-    EXPECT_GT(hits, 2700) << static_cast<int>(policy);
   }
+  EXPECT_GT(hits, 2700) << static_cast<int>(policy);
 }
 
 // Without the housekeeper, which is too slow for a busy writer.
@@ -294,7 +293,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
   };
   options_.shards = 1;
   for (const auto& row : table) {
-    Open(kSieve);
+    Open(kS3Fifo);
     // The very first keys may be evicted before the queries.
     constexpr int kFirst = 10;
     constexpr int kOldest = 50;  // fewer than a policy may skip at once
@@ -311,7 +310,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
 }
 
 TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
-  Open(kSieve);
+  Open(kS3Fifo);
   for (int i = 0; engine_->status().evicted_keys == 0; ++i) {
     ASSERT_TRUE(Write(Key(i)).ok());
   }
@@ -360,7 +359,7 @@ TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
   constexpr WallTime kLate{int64_t{1} << 50};
   const std::string large(kMaxMemory, 'w');
   for (const Eviction policy :
-       {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo, kSieve}) {
+       {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     ASSERT_TRUE(Write("checked", kMaxMemory / 8, kLate).ok());
@@ -455,8 +454,8 @@ TEST_F(EngineMaxMemory, ALimitThatIsRemovedEvictsNothingMore) {
 TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
   Open(kNoEviction);
   int next = Fill();
-  for (const Eviction policy : {kSieve, kAllkeysLfu, kS3Fifo, kVolatileLru,
-                                kSieve, kNoEviction, kAllkeysLru}) {
+  for (const Eviction policy : {kS3Fifo, kAllkeysLfu, kVolatileLru, kS3Fifo,
+                                kNoEviction, kAllkeysLru}) {
     options_.eviction = policy;
     engine_->SetOptions(options_);
     // No key expires. The value needs the room of half of the keys.
@@ -491,7 +490,7 @@ TEST_F(EngineMaxMemory, LimitsAndPoliciesChangeUnderWritersWithoutARefusal) {
   });
   for (size_t i = 0; !done; ++i) {
     constexpr Eviction kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru,
-                                      kSieve};
+                                      kAllkeysLfu};
     options_.max_memory = i % 4 * kMaxMemory;
     options_.eviction = kPolicies[i % 4];
     engine_->SetOptions(options_);

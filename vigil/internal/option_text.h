@@ -25,10 +25,9 @@ namespace vigil::option_text {
 // --- The names of enumerators, in the order of their values.
 
 inline auto NamesOf(Eviction) {
-  return std::array{
-      "noeviction",   "allkeys-lru",  "allkeys-lfu",     "allkeys-random",
-      "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
-      "s3-fifo",      "sieve"};
+  return std::array{"noeviction",      "allkeys-lru",  "allkeys-lfu",
+                    "allkeys-random",  "volatile-lru", "volatile-lfu",
+                    "volatile-random", "volatile-ttl", "s3-fifo"};
 }
 inline auto NamesOf(OnUnreplicated) { return std::array{"wait", "refuse"}; }
 inline auto NamesOf(Ack::Level) {

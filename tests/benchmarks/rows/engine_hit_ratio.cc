@@ -102,7 +102,6 @@ struct Policy {
 // information.
 std::vector<Policy> OurPolicies() {
   return {{"s3fifo", Eviction::kS3Fifo, /*judged=*/true},
-          {"sieve", Eviction::kSieve},
           {"allkeys_lru", Eviction::kAllkeysLru},
           {"allkeys_lfu", Eviction::kAllkeysLfu}};
 }

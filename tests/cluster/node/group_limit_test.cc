@@ -120,7 +120,7 @@ TEST(NodeOwnLimit, AnOverruledPolicyRefusesWritesAndEvictsNothing) {
   EXPECT_TRUE(absl::IsResourceExhausted(FillBeyondOldLimit(node)));
   EXPECT_EQ(node.status().evicted_keys, 0u);
   EXPECT_EQ(node.status().memory.policy, "noeviction");
-  ASSERT_TRUE(node.admin().SetOptions({.eviction = Eviction::kSieve}).ok());
+  ASSERT_TRUE(node.admin().SetOptions({.eviction = Eviction::kS3Fifo}).ok());
   EXPECT_EQ(FillBeyondOldLimit(node), absl::OkStatus());
 }
 

@@ -66,8 +66,7 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(Eviction::kAllkeysLru, Eviction::kAllkeysLfu,
                     Eviction::kAllkeysRandom, Eviction::kVolatileLru,
                     Eviction::kVolatileLfu, Eviction::kVolatileRandom,
-                    Eviction::kVolatileTtl, Eviction::kS3Fifo,
-                    Eviction::kSieve));
+                    Eviction::kVolatileTtl, Eviction::kS3Fifo));
 
 TEST(NodeMemory, WithALimitAndNoPolicyItIsACacheWithS3Fifo) {
   testing::Group group(

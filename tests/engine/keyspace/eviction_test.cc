@@ -23,8 +23,7 @@ using Policy = Eviction;
 std::string Key(uint64_t i) { return "k" + std::to_string(i); }
 
 constexpr Policy kAllkeys[] = {Policy::kAllkeysLru, Policy::kAllkeysLfu,
-                               Policy::kAllkeysRandom, Policy::kS3Fifo,
-                               Policy::kSieve};
+                               Policy::kAllkeysRandom, Policy::kS3Fifo};
 constexpr Policy kVolatile[] = {Policy::kVolatileLru, Policy::kVolatileLfu,
                                 Policy::kVolatileRandom, Policy::kVolatileTtl};
 
@@ -93,13 +92,11 @@ TEST(Eviction, VolatilePoliciesTouchNoKeyWithoutExpiry) {
 }
 
 TEST(Eviction, NoSearchPassesManyDeletedKeysUnderOneLock) {
-  for (const Policy policy : {Policy::kS3Fifo, Policy::kSieve}) {
-    Cache cache(policy);
-    for (int i = 0; i < 2000; ++i) cache.Set(Key(i));
-    for (int i = 0; i < 900; ++i) cache.Delete(Key(i));
-    EXPECT_TRUE(cache.Evict().has_value());
-    EXPECT_GE(cache.searches(), 900 / kSkippedMax) << static_cast<int>(policy);
-  }
+  Cache cache(Policy::kS3Fifo);
+  for (int i = 0; i < 2000; ++i) cache.Set(Key(i));
+  for (int i = 0; i < 900; ++i) cache.Delete(Key(i));
+  EXPECT_TRUE(cache.Evict().has_value());
+  EXPECT_GE(cache.searches(), 900 / kSkippedMax);
 }
 
 // The policy's own memory counts, too: when it grows, more keys are evicted.
@@ -238,126 +235,30 @@ TEST(S3Fifo, WhatWasLoadedCountsAsOld) {
   EXPECT_GT(kept, 90) << "a scan after a restart does not push it out";
 }
 
-// --- SIEVE
-
-TEST(Sieve, TheHandGivesOneSecondChanceARound) {
-  Cache cache(Policy::kSieve);
-  for (int i = 0; i < 4; ++i) cache.Set(Key(i));
-  cache.Read(Key(0));
-  cache.Read(Key(2));
-  EXPECT_EQ(cache.Evict(), Key(1));
-  EXPECT_EQ(cache.Evict(), Key(3));
-  EXPECT_EQ(cache.Evict(), Key(0)) << "not read since the hand passed";
-  EXPECT_EQ(cache.Evict(), Key(2));
-  EXPECT_EQ(cache.Evict(), std::nullopt);
-}
-
-TEST(Sieve, NewKeysComeInBehindTheHand) {
-  Cache cache(Policy::kSieve);
-  for (int i = 0; i < 4; ++i) cache.Set(Key(i));
-  cache.Read(Key(0));
-  EXPECT_EQ(cache.Evict(), Key(1));
-  cache.Set("new");
-  EXPECT_EQ(cache.Evict(), Key(2));
-  EXPECT_EQ(cache.Evict(), Key(3));
-  EXPECT_EQ(cache.Evict(), "new");
-  EXPECT_EQ(cache.Evict(), Key(0));
-}
-
-TEST(Sieve, BehindTheYoungestComesTheOldest) {
-  Cache cache(Policy::kSieve);
-  for (int i = 0; i < 4; ++i) cache.Set(Key(i));
-  for (int i = 0; i < 3; ++i) cache.Read(Key(i));
-  EXPECT_EQ(cache.Evict(), Key(3));
-  cache.Set("new");
-  EXPECT_EQ(cache.Evict(), Key(0));
-}
-
-// The algorithm as published, with a list.
-class ExactSieve {
- public:
-  explicit ExactSieve(size_t keys) : keys_(keys) {}
-  bool Use(const std::string& key) {
-    if (const auto it = nodes_.find(key); it != nodes_.end()) {
-      it->second->read = true;
-      return true;
-    }
-    if (queue_.size() == keys_) Evict();
-    queue_.push_back({key, false});
-    nodes_[key] = std::prev(queue_.end());
-    return false;
-  }
-
- private:
-  struct Node {
-    std::string key;
-    bool read;
-  };
-  void Evict() {
-    for (;; ++hand_) {
-      if (hand_ == queue_.end()) hand_ = queue_.begin();
-      if (!hand_->read) break;
-      hand_->read = false;
-    }
-    nodes_.erase(hand_->key);
-    hand_ = queue_.erase(hand_);
-  }
-
-  const size_t keys_;
-  std::list<Node> queue_;  // the oldest first
-  std::map<std::string, std::list<Node>::iterator> nodes_;
-  std::list<Node>::iterator hand_ = queue_.end();
-};
-
-// The cache also removes the positions of deleted keys, which moves the hand.
-TEST(Sieve, HitsAsOftenAsTheAlgorithm) {
-  constexpr size_t kKeys = 200;
-  for (const bool tidied : {false, true}) {
-    Cache cache(Policy::kSieve);
-    ExactSieve exact(kKeys);
-    Random random(3);
-    int hits = 0;
-    int expected = 0;
-    for (int i = 0; i < 40'000; ++i) {
-      // Take the smaller of two, so that small numbers are more frequent.
-      const std::string key = Key(static_cast<int>(
-          std::min(random.Uniform(2000), random.Uniform(2000))));
-      hits += cache.Use(key, kKeys);
-      expected += exact.Use(key);
-      if (tidied && i % 100 == 0) cache.SetTick(1);
-    }
-    EXPECT_NEAR(hits, expected, expected / 100) << tidied;
-  }
-}
-
-// --- Both queues: what is left behind by keys that go
+// --- What deleted keys leave behind in S3-FIFO's queues
 
 TEST(EvictionQueues, MemoryIsBoundedWhileKeysComeAndGo) {
-  for (const Policy policy : {Policy::kS3Fifo, Policy::kSieve}) {
-    Cache cache(policy);
-    constexpr int kKeys = 1000;
-    for (int i = 0; i < kKeys; ++i) cache.Set(Key(i));
-    for (int i = 0; i < 100 * kKeys; ++i) {
-      cache.Delete(Key(i % kKeys));
-      cache.Set(Key(i % kKeys));
-      // Purge the queues as the housekeeper does. Otherwise a position remains
-      // until memory is full.
-      if (i % 1000 != 0) continue;
-      cache.SetTick(1);
-      ASSERT_LE(cache.policy_bytes(), 64u * kKeys);
-    }
+  Cache cache(Policy::kS3Fifo);
+  constexpr int kKeys = 1000;
+  for (int i = 0; i < kKeys; ++i) cache.Set(Key(i));
+  for (int i = 0; i < 100 * kKeys; ++i) {
+    cache.Delete(Key(i % kKeys));
+    cache.Set(Key(i % kKeys));
+    // Purge the queues as the housekeeper does. Otherwise a position remains
+    // until memory is full.
+    if (i % 1000 != 0) continue;
+    cache.SetTick(1);
+    ASSERT_LE(cache.policy_bytes(), 64u * kKeys);
   }
 }
 
 TEST(EvictionQueues, ThePositionOfADeletedKeyIsNotThatOfItsSuccessor) {
-  for (const Policy policy : {Policy::kS3Fifo, Policy::kSieve}) {
-    Cache cache(policy);
-    for (int i = 0; i < 10; ++i) cache.Set(Key(i));
-    cache.Delete(Key(0));
-    cache.Set(Key(0));  // now the newest
-    EXPECT_EQ(cache.Evict(), Key(1));
-    EXPECT_EQ(cache.Evict(), Key(2));
-  }
+  Cache cache(Policy::kS3Fifo);
+  for (int i = 0; i < 10; ++i) cache.Set(Key(i));
+  cache.Delete(Key(0));
+  cache.Set(Key(0));  // now the newest
+  EXPECT_EQ(cache.Evict(), Key(1));
+  EXPECT_EQ(cache.Evict(), Key(2));
 }
 
 // Random operations in any order: no crash, no lost key, and never more keys

@@ -17,7 +17,7 @@ EngineOptions TinyPageOptions(Random& random) {
   if (random.Uniform(2) == 0) options.patch_above_bytes = 0;
   if (random.Uniform(3) == 0) {
     options.max_memory = 12 << 10;
-    options.eviction = Eviction::kSieve;
+    options.eviction = Eviction::kS3Fifo;
   }
   return options;
 }

@@ -67,7 +67,7 @@ class ExternalReplicaRun final : private ModelReplica::Model {
       return "";
     EngineOptions full = options_;
     full.max_memory = 1;
-    full.eviction = Eviction::kSieve;
+    full.eviction = Eviction::kS3Fifo;
     engine_->SetOptions(full);
     engine_->DeleteExpired();
     engine_->SetOptions(options_);

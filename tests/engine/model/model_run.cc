@@ -359,7 +359,7 @@ void ModelRun::Evict() {
   EngineOptions full = options_;
   full.max_memory = 1;
   full.eviction = static_cast<Eviction>(
-      1 + random_.Uniform(static_cast<uint64_t>(Eviction::kSieve)));
+      1 + random_.Uniform(static_cast<uint64_t>(Eviction::kS3Fifo)));
   engine_->SetOptions(full);
   engine_->DeleteExpired();
   engine_->SetOptions(options_);

@@ -29,6 +29,13 @@ std::string ErrorIn(const std::string& text, bool sentinel = false) {
   return std::string(status.message());
 }
 
+TEST(RedisConf, TheEvictionPolicySieveOfVersion04IsReadAsS3Fifo) {
+  const Config config =
+      Config::Read(Lines("maxmemory-policy sieve"), false).value();
+  EXPECT_EQ(config.NodeOptions().eviction, Eviction::kS3Fifo);
+  EXPECT_EQ(config.Text("maxmemory-policy"), "s3-fifo");
+}
+
 TEST(RedisConf, DirectivesBecomeOptions) {
   const Config config = Config::Read(Lines(R"(
       # a comment with a ' in it

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "vigil/redis/resp/text.h"
@@ -39,6 +40,15 @@ absl::Status DeclareUser(const ConfigLine& line, const acl::Dialect& dialect,
   // Any other rule may be a mistyped password.
   const bool shown = bad->rule.find_first_of("+-~%&") == 0;
   return line.Error(shown ? bad->rule + ": " + bad->why : bad->why);
+}
+
+// Returns the values of `line`. CONFIG REWRITE of version 0.4 may have written the eviction
+// policy SIEVE, which no longer exists. S3-FIFO is its nearest equivalent.
+std::vector<std::string> PresentValuesOf(const ConfigLine& line) {
+  if (line.name == "maxmemory-policy" && line.values.size() == 1 &&
+      absl::EqualsIgnoreCase(line.values[0], "sieve"))
+    return {"s3-fifo"};
+  return line.values;
 }
 
 }  // namespace
@@ -85,7 +95,7 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
       config.of_other_versions_.insert(line.name);
     } else if (directive == nullptr) {
       faults.Check(line.Error("unknown directive"));
-    } else if (const auto set = config.Set(*directive, line.values);
+    } else if (const auto set = config.Set(*directive, PresentValuesOf(line));
                !set.ok()) {
       faults.Check(line.Error(std::string(set.message())));
     } else if (line.name == "save" && !save_points.empty() &&
