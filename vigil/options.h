@@ -228,28 +228,22 @@ struct Options {
   // (Redis' min-replicas-max-lag, with its default.)
   Duration min_replicas_max_lag = absl::Seconds(10);
 
-  // This option and the next two bound what a master may have accepted that its
+  // This option and the next one bound what a master may have accepted that its
   // group does not have yet: the writes of its epoch above the commit position.
   // A failover at that moment would lose them (and hand them back:
-  // on_dropped_writes). While a bound is reached, writes do what
-  // on_unreplicated says. A bound can be exceeded by one write for each that is
+  // on_dropped_writes). While a bound is reached, a write waits for the group,
+  // up to its time-out. An asynchronous write, or one with a time-out of zero,
+  // is refused at once. A bound can be exceeded by one write for each that is
   // in progress at the same time, and by deletes of expired and evicted keys,
   // which count but do not wait. A smaller bound loses less, but makes writers
   // wait sooner for the slowest member of the quorum. NodeStatus::unreplicated
   // shows the present amounts. Zero: off.
   //
-  // This one counts records of the log. A batch is one record; so is the empty
-  // record with which a write that changed nothing waits for the quorum.
-  // Range: any.
-  uint64_t max_unreplicated_operations = 0;
-  // Bytes that these records take in the log. Range: any.
+  // This one counts the bytes that these records take in the log. Range: any.
   uint64_t max_unreplicated_bytes = 0;
   // Age of the oldest of these records, to within 100 ms. Range: 0, or
   // 10 ms to 1 h.
   Duration max_unreplicated_time = absl::ZeroDuration();
-
-  // What writes do while one of these bounds is reached.
-  OnUnreplicated on_unreplicated = OnUnreplicated::kWait;
 
   // Whether this node forwards its writes to the master while it is not the
   // master itself. Broken connections and failovers are retried until the
@@ -439,10 +433,8 @@ struct OptionChanges {
 
   std::optional<int> min_replicas_to_write = {};
   std::optional<Duration> min_replicas_max_lag = {};
-  std::optional<uint64_t> max_unreplicated_operations = {};
   std::optional<uint64_t> max_unreplicated_bytes = {};
   std::optional<Duration> max_unreplicated_time = {};
-  std::optional<OnUnreplicated> on_unreplicated = {};
 
   std::optional<Duration> slow_log_threshold = {};
   std::optional<size_t> slow_log_length = {};
@@ -472,7 +464,7 @@ struct OptionChanges {
 //              likewise with k and g
 //   durations  "300ms", "1.5s", "1h", "0", "inf"
 //   bool       "yes", "no"
-//   enums      in lower case with hyphens: "allkeys-lru", "s3-fifo", "wait"
+//   enums      in lower case with hyphens: "allkeys-lru", "s3-fifo"
 //   labels     "http=10.0.0.1:80,zone=west"
 using OptionTexts = std::map<std::string, std::string>;
 

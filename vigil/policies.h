@@ -57,14 +57,6 @@ enum class OnStorageFailure {
   kGoOnInMemory = 1,
 };
 
-// What a write does while a max_unreplicated_ bound is reached.
-enum class OnUnreplicated {
-  // Waits, up to its time-out, for the group to catch up. An asynchronous write
-  // is refused instead.
-  kWait,
-  kRefuse,  // kResourceExhausted at once
-};
-
 // A group that looks after its own members (docs/operations.md, "The autopilot"). The
 // master's values count.
 struct AutopilotOptions {

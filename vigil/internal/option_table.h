@@ -121,13 +121,10 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("min_replicas_max_lag", o.min_replicas_max_lag).Live(c.min_replicas_max_lag)
       .In(Milliseconds(200), Hours(1))
       .InRedis("min-replicas-max-lag", as::Time(Seconds(1), 0, 3600), "10"));
-  visit(OptionRow("max_unreplicated_operations", o.max_unreplicated_operations)
-      .Live(c.max_unreplicated_operations));
   visit(OptionRow("max_unreplicated_bytes", o.max_unreplicated_bytes)
       .Live(c.max_unreplicated_bytes));
   visit(OptionRow("max_unreplicated_time", o.max_unreplicated_time).Live(c.max_unreplicated_time)
       .In(Milliseconds(10), Hours(1)).OrZero("0 (off), or "));
-  visit(OptionRow("on_unreplicated", o.on_unreplicated).Live(c.on_unreplicated));
   visit(OptionRow("slow_log_threshold", o.slow_log_threshold).Live(c.slow_log_threshold)
       .In(ZeroDuration(), absl::InfiniteDuration()));
   visit(OptionRow("slow_log_length", o.slow_log_length).Live(c.slow_log_length).In(0, 100'000));

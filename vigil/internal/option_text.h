@@ -29,7 +29,6 @@ inline auto NamesOf(Eviction) {
                     "allkeys-random",  "volatile-lru", "volatile-lfu",
                     "volatile-random", "volatile-ttl", "s3-fifo"};
 }
-inline auto NamesOf(OnUnreplicated) { return std::array{"wait", "refuse"}; }
 inline auto NamesOf(Ack::Level) {
   return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};
 }

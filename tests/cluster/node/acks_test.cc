@@ -35,9 +35,8 @@ TEST(NodeAcks, EachLevelIsReached) {
 }
 
 TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
-  constexpr uint64_t kBound = 10;
   testing::Group group(3, {.directories = true, .configure = [](Options& o) {
-                             o.max_unreplicated_operations = kBound;
+                             o.max_unreplicated_bytes = 1;
                              o.sentinel.down_after = absl::Seconds(20);
                              o.sentinel.failover_timeout = absl::Seconds(30);
                            }});
@@ -46,8 +45,7 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   const auto unreplicated = [&] { return master.status().unreplicated; };
   ASSERT_TRUE(Eventually([&] { return unreplicated().operations == 0; }));
   for (int i : group.replicas()) group.Stop(i);
-  for (uint64_t i = 0; i < kBound; ++i)
-    ASSERT_TRUE(master.Set("k", "v").ok()) << i;
+  ASSERT_TRUE(master.Set("k", "v").ok());
   const SystemClock clock;
   const MonoTime began = clock.Mono();
   const auto late =
@@ -62,13 +60,13 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   EXPECT_GT(reported.delayed, absl::ZeroDuration());
   EXPECT_LE(reported.delayed, took);
   EXPECT_FALSE(master.Exists("late").value());
-  EXPECT_EQ(unreplicated().operations, kBound);
+  EXPECT_EQ(unreplicated().operations, 1u);
   EXPECT_GT(unreplicated().bytes, 0u);
   // The age is that of the replicator's last step, which may be a while ago.
   EXPECT_TRUE(
       Eventually([&] { return unreplicated().age >= absl::Milliseconds(50); }));
   EXPECT_TRUE(absl::StrContains(InfoText(master.status(), "replication"),
-                                "unreplicated_operations:10\n"));
+                                "unreplicated_operations:1\n"));
   for (int i : group.replicas()) group.Restart(i);
   EXPECT_TRUE(master.Set("late", "v", {.timeout = absl::Seconds(20)}).ok());
 }

@@ -55,14 +55,13 @@ TEST(NodeSteering, TheNextWriteObeysNewLimits) {
   ASSERT_TRUE(master.Set("k", "v").ok());
   ASSERT_TRUE(master.admin().SetOptions({.min_replicas_to_write = 1}).ok());
   EXPECT_TRUE(absl::IsUnavailable(master.Set("k", "v").status()));
-  ASSERT_TRUE(master.admin()
-                  .SetOptions({.min_replicas_to_write = 0,
-                               .max_unreplicated_operations = 1,
-                               .on_unreplicated = OnUnreplicated::kRefuse})
-                  .ok());
-  EXPECT_TRUE(absl::IsResourceExhausted(master.Set("k", "v").status()));
   ASSERT_TRUE(
-      master.admin().SetOptions({.max_unreplicated_operations = 0}).ok());
+      master.admin()
+          .SetOptions({.min_replicas_to_write = 0, .max_unreplicated_bytes = 1})
+          .ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      master.Set("k", "v", {.timeout = absl::ZeroDuration()}).status()));
+  ASSERT_TRUE(master.admin().SetOptions({.max_unreplicated_bytes = 0}).ok());
   EXPECT_TRUE(master.Set("k", "v").ok());
 }
 

@@ -8,8 +8,7 @@ namespace vigil::simulation {
 namespace {
 
 // So low that bursts and slow networks reach each of them.
-constexpr WriteBounds kLowBounds{
-    .operations = 12, .bytes = 512, .time = absl::Milliseconds(150)};
+constexpr WriteBounds kLowBounds{.bytes = 512, .time = absl::Milliseconds(150)};
 
 absl::StatusOr<std::string> AppendInProcedure(Transaction& transaction,
                                               absl::Span<const KeyName> keys,

@@ -482,7 +482,7 @@ TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
 
 class ForwardingToABoundedMaster : public Forwarding {
  protected:
-  ForwardingToABoundedMaster() : Forwarding({.bounds = {.operations = 1}}) {}
+  ForwardingToABoundedMaster() : Forwarding({.bounds = {.bytes = 1}}) {}
 };
 
 TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {

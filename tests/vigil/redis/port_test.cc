@@ -310,15 +310,15 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   EXPECT_EQ(alone("set k 4"), "+OK\r\n");
   ASSERT_TRUE(test::Master(group)
                   .admin()
-                  .SetOptions({.max_unreplicated_operations = 1})
+                  .SetOptions({.max_unreplicated_bytes = 1})
                   .ok());
   EXPECT_THAT(alone("set k 5"), StartsWith("-TRYAGAIN"));
   EXPECT_EQ(alone("get k"), "$1\r\n4\r\n");
-  ASSERT_TRUE(test::Master(group)
-                  .admin()
-                  .SetOptions({.min_replicas_to_write = 1,
-                               .max_unreplicated_operations = 0})
-                  .ok());
+  ASSERT_TRUE(
+      test::Master(group)
+          .admin()
+          .SetOptions({.min_replicas_to_write = 1, .max_unreplicated_bytes = 0})
+          .ok());
   EXPECT_TRUE(test::Eventually([&] {
     return alone("set k 6") ==
            "-NOREPLICAS Not enough good replicas to write.\r\n";

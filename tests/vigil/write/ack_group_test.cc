@@ -430,17 +430,15 @@ class Bounded : public testing::Test {
   std::optional<NodeWriters> a_;
 };
 
-TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
-  NodeWriters& a = CutOff({.operations = 5});
+TEST_F(Bounded, AWriteAtTheBoundWaitsUnlessItHasNoTimeOrIsAsynchronous) {
+  NodeWriters& a = CutOff({.bytes = 1});
   absl::Status refused;
-  EXPECT_EQ(Accepted(refused), 5);
+  EXPECT_EQ(Accepted(refused), 1);
   EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
-  EXPECT_TRUE(
-      absl::StrContains(refused.message(), "max_unreplicated_operations is 5"))
-      << refused;
-  EXPECT_FALSE(Set(a, "other", Ack::kMemory, absl::ZeroDuration()).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      Set(a, "other", Ack::kMemory, absl::ZeroDuration()).status()));
   EXPECT_FALSE(group_[0].engine->Exists("other")) << "nothing was applied";
-  EXPECT_EQ(a.unreplicated().operations, 5u);
+  EXPECT_EQ(a.unreplicated().operations, 1u);
   EXPECT_GT(a.unreplicated().bytes, 5u);
 
   Promised<SetResult> result;
@@ -454,14 +452,6 @@ TEST_F(Bounded, NoMoreOperationsThanAllowedAreAccepted) {
   EXPECT_TRUE(
       group_.Eventually([&] { return a.unreplicated().operations == 0; }));
   EXPECT_EQ(a.unreplicated().age, absl::ZeroDuration());
-}
-
-TEST_F(Bounded, WithRefuseNobodyWaits) {
-  NodeWriters& a = CutOff({.operations = 2, .then = OnUnreplicated::kRefuse});
-  EXPECT_TRUE(Set(a, "k").ok());
-  EXPECT_TRUE(Set(a, "k").ok());
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      Set(a, "k", Ack::kMemory, absl::InfiniteDuration()).status()));
 }
 
 TEST_F(Bounded, BytesAreBounded) {
@@ -490,7 +480,7 @@ TEST_F(Bounded, TimeIsBounded) {
 }
 
 TEST_F(Bounded, AWriterThatWaitsLearnsThatItsNodeIsMasterNoMore) {
-  NodeWriters& a = CutOff({.operations = 1});
+  NodeWriters& a = CutOff({.bytes = 1});
   ASSERT_TRUE(Set(a, "k").ok());
   std::thread writer([&] {
     const absl::Status result = Set(a, "k").status();

@@ -48,18 +48,13 @@ TEST(ReachedBound, NamesTheBoundThatIsReached) {
   };
   const Case cases[] = {
       {"no bounds", {1 << 30, 1 << 30, absl::Hours(9)}, {}, ""},
-      {"one more operation fits", {9, 0, {}}, {.operations = 10}, ""},
-      {"operations",
-       {10, 0, {}},
-       {.operations = 10},
-       "max_unreplicated_operations is 10"},
       {"one more byte fits", {1, 99, {}}, {.bytes = 100}, ""},
       {"bytes", {1, 100, {}}, {.bytes = 100}, "max_unreplicated_bytes is 100"},
       {"not for so long", {1, 1, second}, {.time = 2 * second}, ""},
       {"time", {1, 1, second}, {.time = second}, "max_unreplicated_time is 1s"},
       {"any of them",
        {1, 100, second},
-       {.operations = 9, .bytes = 100},
+       {.bytes = 100, .time = 2 * second},
        "max_unreplicated_bytes is 100"},
   };
   for (const Case& c : cases) {
@@ -72,16 +67,12 @@ TEST(ReachedBound, NamesTheBoundThatIsReached) {
 TEST(BoundsIn, AreThoseOfTheOptions) {
   EXPECT_FALSE(AtomicWriteBounds(BoundsIn(Options())).any());
   Options options;
-  options.max_unreplicated_operations = 4;
   options.max_unreplicated_bytes = 5;
   options.max_unreplicated_time = absl::Seconds(6);
-  options.on_unreplicated = OnUnreplicated::kRefuse;
   const WriteBounds bounds = BoundsIn(options);
   EXPECT_TRUE(AtomicWriteBounds(bounds).any());
-  EXPECT_EQ(bounds.operations, 4u);
   EXPECT_EQ(bounds.bytes, 5u);
   EXPECT_EQ(bounds.time, absl::Seconds(6));
-  EXPECT_EQ(bounds.then, OnUnreplicated::kRefuse);
 }
 
 }  // namespace

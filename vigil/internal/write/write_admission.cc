@@ -30,8 +30,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
     return !epoch.ok() && engine::IsBackPressure(epoch.status());
   };
   if (!at_bound()) return epoch;
-  if (on_full == OnFull::kWait &&
-      bounds_.Load().then == OnUnreplicated::kWait) {
+  if (on_full == OnFull::kWait) {
     std::optional<WaitMeter::Wait> wait;
     if (clock_.Mono() < deadline.at()) wait.emplace(delays_);
     port_.AwaitCommits(deadline.at(), [&] {

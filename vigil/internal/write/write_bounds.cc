@@ -7,10 +7,8 @@
 namespace vigil {
 
 WriteBounds BoundsIn(const Options& options) {
-  return {.operations = options.max_unreplicated_operations,
-          .bytes = options.max_unreplicated_bytes,
-          .time = options.max_unreplicated_time,
-          .then = options.on_unreplicated};
+  return {.bytes = options.max_unreplicated_bytes,
+          .time = options.max_unreplicated_time};
 }
 
 UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
@@ -27,12 +25,6 @@ UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
 
 std::string ReachedBound(const UnreplicatedStatus& unreplicated,
                          const WriteBounds& bounds) {
-  if (bounds.operations != 0 && unreplicated.operations >= bounds.operations) {
-    return absl::StrCat(unreplicated.operations,
-                        " operations are not replicated yet; "
-                        "max_unreplicated_operations is ",
-                        bounds.operations);
-  }
   if (bounds.bytes != 0 && unreplicated.bytes >= bounds.bytes) {
     return absl::StrCat(
         unreplicated.bytes,

@@ -17,12 +17,10 @@
 
 namespace vigil {
 
-// The max_unreplicated_ options and on_unreplicated; 0: no bound.
+// The max_unreplicated_ options; 0: no bound.
 struct WriteBounds {
-  uint64_t operations = 0;
   uint64_t bytes = 0;
   absl::Duration time;
-  OnUnreplicated then = OnUnreplicated::kWait;
 };
 WriteBounds BoundsIn(const Options& options);
 
@@ -33,22 +31,18 @@ class AtomicWriteBounds {
   explicit AtomicWriteBounds(const WriteBounds& bounds) { Store(bounds); }
 
   void Store(const WriteBounds& bounds) {
-    operations_ = bounds.operations;
     bytes_ = bounds.bytes;
     time_ns_ = absl::ToInt64Nanoseconds(bounds.time);
-    then_ = bounds.then;
-    any_ = operations_ != 0 || bytes_ != 0 || time_ns_ > 0;
+    any_ = bytes_ != 0 || time_ns_ > 0;
   }
   bool any() const { return any_; }
   WriteBounds Load() const {
-    return {operations_, bytes_, absl::Nanoseconds(time_ns_.load()), then_};
+    return {bytes_, absl::Nanoseconds(time_ns_.load())};
   }
 
  private:
-  std::atomic<uint64_t> operations_;
   std::atomic<uint64_t> bytes_;
   std::atomic<int64_t> time_ns_;
-  std::atomic<OnUnreplicated> then_;
   std::atomic<bool> any_;
 };
 
