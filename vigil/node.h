@@ -116,12 +116,6 @@ class Node : public Store {
                                           Transaction::Body body,
                                           const TransactOptions& options = {});
 
-  // Lets Call() run `procedure` while this node is master (procedure.h), until the
-  // subscription ends. kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
-  // In a group, prefer Options::procedures: the node may be master before this call.
-  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
-                                                 Procedure procedure);
-
   // How many other members (no read replicas) are known to hold this write: the
   // answer of Redis' WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
   // master, and has the write.

@@ -75,12 +75,6 @@ struct SentinelOptions {
   // when all members ask for the other one (NodeStatus::failover_mode). Needs
   // Options::autopilot. Range: 0 to 24 h. Default: the strict mode.
   std::optional<Duration> takeover_after = {};
-
-  // The address of the member that is to be master if the group restarts and no majority
-  // appears, as in a redis.conf. After takeover_after and down_after that member takes the writes
-  // that need no quorum. They stay if the others start later and name it, too, or if witnesses
-  // support it. Otherwise they are dropped. Needs that option and Options::autopilot.
-  std::string initial_master = {};
 };
 
 // What a node says about failures and failovers, with Redis' names.

@@ -101,6 +101,13 @@ class HookedNode : public Node {
   // Not OK: the node has failed, and it is safe to restart it now. It is cheap, and allocates nothing.
   virtual absl::Status ReasonToRestart() const = 0;
 
+  // Lets Call() run `procedure` while this node is master, until the subscription ends. It is for
+  // the Redis port, which starts after its node. An application uses Options::procedures, which a
+  // node has before it can become master.
+  // kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
+  virtual absl::StatusOr<Subscription> RegisterProcedure(
+      std::string_view name, Procedure procedure) = 0;
+
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;
 
@@ -199,6 +206,11 @@ class SharedPort {
   // Called when the node has loaded its data; an error is that of its start. Returns a
   // descriptor, which stays the port's, that is readable while Accept has work to do.
   virtual absl::StatusOr<int> Listen() = 0;
+  // Returns the address of the member that is to be master if the group restarts and no majority
+  // appears, as in a redis.conf; or nothing. After takeover_after and down_after that member takes
+  // the writes that need no quorum. They stay if the others start later and name it, too, or if
+  // witnesses support it. It counts only with SentinelOptions::takeover_after.
+  virtual std::string initial_master() const { return {}; }
   // Returns the node's new connections, if any: non-blocking sockets from which nothing
   // has been read. The node closes them.
   virtual std::vector<int> Accept() = 0;

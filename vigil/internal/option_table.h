@@ -153,7 +153,6 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .In(ZeroDuration(), Hours(24)));
   visit(OptionRow("sentinel.takeover_after", s.takeover_after)
       .In(ZeroDuration(), Hours(24)));
-  visit(OptionRow("sentinel.initial_master", s.initial_master));
   visit(OptionRow("isolation_timeout", o.isolation_timeout)
       .Where(!o.isolation_timeout ||
              (*o.isolation_timeout >= Milliseconds(20) && *o.isolation_timeout < s.down_after),

@@ -81,9 +81,11 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const PlacementState& placement_state = placement_->state();
   Options options = OptionsFor(config);
   // The nodes compare it with the address that the master gives itself.
-  if (std::string& initial = options.sentinel.initial_master;
-      const auto master = Look(initial))
-    initial = master->address;
+  if (options.sentinel.takeover_after) {
+    const std::string initial = placement_state.initial_master();
+    const auto master = Look(initial);
+    port_->set_initial_master(master ? master->address : initial);
+  }
   const std::optional<Move> move = std::exchange(move_, std::nullopt);
   port_->set_founding_protocol(move ? move->protocol : std::nullopt);
   if (move) {
@@ -131,7 +133,6 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
           .has_open_master()) {  // it takes no calls, so it must not get a vote
     options.autopilot.reset();
     options.sentinel.takeover_after.reset();
-    options.sentinel.initial_master.clear();
   }
   wants_reopen_ = false;
   TakeLead();  // it was meant for the last node

@@ -83,10 +83,7 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
       std::min(options.min_replicas_to_write, kOtherVotersMax);
   if (!placement_state.seed().empty()) options.join = {placement_state.seed()};
   options.autopilot = AutopilotOptions{};
-  if (available) {
-    options.sentinel.takeover_after = kGracePeriod;
-    options.sentinel.initial_master = placement_state.initial_master();
-  }
+  if (available) options.sentinel.takeover_after = kGracePeriod;
   // Until a sentinel calls, which a server that starts alone cannot wait for.
   if (monitor_ || placement_state.down_after != absl::ZeroDuration()) {
     MonitorConfig remembered;

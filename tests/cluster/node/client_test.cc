@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/process/free_port.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -88,9 +89,9 @@ TEST(Client, CallsProceduresAndGetsAPopThatMissesItsAck) {
   const Procedure push = [](Transaction& t, auto keys, std::string_view job) {
     return std::to_string(t.List(keys[0]).PushBack(job)->value);
   };
-  const auto registered = group.master().RegisterProcedure("push", push);
+  const auto registered = Hooks(group.master()).RegisterProcedure("push", push);
   EXPECT_TRUE(absl::IsAlreadyExists(
-      group.master().RegisterProcedure("push", push).status()));
+      Hooks(group.master()).RegisterProcedure("push", push).status()));
   EXPECT_EQ(client->Call("push", {"q"}, "job", {.timeout = kClientPatience})
                 .value()
                 .value,

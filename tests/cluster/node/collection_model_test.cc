@@ -11,6 +11,7 @@
 #include "tests/support/group.h"
 #include "vigil/internal/access.h"
 #include "vigil/internal/api/deferred.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil {
 
@@ -119,7 +120,7 @@ class NodeCollectionModel : public testing::Test {
 };
 
 TEST_F(NodeCollectionModel, AgreesOnEveryWayAndAfterARestart) {
-  const auto registered = Master(group_).RegisterProcedure("rule", Send);
+  const auto registered = Hooks(Master(group_)).RegisterProcedure("rule", Send);
   for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
   group_.Restart(group_.replicas()[0]);
   CatchUp(Replica(group_));

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "tests/engine/model/model_transaction.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::test {
 namespace {
@@ -636,7 +637,7 @@ void NodeModel::Transact() {
     return at.Wait(applied->receipt, applied->ack, how.timeout);
   };
   const auto call = [&]() -> absl::StatusOr<Receipt> {
-    const auto registered = at.RegisterProcedure(
+    const auto registered = Hooks(at).RegisterProcedure(
         "model",
         [&](Transaction& t, auto,
             std::string_view) -> absl::StatusOr<std::string> {

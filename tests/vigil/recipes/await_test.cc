@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tests/vigil/recipes/begun.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
 namespace vigil {
@@ -34,7 +35,9 @@ Begun AwaitStrings(Node& node) {
   const auto body = [](Transaction&) { return absl::OkStatus(); };
   const auto load = [](Done<std::string> loaded) { loaded("v"); };
   const Subscription registered =
-      node.RegisterProcedure("p", [](auto&, auto, auto) { return ""; }).value();
+      Hooks(node)
+          .RegisterProcedure("p", [](auto&, auto, auto) { return ""; })
+          .value();
   EXPECT_AWAITS(async.Set("n", "1"));
   EXPECT_AWAITS(async.Set("n", "1", {.ttl = 1h, .ack = Ack::kQuorum}));
   EXPECT_AWAITS(async.SetMany(kPairs, {.ttl = 1h}));

@@ -13,6 +13,7 @@
 #include "tests/support/group.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "tests/vigil/redis/test_client.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis.h"
 #include "vigil/types/list.h"
 
@@ -146,7 +147,7 @@ TEST_F(RedisForwarding, ABlockingPopWaitsOnTheReplica) {
 
 TEST_F(RedisForwarding, ASlowProcedureDoesNotHoldUpTheMastersNetwork) {
   std::promise<void> begun, released;
-  const auto slow = node(0).RegisterProcedure(
+  const auto slow = Hooks(node(0)).RegisterProcedure(
       "slow", [&](Transaction&, auto, std::string_view) {
         begun.set_value();
         released.get_future().wait();

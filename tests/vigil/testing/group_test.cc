@@ -80,8 +80,6 @@ TEST(ProceduresInOptions, AreThereFromTheStartUntilTheEndOfALoneNode) {
                                           }}}})
                   .value();
   EXPECT_EQ(node->Call("count", {"k"}, "").status(), absl::OkStatus());
-  EXPECT_TRUE(
-      absl::IsAlreadyExists(node->RegisterProcedure("count", Count).status()));
   const absl::Status missing = node->Call("other", {"k"}, "").status();
   EXPECT_TRUE(absl::IsUnimplemented(missing));
   EXPECT_THAT(missing.ToString(), ::testing::HasSubstr("Options::procedures"));

@@ -121,7 +121,6 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.members = ToConfiguration(options).members;
   to.join = options.join;
   to.members_move = options.autopilot.has_value();
-  to.initial_master = options.sentinel.initial_master;
   to.quorum = options.sentinel.quorum.value_or(0);
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;

@@ -292,12 +292,6 @@ absl::Status ValidateInGroupOf(int members, Options options) {
                "sentinel.takeover_after", "set",
                "only with autopilot, and a default_ack that is no quorum");
   }
-  if (const auto& master = options.sentinel.initial_master; !master.empty()) {
-    check.That(options.sentinel.takeover_after.has_value(),
-               "sentinel.initial_master", "set",
-               "only with sentinel.takeover_after");
-    check.Address("sentinel.initial_master", master);
-  }
   OptionChanges unused;
   ForEachOption(
       options, unused, [&](const auto& row) { check.Range(row); },

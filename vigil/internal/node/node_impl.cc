@@ -421,13 +421,11 @@ absl::StatusOr<TransactResult> Node::Transact(Items<KeyName> keys,
                         result->ack};
 }
 
-absl::StatusOr<Subscription> Node::RegisterProcedure(std::string_view name,
-                                                     Procedure procedure) {
-  NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
-  return NodeImpl::OfThisProcess(
-      self.parts_->commands->writer().procedures().Register(
-          name, std::move(procedure)));
+absl::StatusOr<Subscription> NodeImpl::RegisterProcedure(std::string_view name,
+                                                         Procedure procedure) {
+  if (guard_.refuses()) return guard_.Refusal();
+  return OfThisProcess(parts_->commands->writer().procedures().Register(
+      name, std::move(procedure)));
 }
 
 int Node::CountReplicas(const LogPosition& write) const {

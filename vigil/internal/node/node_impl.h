@@ -119,6 +119,8 @@ class NodeImpl final : public HookedNode {
   LimitsInForce limits() const override {
     return ToLimitsInForce(parts_->engine->limits());
   }
+  absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                 Procedure procedure) override;
   bool SyncsEachWrite() const override {
     return parts_->commands->writer().sync_all();
   }

@@ -492,6 +492,8 @@ replication::Options NodeParts::ReplicationOptionsOf(
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
   sentinel::Options to = MakeSentinelOptions(from, *replicator);
+  if (shared_port && from.sentinel.takeover_after)
+    to.initial_master = shared_port->initial_master();
   to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
   to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
   const replication::Configuration first = replicator->view().configuration;

@@ -32,7 +32,7 @@ struct ProcedureAnswer {
 
 class Procedures {
  public:
-  // As Node::RegisterProcedure.
+  // As HookedNode::RegisterProcedure.
   absl::StatusOr<Subscription> Register(std::string_view name,
                                         Procedure procedure);
   // kUnimplemented: there is none of that name. kUnknown: it threw.

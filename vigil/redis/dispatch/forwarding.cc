@@ -171,8 +171,8 @@ std::optional<RunResult> TakeAnswer(OwnedRun& job,
 
 Subscription ServeReplicas(Service& service) {
   if (service.node() == nullptr) return {};
-  return service.node()
-      ->RegisterProcedure(
+  return Hooks(*service.node())
+      .RegisterProcedure(
           kForwardingProcedure,
           [&service](Transaction& data, auto, std::string_view request) {
             return RunForwarded(service, data, request);

@@ -63,7 +63,7 @@ struct PlacementState {
   // Whether a new node gets its data from no other server.
   bool founds() const { return seed().empty() && !is_for_redis(); }
 
-  // Who may be master without an election: SentinelOptions::initial_master.
+  // Who may be master without an election: SharedPort::initial_master.
   std::string initial_master() const {
     return master.empty() || is_for_redis() ? address : master;
   }

@@ -44,6 +44,12 @@ class PortSwitch final : public SharedPort {
     founding_protocol_ = protocol;
   }
 
+  std::string initial_master() const override { return initial_master_; }
+  // Call it while no node is open.
+  void set_initial_master(std::string address) {
+    initial_master_ = std::move(address);
+  }
+
   // For Serve(). Call it once, after Listen.
   std::shared_ptr<const PortSockets> TakeRedisSockets() {
     return std::move(redis_sockets_);
@@ -74,6 +80,7 @@ class PortSwitch final : public SharedPort {
 
   const RedisServerOptions options_;
   const bool is_shared_;
+  std::string initial_master_;
   std::vector<ListeningSocket> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
   std::weak_ptr<const PortSockets>
