@@ -4,12 +4,12 @@ string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.
 vigil_layer(vigil_front
-  SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/dashboard/"
+  SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/(dashboard|recipes)/"
   TOGETHER write+tasks+forward+read+watch node+config+metrics+control
   PUBLIC vigil_replication vigil_sentinel)
 
 # On the API alone.
-vigil_layer(vigil_recipes SOURCES recipes/*.cc PUBLIC vigil_front)
+vigil_layer(vigil_recipes SOURCES internal/recipes/*.cc PUBLIC vigil_front)
 
 # Edge: gRPC.
 vigil_layer(vigil_front_grpc

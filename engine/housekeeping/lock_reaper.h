@@ -1,6 +1,6 @@
 // LockReaper: frees the locks of dead holders on the master, even if nobody waits for them.
 //
-// It does what a waiter does (vigil/recipes/lease.h): it names a heartbeat that it has seen stand
+// It does what a waiter does (vigil/internal/recipes/lease.h): it names a heartbeat that it has seen stand
 // for a whole ttl. Its sighting may be of a record that a failover takes back, after which that
 // heartbeat could come again. So a sighting counts only until the gate closes.
 //

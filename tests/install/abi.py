@@ -17,8 +17,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FROZEN = pathlib.Path(__file__).with_name("abi.txt")
 HEADERS = [*ROOT.glob("vigil/*.h"), *ROOT.glob("vigil/types/*.h"), *ROOT.glob("vigil/redis/*.h"),
-           *(path for path in ROOT.glob("vigil/recipes/*.h")
-             if "visibility push" in path.read_text())]
+           *ROOT.glob("vigil/recipes/*.h")]
 # The same names with any version of Abseil and of the tools, and shorter.
 SPELLINGS = [
     (r"\[abi:\w+\]|__cxx11::|vigil::", ""),

@@ -69,7 +69,7 @@ class PackageTest(programs.ProgramTest):
         self.assertEqual(run(hello), "hello, world\n")
 
     def expect_only_the_api_is_exported(self, library):
-        for_the_redis_port = {*ROOT.glob("vigil/internal/*.h"), *ROOT.glob("vigil/recipes/remote_*.h"),
+        for_the_redis_port = {*ROOT.glob("vigil/internal/*.h"), *ROOT.glob("vigil/internal/recipes/remote_*.h"),
                               ROOT / "engine/concurrency/fork.h"}
         exported = {*HEADERS, *for_the_redis_port}
         api = "".join(re.sub("//.*", "", path.read_text()) for path in exported)

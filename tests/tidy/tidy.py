@@ -36,11 +36,12 @@ LEAF_HEADERS = [
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They, the Redis port and the recipes reach data only through the API.
-ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/redis/", "vigil/c/")
+ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/internal/recipes/",
+                      "vigil/redis/", "vigil/c/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/dashboard/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
+BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/(dashboard|recipes)/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
                   r'|engine/(base/|concurrency/|command/|record/glob\.h)|sentinel/protocol/event_names\.h)')
-API_HEADER = r"vigil/(types/|redis/|internal/)?\w+\.h"
+API_HEADER = r"vigil/(types/|recipes/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
 # folder: its coordinator, which uses all others; in vigil/ the API, which all others use.
 FOLDERS = {
@@ -52,7 +53,7 @@ FOLDERS = {
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
               "internal/read", "internal/api", "internal/watch", "internal/metrics", "internal/control",
-              "internal/rpc", "internal/client", "internal/node", "recipes", "testing",
+              "internal/rpc", "internal/client", "internal/node", "internal/recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
               "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
@@ -210,7 +211,7 @@ class Tree:
         self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/c.h")
         self.public_headers |= self.closure("vigil/redis/aof.h") | self.closure("vigil/redis/follower.h")
         for name, source in self.sources.items():
-            if name.startswith("vigil/recipes/") and EXPORT in source.code:
+            if name.startswith(("vigil/recipes/", "vigil/internal/recipes/")) and EXPORT in source.code:
                 self.public_headers |= self.closure(name)
         readme = self.sources.get("vigil/README.md")
         self.thread_names = re.findall(r"`(vigil-[\w-]+)`", readme.text if readme else "")
@@ -288,7 +289,7 @@ def place(path):
 
 def folder_order(_tree, source):
     order = FOLDERS.get(source.folder)
-    if not order or not source.is_cpp or source.path == "vigil/vigil.h":  # it has the recipes, too
+    if not order or not source.is_cpp:
         return
     mine = place(source.path)
     if mine not in order:

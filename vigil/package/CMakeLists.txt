@@ -60,12 +60,9 @@ if(NOT VIGIL_INSTALL)
 endif()
 
 include(GNUInstallDirs)
-foreach(folder IN ITEMS vigil vigil/types vigil/redis)
+foreach(folder IN ITEMS vigil vigil/types vigil/recipes vigil/redis)
   file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.h)
   install(FILES ${headers} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/${folder})
-endforeach()
-foreach(recipe IN ITEMS leader lock queue rate_limiter table target)
-  install(FILES ../recipes/${recipe}.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/vigil/recipes)
 endforeach()
 install(TARGETS vigil vigil_rdb vigil_testing EXPORT vigilTargets
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})

@@ -525,7 +525,7 @@ class _When(threading.Event):
 
 
 class _Lease:
-    """After start(), calls `renew` on a thread, until that returns False. As in vigil/recipes/lease.h, the lease
+    """After start(), calls `renew` on a thread, until that returns False. As in vigil/internal/recipes/lease.h, the lease
     counts from before each request. The first one was sent at `sent`."""
 
     def __init__(self, seconds, sent, renew):

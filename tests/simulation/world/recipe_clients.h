@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "tests/simulation/world/collection_clients.h"
-#include "vigil/recipes/contender.h"
-#include "vigil/recipes/queue_commands.h"
+#include "vigil/internal/recipes/contender.h"
+#include "vigil/internal/recipes/queue_commands.h"
 
 namespace vigil::simulation {
 

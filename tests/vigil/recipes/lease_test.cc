@@ -1,10 +1,10 @@
-#include "vigil/recipes/lease.h"
+#include "vigil/internal/recipes/lease.h"
 
 #include <gtest/gtest.h>
 
 #include <tuple>
 
-#include "vigil/recipes/contender.h"
+#include "vigil/internal/recipes/contender.h"
 
 namespace vigil::recipes {
 namespace {

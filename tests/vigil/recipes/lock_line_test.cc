@@ -9,8 +9,8 @@
 #include "engine/base/random.h"
 #include "engine/engine.h"
 #include "tests/support/fakes/manual_clock.h"
+#include "vigil/internal/recipes/contender.h"
 #include "vigil/internal/write/turn_waiter.h"
-#include "vigil/recipes/contender.h"
 
 namespace vigil::recipes {
 namespace {

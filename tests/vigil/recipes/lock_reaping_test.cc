@@ -5,7 +5,7 @@
 #include <string>
 
 #include "engine/engine.h"
-#include "vigil/recipes/contender.h"
+#include "vigil/internal/recipes/contender.h"
 
 namespace vigil::recipes {
 namespace {

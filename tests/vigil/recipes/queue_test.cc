@@ -18,7 +18,7 @@
 #include "engine/types/invocation.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/vigil/recipes/waits.h"
-#include "vigil/recipes/queue_commands.h"
+#include "vigil/internal/recipes/queue_commands.h"
 #include "vigil/testing.h"
 #include "vigil/vigil.h"
 

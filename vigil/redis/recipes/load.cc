@@ -2,7 +2,7 @@
 #include <optional>
 #include <string>
 
-#include "vigil/recipes/remote_load.h"
+#include "vigil/internal/recipes/remote_load.h"
 #include "vigil/redis/recipes/groups.h"
 #include "vigil/redis/recipes/recipe_call.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/recipes/remote_lock.h"
+#include "vigil/internal/recipes/remote_lock.h"
 #include "vigil/redis/recipes/groups.h"
 #include "vigil/redis/recipes/recipe_call.h"
 

@@ -1,4 +1,4 @@
-#include "vigil/recipes/contender.h"
+#include "vigil/internal/recipes/contender.h"
 
 #include <algorithm>
 

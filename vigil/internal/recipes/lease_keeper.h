@@ -5,8 +5,8 @@
 // thread for sending, so that stores do not delay each other.
 //
 // Thread-safety: thread-safe.
-#ifndef VIGIL_RECIPES_LEASE_KEEPER_H_
-#define VIGIL_RECIPES_LEASE_KEEPER_H_
+#ifndef VIGIL_INTERNAL_RECIPES_LEASE_KEEPER_H_
+#define VIGIL_INTERNAL_RECIPES_LEASE_KEEPER_H_
 
 #include <cstdint>
 #include <map>
@@ -20,8 +20,8 @@
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/worker.h"
+#include "vigil/internal/recipes/lease.h"
 #include "vigil/internal/steps.h"
-#include "vigil/recipes/lease.h"
 
 namespace vigil::recipes {
 
@@ -79,4 +79,4 @@ class LeaseKeeper {
 
 }  // namespace vigil::recipes
 
-#endif  // VIGIL_RECIPES_LEASE_KEEPER_H_
+#endif  // VIGIL_INTERNAL_RECIPES_LEASE_KEEPER_H_

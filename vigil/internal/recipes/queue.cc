@@ -9,8 +9,8 @@
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
-#include "vigil/recipes/lease_keeper.h"
-#include "vigil/recipes/queue_commands.h"
+#include "vigil/internal/recipes/lease_keeper.h"
+#include "vigil/internal/recipes/queue_commands.h"
 
 namespace vigil {
 namespace {

@@ -8,16 +8,16 @@
 // whole ttl, it names that heartbeat, and the master frees the lock (lease.h).
 //
 // Pure. Thread-safety: thread-compatible.
-#ifndef VIGIL_RECIPES_CONTENDER_H_
-#define VIGIL_RECIPES_CONTENDER_H_
+#ifndef VIGIL_INTERNAL_RECIPES_CONTENDER_H_
+#define VIGIL_INTERNAL_RECIPES_CONTENDER_H_
 
 #include <cstdint>
 #include <functional>
 #include <string>
 #include <utility>
 
-#include "vigil/recipes/calls.h"
-#include "vigil/recipes/lease.h"
+#include "vigil/internal/recipes/calls.h"
+#include "vigil/internal/recipes/lease.h"
 #include "vigil/recipes/lock.h"
 
 namespace vigil::recipes {
@@ -96,4 +96,4 @@ class Contender final : public StepMachine {
 
 }  // namespace vigil::recipes
 
-#endif  // VIGIL_RECIPES_CONTENDER_H_
+#endif  // VIGIL_INTERNAL_RECIPES_CONTENDER_H_

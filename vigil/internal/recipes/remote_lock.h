@@ -3,8 +3,8 @@
 // shared libvigil exports what it declares.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives it. Errors: those of Lock.
-#ifndef VIGIL_RECIPES_REMOTE_LOCK_H_
-#define VIGIL_RECIPES_REMOTE_LOCK_H_
+#ifndef VIGIL_INTERNAL_RECIPES_REMOTE_LOCK_H_
+#define VIGIL_INTERNAL_RECIPES_REMOTE_LOCK_H_
 
 #include <cstdint>
 #include <string>
@@ -47,4 +47,4 @@ class __attribute__((visibility("default"))) RemoteLock {
 
 }  // namespace vigil
 
-#endif  // VIGIL_RECIPES_REMOTE_LOCK_H_
+#endif  // VIGIL_INTERNAL_RECIPES_REMOTE_LOCK_H_

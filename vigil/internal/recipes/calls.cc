@@ -1,4 +1,4 @@
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 
 namespace vigil::recipes {
 namespace {

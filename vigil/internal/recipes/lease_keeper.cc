@@ -1,4 +1,4 @@
-#include "vigil/recipes/lease_keeper.h"
+#include "vigil/internal/recipes/lease_keeper.h"
 
 #include <algorithm>
 #include <atomic>

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 
 namespace vigil {
 namespace {

@@ -2,8 +2,8 @@
 // of Queue::Pop.
 //
 // Pure.
-#ifndef VIGIL_RECIPES_QUEUE_COMMANDS_H_
-#define VIGIL_RECIPES_QUEUE_COMMANDS_H_
+#ifndef VIGIL_INTERNAL_RECIPES_QUEUE_COMMANDS_H_
+#define VIGIL_INTERNAL_RECIPES_QUEUE_COMMANDS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 #include "vigil/recipes/queue.h"
 
 namespace vigil {
@@ -98,4 +98,4 @@ class Popper final : public StepMachine {
 
 }  // namespace vigil::recipes
 
-#endif  // VIGIL_RECIPES_QUEUE_COMMANDS_H_
+#endif  // VIGIL_INTERNAL_RECIPES_QUEUE_COMMANDS_H_

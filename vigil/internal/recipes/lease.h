@@ -7,8 +7,8 @@
 // The holder counts from before the write and the waiter from after it, each on its own
 // monotonic clock. So no delay of a message makes them overlap, nor do clocks whose rates
 // differ by less than a fifth. (Gray and Cheriton, "Leases", 1989.)
-#ifndef VIGIL_RECIPES_LEASE_H_
-#define VIGIL_RECIPES_LEASE_H_
+#ifndef VIGIL_INTERNAL_RECIPES_LEASE_H_
+#define VIGIL_INTERNAL_RECIPES_LEASE_H_
 
 #include <cstdint>
 
@@ -54,4 +54,4 @@ class Lease {
 
 }  // namespace vigil::recipes
 
-#endif  // VIGIL_RECIPES_LEASE_H_
+#endif  // VIGIL_INTERNAL_RECIPES_LEASE_H_

@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 
 namespace vigil::internal {
 namespace {

@@ -1,6 +1,6 @@
 #include "vigil/recipes/leader.h"
 
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 
 namespace vigil {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "engine/base/random.h"
-#include "vigil/recipes/contender.h"
-#include "vigil/recipes/lease_keeper.h"
-#include "vigil/recipes/remote_lock.h"
+#include "vigil/internal/recipes/contender.h"
+#include "vigil/internal/recipes/lease_keeper.h"
+#include "vigil/internal/recipes/remote_lock.h"
 
 namespace vigil {
 namespace recipes {

@@ -1,4 +1,4 @@
-#include "vigil/recipes/queue_commands.h"
+#include "vigil/internal/recipes/queue_commands.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "vigil/recipes/remote_load.h"
+#include "vigil/internal/recipes/remote_load.h"
 
 #include "engine/command/requests.h"
 #include "vigil/internal/load_request.h"
-#include "vigil/recipes/calls.h"
+#include "vigil/internal/recipes/calls.h"
 
 namespace vigil {
 

@@ -1,6 +1,6 @@
 // How the recipes call their rules (engine/types/recipes/), and wait.
-#ifndef VIGIL_RECIPES_CALLS_H_
-#define VIGIL_RECIPES_CALLS_H_
+#ifndef VIGIL_INTERNAL_RECIPES_CALLS_H_
+#define VIGIL_INTERNAL_RECIPES_CALLS_H_
 
 #include <functional>
 #include <stop_token>
@@ -98,4 +98,4 @@ class CloseGuard {
 
 }  // namespace vigil::recipes
 
-#endif  // VIGIL_RECIPES_CALLS_H_
+#endif  // VIGIL_INTERNAL_RECIPES_CALLS_H_

@@ -2,8 +2,8 @@
 // client of the Redis port. Exported, but not installed, as remote_lock.h is.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives it. Errors: those of all writes.
-#ifndef VIGIL_RECIPES_REMOTE_LOAD_H_
-#define VIGIL_RECIPES_REMOTE_LOAD_H_
+#ifndef VIGIL_INTERNAL_RECIPES_REMOTE_LOAD_H_
+#define VIGIL_INTERNAL_RECIPES_REMOTE_LOAD_H_
 
 #include <cstdint>
 #include <optional>
@@ -40,4 +40,4 @@ class __attribute__((visibility("default"))) RemoteLoad {
 
 }  // namespace vigil
 
-#endif  // VIGIL_RECIPES_REMOTE_LOAD_H_
+#endif  // VIGIL_INTERNAL_RECIPES_REMOTE_LOAD_H_
