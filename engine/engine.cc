@@ -86,8 +86,8 @@ struct Engine::Parts {
   MemoryLimit memory{
       options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get(), logger};
-  WritePath writes{{.key_bytes_max = options.key_bytes_max,
-                    .value_bytes_max = options.value_bytes_max,
+  WritePath writes{{.max_key_bytes = options.max_key_bytes,
+                    .max_value_bytes = options.max_value_bytes,
                     .patch_above_bytes = options.patch_above_bytes,
                     .page_bytes_max = options.page_bytes_max,
                     .databases = options.databases},
@@ -169,11 +169,12 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
       .meta = MetaTable(disk, std::move(values)),
       .data = DataSet(std::move(recovered.shard_set),
                       /*metered=*/options.max_memory > 0),
-      .log = Log(std::move(recovered.ring), options.log_memory_bytes,
-                 /*memory_only=*/disk == nullptr,
-                 options.on_storage_failure == OnStorageFailure::kGoOnInMemory,
-                 reclaimer, options.log_shrinks,
-                 disk == nullptr ? nullptr : disk->shortage())})));
+      .log =
+          Log(std::move(recovered.ring), options.log_memory_bytes,
+              /*memory_only=*/disk == nullptr,
+              options.on_storage_failure == OnStorageFailure::kContinueInMemory,
+              reclaimer, options.log_shrinks,
+              disk == nullptr ? nullptr : disk->shortage())})));
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
@@ -207,10 +208,10 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 
 bool Engine::evicts() const { return parts_->memory.evicts(); }
 
-void Engine::SetLimits(int databases, size_t key_bytes_max,
-                       size_t value_bytes_max, FormatGate formats) {
-  writes_.limits().Set({.key_bytes_max = key_bytes_max,
-                        .value_bytes_max = value_bytes_max,
+void Engine::SetLimits(int databases, size_t max_key_bytes,
+                       size_t max_value_bytes, FormatGate formats) {
+  writes_.limits().Set({.max_key_bytes = max_key_bytes,
+                        .max_value_bytes = max_value_bytes,
                         .patch_above_bytes = parts_->options.patch_above_bytes,
                         .page_bytes_max = parts_->options.page_bytes_max,
                         .databases = databases,

@@ -101,7 +101,7 @@ class Engine {
     return engine::CheckDatabase(database, limits().databases);
   }
   // What is stored stays. One caller at a time.
-  void SetLimits(int databases, size_t key_bytes_max, size_t value_bytes_max,
+  void SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,
                  FormatGate formats = {});
   // The fewest databases that have all keys, whatever the limits are.
   int DatabasesInUse() const;
@@ -295,7 +295,7 @@ class Engine {
   // Not OK: the storage failed, and writes are refused.
   absl::Status health() const;
   // Not OK: the storage failed, and nothing becomes durable any more. Writes
-  // may still be accepted (OnStorageFailure::kGoOnInMemory).
+  // may still be accepted (OnStorageFailure::kContinueInMemory).
   absl::Status storage_health() const;
   // After a failure the engine sets the storage's failure mark (storage.h) as soon as the disk
   // takes it. Until then, the next opening would not learn of the failure.

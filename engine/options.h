@@ -22,8 +22,8 @@ struct EngineOptions {
   // which a thread holds more than 64 locks.
   int shards = kThreadSanitizer ? 16 : 64;
   int databases = 16;
-  size_t key_bytes_max = 64 << 10;
-  size_t value_bytes_max = 16 << 20;
+  size_t max_key_bytes = 64 << 10;
+  size_t max_value_bytes = 16 << 20;
   // Append, SetRange and Expire of a longer value log only the change. Up to here a
   // value is cheap to log whole, and subscribers get it whole.
   size_t patch_above_bytes = 2 << 10;

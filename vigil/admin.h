@@ -201,7 +201,7 @@ class Admin {
 
   // NodeAdmin::SetOptions and GetOptions with options as text, the way that
   // ParseOptions takes them and FormatOptions gives them. ConfigGet has the group's
-  // databases, key_bytes_max and value_bytes_max, and GetOptions those that the node asks for.
+  // databases, max_key_bytes and max_value_bytes, and GetOptions those that the node asks for.
   [[nodiscard]] virtual absl::Status ConfigSet(const OptionTexts& options) = 0;
   virtual absl::StatusOr<OptionTexts> ConfigGet() const = 0;
 

@@ -83,7 +83,7 @@ class [[nodiscard]] AsyncOperation {
 
   // OK if the call was accepted. Otherwise nothing was applied, and `done` is
   // not called:
-  //   kResourceExhausted  Options::async_operations_max operations are
+  //   kResourceExhausted  Options::max_async_operations operations are
   //                       outstanding, or wait for their callback; wait for
   //                       some to end. Or no thread could be started.
   //   kCancelled          the node is being destroyed

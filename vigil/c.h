@@ -99,7 +99,7 @@ void vigil_options_destroy(vigil_options* options);
  *
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)
- *   tls_certificate_file, tls_key_file and tls_authority_file PATH
+ *   tls_certificate_file, tls_key_file and tls_ca_file PATH
  *   tls_optional yes
  *   log_descriptor 5    gets the node's log, in lines that begin with "debug ", "notice " or
  *                       "warning ". Keep it open until vigil_close has returned. Without it,

@@ -296,8 +296,8 @@ struct Options {
   // values, but 512 MiB at most. If they are lowered, what is stored stays and is replicated;
   // but a longer key cannot be changed or deleted.
   // Range: 1 to 64 KiB; 1 to 64 MiB.
-  size_t key_bytes_max = 64 << 10;
-  size_t value_bytes_max = 16 << 20;
+  size_t max_key_bytes = 64 << 10;
+  size_t max_value_bytes = 16 << 20;
 
   // Size of the part of the log that is kept in memory; a record of more than
   // half of it comes on top. When so much of the log is not yet written to disk, writers wait.
@@ -368,7 +368,7 @@ struct Options {
   // How many operations of Node::async() may be in progress or waiting for
   // their callback. Further ones are refused. Each takes about 0.5 KiB, and
   // what its callback holds. Range: 1 to 10,000,000.
-  size_t async_operations_max = 100'000;
+  size_t max_async_operations = 100'000;
 
   // The procedures that Call() can run while this node is master, by name (procedure.h). The node
   // has them before it can become master, and for as long as it is open. So one may run before Open

@@ -54,7 +54,7 @@ enum class OnStorageFailure {
   // with Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes
   // do not wait for a full disk either: it counts as failed when the log can
   // hold no more of them.
-  kGoOnInMemory = 1,
+  kContinueInMemory = 1,
 };
 
 // A group that looks after its own members (docs/operations.md, "The autopilot"). The

@@ -116,7 +116,7 @@ struct RedisServerOptions {
   // eighth of its file descriptors (ulimit -n; at least 16, at most 256). But a
   // connection that has not authenticated gives its place to a new one.
   // At least 1. (maxclients)
-  size_t clients_max = 10'000;
+  size_t max_clients = 10'000;
 
   // A client that is silent for so long is disconnected, unless it is a subscriber
   // or waits for a reply. Zero: never. (timeout)
@@ -128,13 +128,13 @@ struct RedisServerOptions {
 
   // A client is disconnected if it exceeds one of the next four. Each is at least
   // 1 KiB. The longest argument (proto-max-bulk-len):
-  size_t bulk_bytes_max = 512 << 20;
+  size_t max_bulk_bytes = 512 << 20;
   // An incomplete command, with those queued by MULTI (client-query-buffer-limit):
-  size_t input_bytes_max = 1 << 30;
+  size_t max_input_bytes = 1 << 30;
   // Replies that it has not read; 0: no limit (client-output-buffer-limit normal):
-  size_t output_bytes_max = 1 << 30;
+  size_t max_output_bytes = 1 << 30;
   // The same for subscribers and MONITOR (client-output-buffer-limit pubsub):
-  size_t subscriber_output_bytes_max = 32 << 20;
+  size_t max_subscriber_output_bytes = 32 << 20;
 
   // The soft limits of the last two: a client is also disconnected if it leaves more than
   // `bytes` unread for all of `time`. 0 bytes: no limit.
@@ -153,18 +153,18 @@ struct RedisServerOptions {
   // A script that runs longer, or needs more memory, is ended and undone. While it
   // runs, every other read and write of the node waits. Zero: no time limit. (lua-time-limit)
   Duration script_time_limit = absl::Seconds(5);
-  size_t script_bytes_max = 256 << 20;
+  size_t max_script_bytes = 256 << 20;
 
   // Up to so many elements, of so many bytes each, OBJECT ENCODING names Redis' compact
   // encoding. They do not change how Vigil stores a collection.
   struct Encodings {
-    size_t hash_size_max = 512;          // (hash-max-listpack-entries)
-    size_t hash_bytes_max = 64;          // (hash-max-listpack-value)
-    size_t set_size_max = 512;           // (set-max-intset-entries)
-    size_t set_listpack_size_max = 128;  // (set-max-listpack-entries)
-    size_t set_listpack_bytes_max = 64;  // (set-max-listpack-value)
-    size_t sorted_set_size_max = 128;    // (zset-max-listpack-entries)
-    size_t sorted_set_bytes_max = 64;    // (zset-max-listpack-value)
+    size_t max_hash_entries = 512;           // (hash-max-listpack-entries)
+    size_t max_hash_value_bytes = 64;        // (hash-max-listpack-value)
+    size_t max_intset_entries = 512;         // (set-max-intset-entries)
+    size_t max_set_entries = 128;            // (set-max-listpack-entries)
+    size_t max_set_value_bytes = 64;         // (set-max-listpack-value)
+    size_t max_sorted_set_entries = 128;     // (zset-max-listpack-entries)
+    size_t max_sorted_set_value_bytes = 64;  // (zset-max-listpack-value)
   };
   Encodings encodings = {};
 

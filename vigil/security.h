@@ -5,7 +5,7 @@
 //   vigil::Options o;
 //   o.security.tls = vigil::TlsOptions{.certificate_file = "/etc/shop/a.crt",
 //                                      .key_file = "/etc/shop/a.key",
-//                                      .authority_file = "/etc/shop/ca.crt"};
+//                                      .ca_file = "/etc/shop/ca.crt"};
 //   o.security.secrets = {ReadSecret()};  // optional beside certificates
 //
 // If one node refuses another, both report which side refused and why: in the
@@ -33,16 +33,16 @@ struct TlsOptions {
   // any. The node uses it both as a server and as a client; if the certificate
   // restricts its usage, it must allow both, or see client_certificate_file.
   // key: its private key, without a pass phrase.
-  // authority: the certificates of one or more authorities. Anyone with a
+  // ca: the certificates of one or more certificate authorities. Anyone with a
   // certificate of such an authority is a member. So use an authority of the
   // group's own; if you share one with others, set a secret, too.
   std::string certificate_file = {};
   std::string key_file = {};
-  std::string authority_file = {};
+  std::string ca_file = {};
 
   std::string certificate_pem = {};
   std::string key_pem = {};
-  std::string authority_pem = {};
+  std::string ca_pem = {};
 
   // How often the node checks whether the files have changed. If the new ones
   // fit together, new connections use them; if not, the error is logged and the
@@ -67,7 +67,7 @@ struct TlsOptions {
   std::string client_certificate_file = {};
   std::string client_key_file = {};
   // A folder with further authorities, under the names that `openssl rehash` gives them.
-  std::string authority_directory = {};
+  std::string ca_directory = {};
 
   // For moving a running group to TLS, or back (docs/security.md). The node accepts
   // connections with and without TLS. It dials without TLS, and with it if the other node

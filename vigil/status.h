@@ -146,7 +146,7 @@ struct DifferingKey {
 
 // A comparison of all copies of a group's data (Admin::Check).
 struct CheckReport {
-  static constexpr size_t kKeysMax = 10;
+  static constexpr size_t kMaxKeys = 10;
 
   // The record of the log at which they were compared; 0: there has been no check.
   uint64_t index = 0;
@@ -354,7 +354,7 @@ struct HotKey {
   int database = 0;
   std::string key;       // its first 128 bytes
   double share = 0;      // of the recent calls: at least this,
-  double share_max = 0;  // and at most this
+  double max_share = 0;  // and at most this
 };
 
 // A Queue that has jobs (vigil/recipes/queue.h).
@@ -526,7 +526,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // (SentinelOptions::takeover_after). The warning says that this node asks for the other one.
   std::string failover_mode = {};
   std::string failover_mode_warning = {};
-  // Says which of Options::databases, key_bytes_max and value_bytes_max the group overrules.
+  // Says which of Options::databases, max_key_bytes and max_value_bytes the group overrules.
   std::string limits_warning = {};
   // It has all that it has acknowledged, and its identity is not in doubt. After a power cut a
   // member counts for a failover only when this is true again.
@@ -536,8 +536,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   bool retired = false;
   // It is master, and takes the writes that need no quorum, whatever `unavailable_reason` says.
   bool takes_writes = false;
-  // The first kRecipesMax of each, by name. Ages go by this node's wall clock.
-  static constexpr size_t kRecipesMax = 100;
+  // The first kMaxRecipes of each, by name. Ages go by this node's wall clock.
+  static constexpr size_t kMaxRecipes = 100;
   std::vector<QueueStatus> queues = {};
   std::vector<LockStatus> locks = {};
   // The newest comparison of the group's copies that this node has seen since it started.

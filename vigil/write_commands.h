@@ -55,7 +55,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //                        until the time-out the disk was behind or full, the
   //                        memory of deleted large values was not yet freed, or
   //                        a max_unreplicated_ bound was reached; or the writes
-  //                        being forwarded exceed async_operations_max or
+  //                        being forwarded exceed max_async_operations or
   //                        log_memory_bytes; nothing was applied; back off
   //   kDeadlineExceeded    the outcome is unknown: the write was applied, but
   //                        did not reach its Ack in time or before this node
@@ -160,7 +160,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kAborted   a condition does not hold; nothing was applied
   //   kNotFound  the key of a Rename does not exist; nothing was applied
   //   others     as for all writes, and for the operations in the batch
-  // All changes together are one record of the log. It may have 32 times value_bytes_max,
+  // All changes together are one record of the log. It may have 32 times max_value_bytes,
   // but 512 MiB at most, and no more than max_memory unless that is below four such values.
   // More is kInvalidArgument with Reason::kTooLarge.
   absl::StatusOr<BatchResult> Write(const Batch& batch,

@@ -17,15 +17,15 @@
 namespace vigil::engine {
 
 // The largest size of a record's effects: 32 of the longest values, but 512 MiB at most.
-constexpr size_t RecordBytesMax(size_t key_bytes_max, size_t value_bytes_max) {
-  return 32 * std::min<size_t>(value_bytes_max, 16 << 20) + 2 * key_bytes_max +
+constexpr size_t RecordBytesMax(size_t max_key_bytes, size_t max_value_bytes) {
+  return 32 * std::min<size_t>(max_value_bytes, 16 << 20) + 2 * max_key_bytes +
          64;
 }
 
 // The first members are those of EngineOptions. All errors are kInvalidArgument.
 struct WriteLimits {
-  size_t key_bytes_max = 64 << 10;
-  size_t value_bytes_max = 16 << 20;
+  size_t max_key_bytes = 64 << 10;
+  size_t max_value_bytes = 16 << 20;
   size_t patch_above_bytes = SIZE_MAX;
   size_t page_bytes_max = 0;
   int databases = kDatabasesMax;
@@ -33,22 +33,22 @@ struct WriteLimits {
 
   // Every key and value that is accepted can also be renamed: that takes both names, the
   // value, and their encoding. An element of a collection may be as large.
-  size_t entry_bytes_max = 2 * key_bytes_max + value_bytes_max + 64;
-  size_t record_bytes_max = RecordBytesMax(key_bytes_max, value_bytes_max);
+  size_t entry_bytes_max = 2 * max_key_bytes + max_value_bytes + 64;
+  size_t record_bytes_max = RecordBytesMax(max_key_bytes, max_value_bytes);
 
   friend bool operator==(const WriteLimits&, const WriteLimits&) = default;
 
   absl::Status CheckKey(std::string_view key) const {
-    if (key.size() <= key_bytes_max) return absl::OkStatus();
-    return TooLarge("key", key.size(), key_bytes_max, "key_bytes_max is");
+    if (key.size() <= max_key_bytes) return absl::OkStatus();
+    return TooLarge("key", key.size(), max_key_bytes, "max_key_bytes is");
   }
   absl::Status CheckValue(uint64_t bytes) const {
-    if (bytes <= value_bytes_max) return absl::OkStatus();
-    return TooLarge("value", bytes, value_bytes_max, "value_bytes_max is");
+    if (bytes <= max_value_bytes) return absl::OkStatus();
+    return TooLarge("value", bytes, max_value_bytes, "max_value_bytes is");
   }
   absl::Status CheckElement(size_t bytes) const {
     if (bytes <= entry_bytes_max) return absl::OkStatus();
-    return TooLarge("element", bytes, value_bytes_max, "value_bytes_max is");
+    return TooLarge("element", bytes, max_value_bytes, "max_value_bytes is");
   }
 
  private:

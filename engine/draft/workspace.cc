@@ -108,7 +108,7 @@ MemoryNeed Workspace::Need() const {
 
 void Workspace::DependOn(const KeyRef& key, uint64_t version) {
   // Such a key never exists, and the master would refuse to check it.
-  if (key.key.size() > limits().key_bytes_max) return;
+  if (key.key.size() > limits().max_key_bytes) return;
   Key name(key.database, key.key);
   if (!rare().versions_read.contains(name) &&
       Hold(kMapEntryBytes + key.key.size()))

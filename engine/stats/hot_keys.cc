@@ -27,7 +27,7 @@ std::vector<HotKey> HotKeys::Top(size_t n) const {
     keys.push_back({.database = counter.database,
                     .key = std::move(counter.key),
                     .share = static_cast<double>(certain) / total,
-                    .share_max = static_cast<double>(counter.count) / total});
+                    .max_share = static_cast<double>(counter.count) / total});
   }
   return keys;
 }

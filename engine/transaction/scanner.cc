@@ -11,7 +11,7 @@ namespace {
 
 // A cursor is the number of a shard, shifted by this, and a position in it.
 constexpr int kShardShift = 48;
-// The most that key_bytes_max may ever have been.
+// The most that max_key_bytes may ever have been.
 constexpr size_t kStoredKeyBytesMax = 64 << 10;
 
 // The keys of one segment, kept for after its shard is unlocked.

@@ -67,9 +67,9 @@ bool Fields::Erase(std::string_view field) {
 
 [[gnu::noinline]] void Fields::SetExpiry(std::string_view field, WallTime at) {
   // Or its deletion might not fit into a record.
-  if (field.size() > op_.limits().key_bytes_max)
+  if (field.size() > op_.limits().max_key_bytes)
     return op_.Fail(TooLargeError(
-        "the name of a field that expires is longer than key_bytes_max"));
+        "the name of a field that expires is longer than max_key_bytes"));
   Schedule(field, at);
   hash_.Report({.kind = ElementChange::Kind::kFieldExpiry,
                 .name = field,

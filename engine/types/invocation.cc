@@ -165,7 +165,7 @@ std::optional<KeyState> Invocation::StringIn(const KeyState& state) {
 
 void Invocation::Set(const KeyRef& key, std::string_view value,
                      WallTime expires_at) {
-  if (value.size() > limits().value_bytes_max) [[unlikely]]
+  if (value.size() > limits().max_value_bytes) [[unlikely]]
     Fail(limits().CheckValue(value.size()));
   if (!MayWrite()) return;
   CountWork(value.size());

@@ -24,8 +24,8 @@ class MemberScan {
   explicit MemberScan(Invocation& op) : op_(op), cursor_(op.in.Unsigned()) {
     const std::string_view pattern = op.in.String();
     count_ = op.in.Unsigned();
-    if (pattern.size() > op.limits().key_bytes_max) {
-      op.Fail(TooLargeError("the pattern is longer than key_bytes_max"));
+    if (pattern.size() > op.limits().max_key_bytes) {
+      op.Fail(TooLargeError("the pattern is longer than max_key_bytes"));
     } else if (pattern != "*") {
       glob_.emplace(pattern, op.limits().entry_bytes_max);
     }

@@ -113,7 +113,7 @@ class RuleCall {
  private:
   bool IsValid(const KeyName& key, const WriteLimits& limits) const {
     return IsDatabase(key.database, limits.databases) &&
-           (key.name.size() <= limits.key_bytes_max ||
+           (key.name.size() <= limits.max_key_bytes ||
             !rule->has(Rule::kWrites));
   }
   static absl::Status ErrorOf(const KeyName& key, const WriteLimits& limits);

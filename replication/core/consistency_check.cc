@@ -130,7 +130,7 @@ bool ConsistencyCheck::Locate(MonoTime now, Actions& actions) {
   uint64_t keys = 0;
   report_->keys.clear();
   for (const auto& [prefix, bucket] : differing) {
-    if (next.prefixes.size() == CheckReport::kKeysMax) break;
+    if (next.prefixes.size() == CheckReport::kMaxKeys) break;
     next.prefixes.push_back(prefix);
     keys += bucket.keys;
     if (depth == DigestRequest::kKeyDepth && bucket.keys > 0)

@@ -177,7 +177,7 @@ std::string EncodeConfiguration(const Configuration& configuration) {
                     policy->founded_ms, "\n");
     if (const std::optional<GroupLimits>& limits = policy->limits) {
       absl::StrAppend(&text, "limits ", limits->databases, " ",
-                      limits->key_bytes_max, " ", limits->value_bytes_max,
+                      limits->max_key_bytes, " ", limits->max_value_bytes,
                       "\n");
     }
   }

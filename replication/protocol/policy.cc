@@ -12,8 +12,8 @@ GroupLimits NextLimits(const GroupLimits& recorded, const GroupLimits& own,
                        const std::vector<std::optional<Policy>>& others) {
   GroupLimits next = recorded;
   for (uint64_t GroupLimits::*limit :
-       {&GroupLimits::databases, &GroupLimits::key_bytes_max,
-        &GroupLimits::value_bytes_max}) {
+       {&GroupLimits::databases, &GroupLimits::max_key_bytes,
+        &GroupLimits::max_value_bytes}) {
     const auto agrees = [&](const std::optional<Policy>& other) {
       return other && other->limits && *other->limits.*limit == own.*limit;
     };
@@ -27,8 +27,8 @@ GroupLimits NextLimits(const GroupLimits& recorded, const GroupLimits& own,
 
 GroupLimits GroupLimits::Clamped() const {
   return {std::clamp<uint64_t>(databases, 1, kProtectedDatabase),
-          std::clamp<uint64_t>(key_bytes_max, 1, engine::kRecordBytesMax),
-          std::clamp<uint64_t>(value_bytes_max, 1, engine::kRecordBytesMax)};
+          std::clamp<uint64_t>(max_key_bytes, 1, engine::kRecordBytesMax),
+          std::clamp<uint64_t>(max_value_bytes, 1, engine::kRecordBytesMax)};
 }
 
 Policy NextPolicy(Policy recorded, const Policy& own,

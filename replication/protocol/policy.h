@@ -37,8 +37,8 @@ struct Retention {
 // What a write may name, and how large it may be. vigil/options.h explains them.
 struct GroupLimits {
   uint64_t databases = 0;
-  uint64_t key_bytes_max = 0;
-  uint64_t value_bytes_max = 0;
+  uint64_t max_key_bytes = 0;
+  uint64_t max_value_bytes = 0;
   friend bool operator==(const GroupLimits&, const GroupLimits&) = default;
 
   // The nearest that an engine can obey. For what comes from a disk or a peer.

@@ -45,8 +45,8 @@ VIGIL_PROTO_FIELDS(v1::Epoch, F(number), F(leader))
 VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
 VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
 VIGIL_PROTO_FIELDS(v1::Policy::Retention, F(value), F(opened))
-VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(key_bytes_max),
-                   F(value_bytes_max))
+VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(max_key_bytes),
+                   F(max_value_bytes))
 VIGIL_PROTO_FIELDS(v1::Policy, F(mode, ReadMode, WriteMode), F(max_memory),
                    F(spared), F(founded_ms), F(limits, ReadLimits))
 VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before),

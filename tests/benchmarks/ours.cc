@@ -24,7 +24,7 @@ Options OneMember(const std::string& data_dir) {
 }
 
 Options WithSmallLog(Options options) {
-  options.value_bytes_max = 512 << 10;
+  options.max_value_bytes = 512 << 10;
   options.log_memory_bytes = 1 << 20;
   return options;
 }

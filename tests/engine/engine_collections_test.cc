@@ -149,7 +149,7 @@ TEST_F(EngineCollections, AtMaxMemoryADeletionMakesRoomAtOnce) {
 
 TEST_F(EngineCollections,
        AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNothing) {
-  options_.value_bytes_max = 1 << 20;
+  options_.max_value_bytes = 1 << 20;
   OpenMasterInMemory();
   ASSERT_TRUE(Fill("k", 1, 1 << 20).ok());
   const uint64_t version = engine_->Inspect("k")->version;

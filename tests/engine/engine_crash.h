@@ -126,7 +126,7 @@ TEST_P(EngineCrash, KeepsALargeRecordWholeOrNotAtAll) {
     return t->status();
   };
   Random random(seed());
-  options_.value_bytes_max = 64 << 10;
+  options_.max_value_bytes = 64 << 10;
   ASSERT_NO_FATAL_FAILURE(Open());
   engine_->OpenGate({});
   for (int record = 0; record < 3; ++record) {

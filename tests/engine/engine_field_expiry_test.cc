@@ -106,8 +106,8 @@ TEST_F(EngineFieldExpiry, NothingIsWrittenBeforeAFieldIsDue) {
 }
 
 TEST_F(EngineFieldExpiry, ManyFieldsGoInRecordsThatFit) {
-  options_.key_bytes_max = 100;
-  options_.value_bytes_max = 4000;
+  options_.max_key_bytes = 100;
+  options_.max_value_bytes = 4000;
   options_.page_bytes_max = 128;
   OpenMasterInMemory();
   for (int i = 0; i < 600; ++i) Put(std::to_string(i), 1 + i * 7 % 600);

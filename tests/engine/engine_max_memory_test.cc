@@ -183,8 +183,8 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
 }
 
 TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
-  options_.key_bytes_max = 1000;
-  options_.value_bytes_max = 100'000;
+  options_.max_key_bytes = 1000;
+  options_.max_value_bytes = 100'000;
   Open(kAllkeysLru);
   for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   const uint64_t last = engine_->last_index();

@@ -130,12 +130,12 @@ TEST_F(EngineStorageFailure, AFailedStagingWriteIsReported) {
   EXPECT_FALSE(engine_->health().ok());
 }
 
-// --- OnStorageFailure::kGoOnInMemory
+// --- OnStorageFailure::kContinueInMemory
 
 class EngineGoesOnInMemory : public EngineTest {
  protected:
   void SetUp() override {
-    options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+    options_.on_storage_failure = OnStorageFailure::kContinueInMemory;
     options_.log_memory_bytes = 64 << 10;
     OpenMasterOnDisk();
     Set("before", "v");

@@ -39,8 +39,8 @@ TEST_F(EngineTest, SetsGetsAndDeletes) {
 }
 
 TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
-  options_.key_bytes_max = 10;
-  options_.value_bytes_max = 20;
+  options_.max_key_bytes = 10;
+  options_.max_value_bytes = 20;
   OpenMasterInMemory();
   const std::string long_key(11, 'k');
   for (const absl::Status& s :
@@ -50,11 +50,11 @@ TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
     EXPECT_EQ(s.code(), absl::StatusCode::kInvalidArgument);
   }
   EXPECT_THAT(SetKey(*engine_, long_key, "v", {}, kForever).status().message(),
-              HasSubstr("11 bytes; key_bytes_max is 10"));
+              HasSubstr("11 bytes; max_key_bytes is 10"));
   EXPECT_THAT(SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever)
                   .status()
                   .message(),
-              HasSubstr("21 bytes; value_bytes_max is 20"));
+              HasSubstr("21 bytes; max_value_bytes is 20"));
   EXPECT_EQ(engine_->last_index(), 0u);
   EXPECT_EQ(Set(std::string(10, 'k'), std::string(20, 'v')), 1u);
 }

@@ -237,7 +237,7 @@ TEST_F(EngineTransaction, AWriteWhoseResultIsTooLargeHasNoEffect) {
   const std::string large(4 << 20, 'v');
   OpenMasterOnDisk();
   Set("k", large);
-  options_.value_bytes_max = 64 << 10;
+  options_.max_value_bytes = 64 << 10;
   OpenMasterOnDisk();
   internal::Request set =
       RequestOf({.key = "k", .value = "new", .want_previous = true});
@@ -340,8 +340,8 @@ TEST_F(EngineTransaction, AViewOutlivesWritesOfItsKeyAndTimeStandsStill) {
 }
 
 TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
-  options_.key_bytes_max = 10;
-  options_.value_bytes_max = 100;
+  options_.max_key_bytes = 10;
+  options_.max_value_bytes = 100;
   OpenMasterInMemory();
   for (const int values : {32, 1000}) {
     int taken = 0;
@@ -362,8 +362,8 @@ class EngineTransactionMemory : public EngineTransaction {
   static constexpr size_t kMaxMemory = 1 << 20;
 
   EngineTransactionMemory() {
-    options_.key_bytes_max = 100;
-    options_.value_bytes_max = 100'000;
+    options_.max_key_bytes = 100;
+    options_.max_value_bytes = 100'000;
     options_.max_memory = kMaxMemory;
     OpenMasterInMemory();
   }
@@ -523,7 +523,7 @@ TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
   std::string proposed;
   const auto body = [&](Transaction& t) {
     EXPECT_FALSE(t.Get("absent", 0));
-    EXPECT_FALSE(t.Get(std::string(options_.key_bytes_max + 1, 'k'), 0));
+    EXPECT_FALSE(t.Get(std::string(options_.max_key_bytes + 1, 'k'), 0));
     EXPECT_TRUE(
         Mutate(t, {.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
     Put(t, "blind", "v");

@@ -12,12 +12,12 @@ namespace {
 using namespace redis::rdb;
 
 constexpr SizeLimits kRdbLimits{
-    .databases = 4, .key_bytes_max = 20, .value_bytes_max = 100};
+    .databases = 4, .max_key_bytes = 20, .max_value_bytes = 100};
 
 class PieceChecker final : public Visitor {
   absl::Status OnPiece(const Key& key, const Piece& piece) override {
     Require(key.database >= 0 && key.database < kRdbLimits.databases &&
-                key.name.size() <= kRdbLimits.key_bytes_max,
+                key.name.size() <= kRdbLimits.max_key_bytes,
             "the key is within the limits");
     Require((key.type == ValueType::kString) ==
                 std::holds_alternative<std::string>(piece),
@@ -25,8 +25,8 @@ class PieceChecker final : public Visitor {
     if (const auto* elements = std::get_if<Elements>(&piece)) {
       for (const PieceElement& each : *elements) {
         Require(each.name.size() + each.value.size() <=
-                        kRdbLimits.value_bytes_max +
-                            2 * kRdbLimits.key_bytes_max + 64 &&
+                        kRdbLimits.max_value_bytes +
+                            2 * kRdbLimits.max_key_bytes + 64 &&
                     !std::isnan(each.score),
                 "the element is valid");
       }

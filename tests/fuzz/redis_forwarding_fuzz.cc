@@ -12,7 +12,7 @@ namespace vigil::fuzz::redis_forwarding_fuzz {
 void TryOne(std::string_view bytes) {
   static redis::Service& service = []() -> redis::Service& {
     Options options;
-    options.value_bytes_max = 64 << 10;
+    options.max_value_bytes = 64 << 10;
     auto* const made =
         new redis::Service(Node::Open(options).value().release(),
                            {.script_time_limit = absl::Milliseconds(50)});

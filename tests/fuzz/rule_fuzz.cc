@@ -16,8 +16,8 @@ namespace {
 
 using engine::LogMirror;
 
-constexpr engine::WriteLimits kLimits{.key_bytes_max = 100,
-                                      .value_bytes_max = 16 << 10,
+constexpr engine::WriteLimits kLimits{.max_key_bytes = 100,
+                                      .max_value_bytes = 16 << 10,
                                       .patch_above_bytes = 16,
                                       .page_bytes_max = engine::kTinyPageBytes,
                                       .databases = 2};

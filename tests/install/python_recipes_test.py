@@ -75,7 +75,7 @@ class Queue(NodeTest):
         self.assertFalse(any(queue.status().values()))
 
     def test_a_job_that_fails_is_retried_later_and_then_is_a_dead_letter(self):
-        queue, times = vigil.Queue(self.node, "q", attempts_max=3, backoff=0.2), []
+        queue, times = vigil.Queue(self.node, "q", max_attempts=3, backoff=0.2), []
         self.assertEqual((queue.push("x", id="a"), queue.push("y", id="a")), ("a", None))
         self.threads.submit(queue.work, lambda _: times.append(time.monotonic()) or 1 / 0, self.stop)
         until(queue.dead_letters)
@@ -106,7 +106,7 @@ class Queue(NodeTest):
         self.assertEqual([queue.status()[each] for each in ("ready", "running", "delayed")], [1, 0, 0])
 
     def test_a_handler_that_hangs_is_told_to_stop_and_loses_its_job(self):
-        queue = vigil.Queue(self.node, "q", lease=0.5, attempts_max=1, time_limit=0.1)
+        queue = vigil.Queue(self.node, "q", lease=0.5, max_attempts=1, time_limit=0.1)
         queue.push("x")
 
         def handler(job):
@@ -132,7 +132,7 @@ class Queue(NodeTest):
         self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", """
 import logging, os, sys, vigil
 logging.disable()
-queue = vigil.Queue(vigil.Node(data_dir="data"), "q", attempts_max=1)
+queue = vigil.Queue(vigil.Node(data_dir="data"), "q", max_attempts=1)
 def handler(job):
     if os.fork() != 0:
         os.wait()
@@ -154,7 +154,7 @@ finally:
             start(thread)
             raise KeyboardInterrupt
 
-        queue = vigil.Queue(self.node, "q", attempts_max=1)
+        queue = vigil.Queue(self.node, "q", max_attempts=1)
         queue.push("x")
         with unittest.mock.patch.object(threading.Thread, "start", interrupted):
             self.assertRaises(KeyboardInterrupt, vigil.Lock(self.node, "l").acquire)

@@ -464,7 +464,7 @@ TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
 // no use.
 TEST(Replicator, AReplicaThatGoesOnInMemoryIsOutWhenItsDiskFails) {
   GroupOptions options;
-  options.engine.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  options.engine.on_storage_failure = OnStorageFailure::kContinueInMemory;
   EngineGroup group(options);
   group.Bootstrap();
   group[1].disk->FailWrites(absl::InternalError("no space"));

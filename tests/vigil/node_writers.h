@@ -38,7 +38,7 @@ class NodeWriters final : public WriteCommands {
             {.writer = options,
              .forwarder = {.enabled = forwarding != nullptr,
                            .session = {1, static_cast<uint64_t>(node.name[0])}},
-             .async_operations_max = 1000}),
+             .max_async_operations = 1000}),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_, presence}),

@@ -146,7 +146,7 @@ absl::StatusOr<NodeConfig> ConfigOf(const std::string& lines) {
   if (absl::Status s = options->Validate(); !s.ok()) return s;
   if (auto& tls = options->security.tls) {
     for (std::string* file :
-         {&tls->certificate_file, &tls->key_file, &tls->authority_file})
+         {&tls->certificate_file, &tls->key_file, &tls->ca_file})
       if (!file->empty()) *file = std::filesystem::absolute(*file);
   }
   if (!options->data_dir.empty()) {

@@ -12,6 +12,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil::c {
@@ -62,7 +63,7 @@ Allowed ParseOption(const std::string& name, const std::string& text,
   constexpr std::pair<const char*, std::string TlsOptions::*> kTlsFiles[] = {
       {"tls_certificate_file", &TlsOptions::certificate_file},
       {"tls_key_file", &TlsOptions::key_file},
-      {"tls_authority_file", &TlsOptions::authority_file}};
+      {"tls_ca_file", &TlsOptions::ca_file}};
   std::optional<TlsOptions>& tls = options.security.tls;
   for (const auto& [its_name, file] : kTlsFiles) {
     if (name == its_name)
@@ -110,6 +111,7 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
     std::pair<std::string, std::string> words =
         absl::StrSplit(lines[i], absl::MaxSplits(absl::ByAnyChar(" \t"), 1));
     absl::StripAsciiWhitespace(&words.second);
+    UpdateSpelling(words.first, words.second);
     // An empty value is most likely a variable that was not set, and would turn a disk off.
     const Allowed allowed =
         words.second.empty() ? "a name, a space, and a value"

@@ -238,8 +238,8 @@ std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
 
 Answer ShowRecipes(const std::vector<Row>& rows) {
   std::cout << Table(rows);
-  if (rows.size() > NodeStatus::kRecipesMax)
-    std::cerr << "Only the first " << NodeStatus::kRecipesMax
+  if (rows.size() > NodeStatus::kMaxRecipes)
+    std::cerr << "Only the first " << NodeStatus::kMaxRecipes
               << " are shown.\n";
   return true;
 }

@@ -81,7 +81,7 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
           "--secret-file '", arguments.secret_file, "' cannot be read"));
     if (options.secret.ends_with('\n')) options.secret.pop_back();
   }
-  if (!arguments.tls.authority_file.empty()) options.tls = arguments.tls;
+  if (!arguments.tls.ca_file.empty()) options.tls = arguments.tls;
   // An exporter may start before its node.
   auto client =
       Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration())
@@ -216,7 +216,7 @@ class CommandLine {
                     "Holds a client's secret; a last newline is dropped")
         ->type_name("FILE");
     CLI::Option* const authority =
-        app_.add_option("--tls-ca", a_.tls.authority_file,
+        app_.add_option("--tls-ca", a_.tls.ca_file,
                         "Use TLS, and trust this authority")
             ->type_name("FILE");
     app_.add_option("--tls-cert", a_.tls.certificate_file,

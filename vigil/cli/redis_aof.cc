@@ -23,7 +23,7 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
                           OptionTexts group) {
   Options alone;
   if (!absl::SimpleAtoi(group["databases"], &alone.databases) ||
-      !absl::SimpleAtoi(group["value_bytes_max"], &alone.value_bytes_max))
+      !absl::SimpleAtoi(group["max_value_bytes"], &alone.max_value_bytes))
     return absl::InternalError("the node does not tell its limits");
   const auto store = Node::Open(alone);
   if (!store.ok()) return store.status();

@@ -68,8 +68,7 @@ class Migration {
     if (const char* password =
             std::getenv(is_sentinel ? "SENTINEL_AUTH" : "REDISCLI_AUTH"))
       credentials.password = password;
-    if (!arguments_.tls.authority_file.empty())
-      credentials.tls = arguments_.tls;
+    if (!arguments_.tls.ca_file.empty()) credentials.tls = arguments_.tls;
     return RespClient::Open(
         server, credentials,
         {.timeout = arguments_.timeout.value_or(absl::Seconds(10)),

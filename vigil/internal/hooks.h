@@ -37,8 +37,8 @@ struct CommitResult {
 // The group's values of the options with these names.
 struct LimitsInForce {
   int databases = 0;
-  size_t key_bytes_max = 0;
-  size_t value_bytes_max = 0;
+  size_t max_key_bytes = 0;
+  size_t max_value_bytes = 0;
 };
 
 // Every node that Node::Open returns is one.
@@ -123,8 +123,8 @@ inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
 // `options`, but with these limits.
 inline Options WithLimits(Options options, const LimitsInForce& limits) {
   options.databases = limits.databases;
-  options.key_bytes_max = limits.key_bytes_max;
-  options.value_bytes_max = limits.value_bytes_max;
+  options.max_key_bytes = limits.max_key_bytes;
+  options.max_value_bytes = limits.max_value_bytes;
   return options;
 }
 inline Options OptionsInForce(Node& node) {

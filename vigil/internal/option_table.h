@@ -21,7 +21,7 @@
 
 namespace vigil {
 
-// The most that the options key_bytes_max, value_bytes_max and priority may be.
+// The most that the options max_key_bytes, max_value_bytes and priority may be.
 inline constexpr size_t kKeyBytesMax = 64 << 10;
 inline constexpr size_t kValueBytesMax = 64 << 20;
 inline constexpr int kPriorityMax = 1000;
@@ -167,8 +167,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("on_storage_failure", o.on_storage_failure));
   visit(OptionRow("databases", o.databases).In(1, kProtectedDatabase)
       .InRedis("databases", as::Number(1, kProtectedDatabase), "16"));
-  visit(OptionRow("key_bytes_max", o.key_bytes_max).In(1, kKeyBytesMax));
-  visit(OptionRow("value_bytes_max", o.value_bytes_max).In(1, kValueBytesMax)
+  visit(OptionRow("max_key_bytes", o.max_key_bytes).In(1, kKeyBytesMax));
+  visit(OptionRow("max_value_bytes", o.max_value_bytes).In(1, kValueBytesMax)
       .InRedis("max-value-size", as::kBytes, "16777216"));
   visit(OptionRow("log_memory_bytes", o.log_memory_bytes).In(kMiB, 64 * 1024 * kMiB).OrZero());
   visit(OptionRow("log_disk_bytes", o.log_disk_bytes)
@@ -183,7 +183,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .Where(o.rollback_window >= absl::ZeroDuration(), "0 or more")
       .InRedis("rollback-window", as::Time(absl::Seconds(1), -1), "86400"));
   visit(OptionRow("close_timeout", o.close_timeout).In(Milliseconds(100), Hours(1)));
-  visit(OptionRow("async_operations_max", o.async_operations_max).In(1, 10'000'000));
+  visit(OptionRow("max_async_operations", o.max_async_operations).In(1, 10'000'000));
   // clang-format on
 }
 

@@ -36,7 +36,7 @@ inline auto NamesOf(Fsync) {
   return std::array{"never", "every-second", "always"};
 }
 inline auto NamesOf(OnStorageFailure) {
-  return std::array{"refuse-writes", "go-on-in-memory"};
+  return std::array{"refuse-writes", "continue-in-memory"};
 }
 
 template <typename T>

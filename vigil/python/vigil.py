@@ -738,15 +738,15 @@ class Queue:
     """Jobs that the workers of a whole group share, also those in C++. A job runs at least once.
     The options are those of QueueOptions in vigil/recipes/queue.h. Thread-safe."""
 
-    def __init__(self, node: Node, name: _Bytes, *, lease: _Time = 30, attempts_max: int = 5,
-                 backoff: _Time = 1, backoff_max: _Time = 600, time_limit: _Time = math.inf):
-        if not all(0 <= _seconds(each) < math.inf for each in (backoff, backoff_max)):
-            raise ValueError("backoff and backoff_max must be finite, and not negative")
+    def __init__(self, node: Node, name: _Bytes, *, lease: _Time = 30, max_attempts: int = 5,
+                 backoff: _Time = 1, max_backoff: _Time = 600, time_limit: _Time = math.inf):
+        if not all(0 <= _seconds(each) < math.inf for each in (backoff, max_backoff)):
+            raise ValueError("backoff and max_backoff must be finite, and not negative")
         if not _seconds(time_limit) > 0:
             raise ValueError("time_limit must be positive")
         self._time_limit = _seconds(time_limit)
-        self._node, self._name, self._lease, self._attempts_max = node, _bytes(name), lease, attempts_max
-        self._backoff, self._backoff_max = _seconds(backoff), _seconds(backoff_max)
+        self._node, self._name, self._lease, self._max_attempts = node, _bytes(name), lease, max_attempts
+        self._backoff, self._max_backoff = _seconds(backoff), _seconds(max_backoff)
 
     def _send(self, verb, *words, pipeline=None, **waiting):
         words = [each.encode(errors="surrogateescape") if isinstance(each, str) else each for each in words]
@@ -794,7 +794,7 @@ class Queue:
             sent = _now()
             try:
                 reply = self._send("POP", "WAIT", _ms(math.inf), "LEASE", _ms(self._lease),
-                                   "ATTEMPTS", self._attempts_max, wait=math.inf, stop=stop)
+                                   "ATTEMPTS", self._max_attempts, wait=math.inf, stop=stop)
             except Error as error:
                 if error.code not in _TRANSIENT:
                     raise
@@ -818,7 +818,7 @@ class Queue:
             if not stop.is_set() and lease.is_ours():
                 logging.getLogger("vigil").exception("attempt %d at the job %r has failed", job.attempt, job.id)
                 # With jitter, so that jobs that failed together do not return together.
-                most = min(self._backoff * 2 ** min(job.attempt - 1, 62), self._backoff_max)
+                most = min(self._backoff * 2 ** min(job.attempt - 1, 62), self._max_backoff)
                 verb, options = "RETRY", ("DELAY", _ms(most * random.uniform(0.5, 1)),
                                           "ERROR", repr(error).encode(errors="replace")[:1024])
             if not isinstance(error, Exception):  # such as SystemExit

@@ -44,11 +44,11 @@ struct QueueOptions {
   // How long a worker may keep a job without a word. Range: 1 ms to 24 hours.
   Duration lease = absl::Seconds(30);
   // A job that has failed so often becomes a dead letter. Range: positive.
-  int attempts_max = 5;
+  int max_attempts = 5;
   // Work() delays a job by half to all of `backoff` after its first failure, and by twice as much
-  // after each further one, up to `backoff_max`. Range: finite, and not negative.
+  // after each further one, up to `max_backoff`. Range: finite, and not negative.
   Duration backoff = absl::Seconds(1);
-  Duration backoff_max = absl::Minutes(10);
+  Duration max_backoff = absl::Minutes(10);
   // The default is kQuorum together with the store's default_ack. With less than kQuorum, a
   // failover can lose jobs.
   Ack ack = Ack::kDefault;
@@ -89,7 +89,7 @@ class AsyncQueue;
 
 class Queue {
  public:
-  static constexpr size_t kJobBytesMax = 256 << 10;
+  static constexpr size_t kMaxJobBytes = 256 << 10;
   using Job = vigil::Job;
   using Handler =
       std::function<absl::Status(const Job& job, std::stop_token stop)>;
@@ -104,7 +104,7 @@ class Queue {
   Queue In(Transaction& transaction) const;
   KeyName key() const;  // Lifetime: this queue's
 
-  // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kJobBytesMax.
+  // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kMaxJobBytes.
   absl::Status Push(std::string_view data,
                     const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a

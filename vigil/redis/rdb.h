@@ -75,7 +75,7 @@ struct ImportOptions {
 //   kDataLoss            it is truncated or damaged; the message has the offset
 //   kUnimplemented       it has a newer version or encoding
 //   kFailedPrecondition  a key is unsupported: it has the type of a module, or exceeds
-//                        Options::databases, key_bytes_max or value_bytes_max
+//                        Options::databases, max_key_bytes or max_value_bytes
 absl::StatusOr<RdbProgress> ImportRdb(Node& node, const std::string& path,
                                       const ImportOptions& options = {});
 absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,

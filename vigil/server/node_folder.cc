@@ -89,8 +89,8 @@ Options OptionsAlone(const std::string& data_dir, const Options& node) {
   Options alone;
   alone.data_dir = data_dir;
   alone.databases = node.databases;
-  alone.key_bytes_max = node.key_bytes_max;
-  alone.value_bytes_max = node.value_bytes_max;
+  alone.max_key_bytes = node.max_key_bytes;
+  alone.max_value_bytes = node.max_value_bytes;
   alone.logger = node.logger;
   return alone;
 }

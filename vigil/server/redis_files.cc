@@ -68,7 +68,7 @@ bool MayHaveKeys(const std::string& file) {
   if (input == nullptr) return false;
   rdb::Input source(input.get());
   return absl::IsCancelled(
-      rdb::ReadFile(source, {.value_bytes_max = 1 << 20}, visitor));
+      rdb::ReadFile(source, {.max_value_bytes = 1 << 20}, visitor));
 }
 
 absl::Status ReplayRedisFile(Node& store, const std::string& file,

@@ -242,7 +242,7 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
   const std::optional<TlsOptions> tls = Addresses(as_read).tls();
-  if (tls && tls->authority_file.empty()) {
+  if (tls && tls->ca_file.empty()) {
     return absl::InvalidArgumentError(
         "tls-ca-cert-file is missing: servers take from each other only "
         "certificates of that authority. Give the issuer of tls-cert-file, or "

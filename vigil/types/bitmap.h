@@ -6,7 +6,7 @@
 //   auto users = node->Bitmap("seen:both").Count();
 //
 // Bits beyond the end are 0. A write there lengthens the string, up to
-// Options::value_bytes_max. Of a large bitmap, only the changed bytes are logged.
+// Options::max_value_bytes. Of a large bitmap, only the changed bytes are logged.
 #ifndef VIGIL_TYPES_BITMAP_H_
 #define VIGIL_TYPES_BITMAP_H_
 

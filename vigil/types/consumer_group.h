@@ -76,7 +76,7 @@ struct PendingRange {
   StreamId first = {};  // both are included
   StreamId last = StreamId::Max();
   uint64_t count = UINT64_MAX;
-  Duration idle_min = absl::ZeroDuration();  // since the last delivery
+  Duration min_idle = absl::ZeroDuration();  // since the last delivery
   Owned<std::optional<std::string>> consumer = {};
 };
 
@@ -118,13 +118,13 @@ class ConsumerGroupHandle : public Handle {
                                         const AckOptions& options = {}) const;
 
   // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
-  // `idle_min` ago. Those that have left the stream cease to be pending (XCLAIM).
-  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration idle_min,
+  // `min_idle` ago. Those that have left the stream cease to be pending (XCLAIM).
+  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration min_idle,
                                  Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const;
   // Likewise for any pending entries, by cursor (XAUTOCLAIM).
   WriteOf<Target, ClaimedEntries> ClaimIdle(
-      std::string_view consumer, Duration idle_min,
+      std::string_view consumer, Duration min_idle,
       const ClaimIdleOptions& options = {}) const;
 
   ReadOf<Target, bool> Exists() const;

@@ -2,7 +2,7 @@
 // removes nothing. See handle.h for what holds for all handles.
 //
 //   auto events = node->Stream("events");
-//   auto added = events.Add({{"job", name}}, {.trim = {{.size_max = 10'000}}});
+//   auto added = events.Add({{"job", name}}, {.trim = {{.max_size = 10'000}}});
 //   auto news = events.Read(last_seen, {.count = 100, .wait = absl::Seconds(5)});
 #ifndef VIGIL_TYPES_STREAM_H_
 #define VIGIL_TYPES_STREAM_H_
@@ -22,11 +22,11 @@ namespace vigil {
 
 // Which of the oldest entries to remove, whether or not they were read.
 struct StreamTrim {
-  uint64_t size_max = UINT64_MAX;  // so many may stay
-  StreamId id_min = {};            // those below it go
+  uint64_t max_size = UINT64_MAX;  // so many may stay
+  StreamId min_id = {};            // those below it go
   // Up to 99 more may stay, so that most calls have nothing to remove.
   bool approximate = false;
-  uint64_t count_max = UINT64_MAX;  // one call removes no more
+  uint64_t max_count = UINT64_MAX;  // one call removes no more
 };
 
 struct StreamAddOptions {

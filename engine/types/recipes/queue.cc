@@ -87,7 +87,7 @@ struct Rerun {
 struct JobState {
   static auto Members(auto& self) {
     return std::tie(self.place.stage, self.place.major, self.place.minor,
-                    self.priority, self.attempts, self.attempts_max, self.error,
+                    self.priority, self.attempts, self.max_attempts, self.error,
                     self.rerun);
   }
 
@@ -95,7 +95,7 @@ struct JobState {
   JobPlace place = {};
   int8_t priority = 0;
   uint32_t attempts = 0;      // that have begun
-  uint32_t attempts_max = 0;  // of the worker that began the last one
+  uint32_t max_attempts = 0;  // of the worker that began the last one
   std::string error = {};     // why the last one failed
   // Last, because a job that was stored before version 0.4 lacks it.
   std::optional<Rerun> rerun = {};
@@ -198,7 +198,7 @@ class Jobs {
     constexpr size_t kErrorBytesMax = 1024;
     if (job.rerun) return StartOver(job);
     job.error = error.substr(0, kErrorBytesMax);
-    if (job.attempts < job.attempts_max) return Enqueue(job, delay_ms);
+    if (job.attempts < job.max_attempts) return Enqueue(job, delay_ms);
     Move(job, {kDead, 0, NextSequence()});
   }
   void Move(JobState& job, const JobPlace& to) {
@@ -286,14 +286,14 @@ void QueuePush(Invocation& op, Jobs& jobs) {
   jobs.Add(*job, op.value(), op.in.Read<Rerun>());
 }
 
-// token, lease, attempts_max ─▶ the job
+// token, lease, max_attempts ─▶ the job
 void QueuePop(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = jobs.First(kReady);
   if (!job) return jobs.CheckAllAreSeen();
   const uint64_t token = op.in.Unsigned();
   const uint64_t deadline = jobs.After(op.in.Integer());
   ++job->attempts;
-  op.in.Read(job->attempts_max);
+  op.in.Read(job->max_attempts);
   jobs.Move(*job, {kRunning, deadline, token});
   jobs.Describe(*job);
 }

@@ -14,10 +14,10 @@ struct Retention {
     return {in.Unsigned(), EntryId::Read(in), in.Bool(), in.Unsigned()};
   }
 
-  uint64_t size_max;
-  EntryId id_min;
+  uint64_t max_size;
+  EntryId min_id;
   bool approximate;
-  uint64_t count_max;
+  uint64_t max_count;
 };
 
 // About as many entries as Redis has in the first node of its radix tree.
@@ -31,10 +31,10 @@ uint64_t ApproximateTrimStep(const Tree& entries) {
 uint64_t TrimTo(const Retention& retention, Stream& stream) {
   const Tree entries = stream.entries();
   uint64_t count =
-      entries.size() - std::min(entries.size(), retention.size_max);
-  if (retention.id_min != EntryId{})
-    count = std::max(count, entries.LowerBound(retention.id_min.Key()));
-  count = std::min(count, retention.count_max);
+      entries.size() - std::min(entries.size(), retention.max_size);
+  if (retention.min_id != EntryId{})
+    count = std::max(count, entries.LowerBound(retention.min_id.Key()));
+  count = std::min(count, retention.max_count);
   if (retention.approximate && count > 0 && count < entries.size())
     count -= count % ApproximateTrimStep(entries);
   stream.EraseOldest(count);

@@ -162,7 +162,7 @@ int RunNodeProcess(const process::NodeConfig& config,
                    const WriterOptions& options) {
   Options o = process::ToOptions(config, "chaos");
   o.sentinel.down_after = absl::Milliseconds(500);
-  o.value_bytes_max = 1 << 20;
+  o.max_value_bytes = 1 << 20;
   o.log_memory_bytes = kLogBytes;
   o.log_disk_bytes = kLogBytes;
   if (options.memory_limit) {

@@ -371,7 +371,7 @@ TEST(NetworkNames, WhatCurlReachesIsReachedWithTlsAndPastAnyProxy) {
       site.options[i].data_dir.clear();
       site.options[i].security.tls = {.certificate_pem = issued.certificate,
                                       .key_pem = issued.key,
-                                      .authority_pem = authority.certificate()};
+                                      .ca_pem = authority.certificate()};
     }
     site.OpenAll();
     EXPECT_TRUE(site.AllWrite());  // a group begins with all its members

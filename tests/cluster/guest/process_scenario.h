@@ -48,12 +48,12 @@ inline TlsOptions TlsFiles(const test::TestAuthority& authority,
                            const std::string& prefix) {
   const TlsOptions tls{.certificate_file = prefix + ".crt",
                        .key_file = prefix + ".key",
-                       .authority_file = prefix + ".ca",
+                       .ca_file = prefix + ".ca",
                        .reload_period = absl::Milliseconds(100)};
   const auto issued = authority.Issue("member");
   std::ofstream(tls.certificate_file) << issued.certificate;
   std::ofstream(tls.key_file) << issued.key;
-  std::ofstream(tls.authority_file) << authority.certificate();
+  std::ofstream(tls.ca_file) << authority.certificate();
   return tls;
 }
 

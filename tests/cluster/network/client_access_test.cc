@@ -162,17 +162,17 @@ TEST_F(AdminAccess, WithTlsAClientNeedsWhatTheGroupAsksFor) {
   const TestAuthority authority;
   const auto node = authority.Issue("a");
   const auto client = authority.Issue("client", {.use = "clientAuth"});
-  const TlsOptions anonymous{.authority_pem = authority.certificate()};
+  const TlsOptions anonymous{.ca_pem = authority.certificate()};
   for (const bool mutual : {false, true}) {
     Open(1, TlsOptions{.certificate_pem = node.certificate,
                        .key_pem = node.key,
-                       .authority_pem = authority.certificate(),
+                       .ca_pem = authority.certificate(),
                        .client_certificates = mutual});
     EXPECT_EQ(Connect(kWriters, anonymous).ok(), !mutual);
   }
   const TlsOptions certified{.certificate_pem = client.certificate,
                              .key_pem = client.key,
-                             .authority_pem = authority.certificate()};
+                             .ca_pem = authority.certificate()};
   EXPECT_TRUE(Connect(kWriters, certified).value()->Set("k", "v").ok());
   EXPECT_TRUE(absl::IsUnauthenticated(Connect("", certified).status()));
 }

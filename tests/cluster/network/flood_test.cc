@@ -140,7 +140,7 @@ class Flood : public testing::TestWithParam<bool> {
     const auto issued = authority_.Issue(o.node_id);
     o.security.tls = TlsOptions{.certificate_pem = issued.certificate,
                                 .key_pem = issued.key,
-                                .authority_pem = authority_.certificate()};
+                                .ca_pem = authority_.certificate()};
   }
   LiveGroup Open(int members) const {
     return LiveGroup(members, [this](Options& o) { Secure(o); });

@@ -32,7 +32,7 @@ class NodeFullSync : public testing::Test {
         member.address = "unix:" + PathOf(member.name) + ".link";
       o.listen = "unix:" + PathOf(o.node_id);
       o.sentinel = {};  // the defaults
-      o.value_bytes_max = 16 << 10;
+      o.max_value_bytes = 16 << 10;
       o.log_disk_bytes = o.log_memory_bytes = 1 << 20;
       o.checkpoint_period = absl::Milliseconds(100);
       o.on_progress = [this](const WorkStatus& work) {

@@ -33,7 +33,7 @@ TlsOptions Pem(const TestAuthority& authority, const std::string& name) {
   const auto issued = authority.Issue(name);
   return {.certificate_pem = issued.certificate,
           .key_pem = issued.key,
-          .authority_pem = authority.certificate()};
+          .ca_pem = authority.certificate()};
 }
 
 // A group of three nodes, which the test may modify one at a time.
@@ -138,7 +138,7 @@ TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
   group.Open();
   group.ReopenC([&](Options& o) {
     o.security.tls = Pem(theirs, o.node_id);
-    o.security.tls->authority_pem += ours.certificate();
+    o.security.tls->ca_pem += ours.certificate();
   });
   const std::string why =
       "the certificate of 'CN=c': unable to get local issuer certificate";
@@ -159,7 +159,7 @@ TEST(NodeSecurity, ACertificateForAnotherHostIsRefusedUnlessThatIsNotAsked) {
       const auto issued = authority.Issue(name, {.for_whom = host});
       return TlsOptions{.certificate_pem = issued.certificate,
                         .key_pem = issued.key,
-                        .authority_pem = authority.certificate(),
+                        .ca_pem = authority.certificate(),
                         .check_host = check};
     };
     Nodes group(
@@ -294,7 +294,7 @@ TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
                             const std::string& name,
                             const std::string& believed) {
     TlsOptions tls = Pem(issuer, name);
-    tls.authority_pem = believed;
+    tls.ca_pem = believed;
     return SecurityOptions{.tls = tls};
   };
   Nodes group([&](Options& o) {
@@ -337,7 +337,7 @@ class Files {
   TlsOptions options() const {
     return {.certificate_file = path("crt"),
             .key_file = path("key"),
-            .authority_file = path("ca"),
+            .ca_file = path("ca"),
             .reload_period = absl::Milliseconds(100)};
   }
 

@@ -200,7 +200,7 @@ TEST_F(Stranger, LearnsAndChangesNothingWithoutACertificate) {
   const auto issued = authority.Issue("a");
   Open({.tls = TlsOptions{.certificate_pem = issued.certificate,
                           .key_pem = issued.key,
-                          .authority_pem = authority.certificate()}});
+                          .ca_pem = authority.certificate()}});
   const std::string before = State();
   CallEverything({.tls = true,
                   .material = {.authority = authority.certificate()},
@@ -215,7 +215,7 @@ TEST_F(Stranger, LearnsAndChangesNothingWithACertificateOfAnotherAuthority) {
   const auto theirs = other.Issue("b");
   Open({.tls = TlsOptions{.certificate_pem = issued.certificate,
                           .key_pem = issued.key,
-                          .authority_pem = authority.certificate()}});
+                          .ca_pem = authority.certificate()}});
   const std::string before = State();
   CallEverything(
       {.tls = true,

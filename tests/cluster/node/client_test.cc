@@ -31,7 +31,7 @@ std::unique_ptr<Client> ClientAt(const std::string& address) {
 }
 
 TEST(Client, ReadsAndWritesAsANodeDoes) {
-  LiveGroup group(1, [](Options& o) { o.value_bytes_max = 1000; });
+  LiveGroup group(1, [](Options& o) { o.max_value_bytes = 1000; });
   const auto client = ClientAt(AddressOfNode(group, 0));
   const std::string key("k\0\xff", 3);
   const auto set =

@@ -117,7 +117,7 @@ TEST(NodeForward, LargeAndManyValuesPass) {
 
 TEST(NodeForward, OneWriteMayBeLargerThanAnyMessageOfThePort) {
   LiveGroup group(3, [](Options& o) {
-    o.value_bytes_max = 256 << 10;
+    o.max_value_bytes = 256 << 10;
     o.sentinel.down_after = absl::Seconds(10);
   });
   const std::string value(256 << 10, 'v');

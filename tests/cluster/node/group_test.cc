@@ -32,7 +32,7 @@ void ExpectAlike(Group& group) {
 TEST(NodeGroup, AReplicaThatWasAwayForLongContinuesFromTheLogOnDisk) {
   Group group(3, OnDisk([](Options& o) {
                 o.log_memory_bytes = 1 << 20;
-                o.value_bytes_max = 64 << 10;
+                o.max_value_bytes = 64 << 10;
               }));
   const int away = group.replicas()[0];
   group.Stop(away);

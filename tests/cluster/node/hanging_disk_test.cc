@@ -70,7 +70,7 @@ TEST_F(NodeHangingDisk, ADamagedIdentityIsRefusedWithAWayForward) {
 }
 
 TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
-  options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  options_.on_storage_failure = OnStorageFailure::kContinueInMemory;
   const auto node = Open();
   ASSERT_TRUE(node.ok()) << node.status();
   ASSERT_TRUE(IsMaster(**node));

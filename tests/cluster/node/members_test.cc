@@ -307,8 +307,8 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
 // The messages of a full sync may be larger than the longest accepted value.
 TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   LiveGroup group(1, [](Options& o) {
-    o.value_bytes_max = 16 << 10;
-    o.key_bytes_max = 1 << 10;
+    o.max_value_bytes = 16 << 10;
+    o.max_key_bytes = 1 << 10;
     o.log_memory_bytes = 1 << 20;
     o.log_disk_bytes = 1 << 20;
     o.checkpoint_period = absl::Milliseconds(100);

@@ -76,8 +76,8 @@ NodeModel::NodeModel(uint64_t seed, bool with_replica)
              [this](Options& options) {
                // A slow machine must not make the master feel isolated.
                options.sentinel.down_after = absl::Seconds(10);
-               options.key_bytes_max = limits_.key_bytes;
-               options.value_bytes_max = limits_.value_bytes;
+               options.max_key_bytes = limits_.key_bytes;
+               options.max_value_bytes = limits_.value_bytes;
                options.default_ack = default_ack_;
              }),
       model_(engine::kDatabasesMax, limits_),

@@ -206,8 +206,8 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
 // Regression test: renaming a key of the largest accepted size was refused.
 TEST(NodeLimits, WhateverIsAcceptedCanBeRenamed) {
   testing::Group group(1, {.directories = true, .configure = [](Options& o) {
-                             o.key_bytes_max = 8;
-                             o.value_bytes_max = 1000;
+                             o.max_key_bytes = 8;
+                             o.max_value_bytes = 1000;
                            }});
   Node& node = group[0];
   EXPECT_FALSE(node.Set("123456789", "v").ok());
@@ -227,7 +227,7 @@ TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
   ASSERT_TRUE(group.master().Set("k", large, {.ack = Ack::kQuorum}).ok());
   for (size_t i = 0; i < 3; ++i) group.Close(i);
   for (size_t i = 0; i < 3; ++i) {
-    group.options(i).value_bytes_max = 1000;
+    group.options(i).max_value_bytes = 1000;
     group.options(i).log_memory_bytes = 1 << 20;
     group.Open(i);
   }
@@ -238,7 +238,7 @@ TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
 }
 
 TEST(NodeLimits, ChangeWhenTheLastMemberHasRestartedWithThem) {
-  LiveGroup group(3, [](Options& o) { o.value_bytes_max = 999; });
+  LiveGroup group(3, [](Options& o) { o.max_value_bytes = 999; });
   const auto writes = [&](size_t i, const std::string& value, int database) {
     return group.live(i)
         ->Set("k", value, {.ack = Ack::Replicas(2), .database = database})
@@ -249,7 +249,7 @@ TEST(NodeLimits, ChangeWhenTheLastMemberHasRestartedWithThem) {
     EXPECT_FALSE(writes(0, "v", 31));
     group.Close(i);
     group.options(i).databases = 32;
-    group.options(i).value_bytes_max = 1000;
+    group.options(i).max_value_bytes = 1000;
     group.Open(i);
     ASSERT_TRUE(Eventually([&] { return writes(i, "v", 0); }));
     if (i == 2) break;
@@ -292,10 +292,10 @@ TEST(NodeLimits, DatabasesWithKeysDoNotGoAway) {
 
 TEST(NodeLimits, AnOptionOutOfRangeIsNamed) {
   Options o = OptionsOf({1}, 0, "");
-  o.async_operations_max = 0;
+  o.max_async_operations = 0;
   const auto node = Node::Open(o);
   EXPECT_EQ(node.status().code(), StatusCode::kInvalidArgument);
-  EXPECT_THAT(node.status().ToString(), HasSubstr("async_operations_max"));
+  EXPECT_THAT(node.status().ToString(), HasSubstr("max_async_operations"));
 }
 
 // --- Lifetimes and callbacks
@@ -375,7 +375,7 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
 TEST(NodeAsync,
      OfTooManyOperationsSomeAreNotAcceptedAndEachOfTheOthersIsToldOnce) {
   testing::Group group(1, {.directories = true, .configure = [](Options& o) {
-                             o.async_operations_max = 4;
+                             o.max_async_operations = 4;
                            }});
   Node& node = group[0];
   constexpr int kCalls = 500;

@@ -81,7 +81,7 @@ TEST(NodeWaiting, AClientReadsWhileMoreOfItsThreadsWaitThanAConnectionCarries) {
 }
 
 TEST(NodeClientReads, MayBeLargerThanAnyValue) {
-  LiveGroup group(1, [](Options& o) { o.value_bytes_max = 1 << 20; });
+  LiveGroup group(1, [](Options& o) { o.max_value_bytes = 1 << 20; });
   for (int i = 0; i < 8; ++i)
     ASSERT_TRUE(
         group.master().List("l").PushBack(std::string(1 << 20, 'v')).ok());

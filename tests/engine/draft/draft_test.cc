@@ -59,8 +59,8 @@ class DraftTest : public testing::Test, private Clock {
 
   Random random_{1};
   bool clock_throws_ = false;
-  Workbench bench_{{.key_bytes_max = 10'000,
-                    .value_bytes_max = 1 << 20,
+  Workbench bench_{{.max_key_bytes = 10'000,
+                    .max_value_bytes = 1 << 20,
                     .patch_above_bytes = 100,
                     .page_bytes_max = 64},
                    *this};

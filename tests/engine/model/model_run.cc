@@ -21,8 +21,8 @@ EngineOptions SmallOptions(Random& random, ModelRun::Disk disk) {
   EngineOptions options = QuietOptions();
   options.shards = 1 << random.Uniform(5);
   options.databases = kDatabases;
-  options.key_bytes_max = MutationMaker::kLimits.key_bytes;
-  options.value_bytes_max = MutationMaker::kLimits.value_bytes;
+  options.max_key_bytes = MutationMaker::kLimits.key_bytes;
+  options.max_value_bytes = MutationMaker::kLimits.value_bytes;
   // Without a disk, the log in memory must still have the order in which keys
   // expired.
   options.log_memory_bytes = disk == ModelRun::Disk::kNone ? 400'000 : 20'000;

@@ -326,7 +326,7 @@ TEST_F(EngineDiskBudget, AnEngineOnAFullDiskCanBeClosed) {
 }
 
 TEST_F(EngineDiskBudget, ByOptionWritesGoOnInMemoryWhenTheLogIsFull) {
-  options_.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  options_.on_storage_failure = OnStorageFailure::kContinueInMemory;
   OpenTight();
   FillDisk();
   EXPECT_TRUE(TrySet().ok());

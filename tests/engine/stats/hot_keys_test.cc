@@ -28,7 +28,7 @@ TEST(HotKeys, FindsTheHotOnesAndTheirShare) {
   ASSERT_EQ(top.size(), 2u);
   EXPECT_EQ(top[0].key, "hottest");
   EXPECT_NEAR(top[0].share, 0.2, 0.03);
-  EXPECT_GE(top[0].share_max, top[0].share);
+  EXPECT_GE(top[0].max_share, top[0].share);
   EXPECT_EQ(top[1].key, "hot");
   EXPECT_EQ(top[1].database, 3);
   EXPECT_NEAR(top[1].share, 0.1, 0.03);

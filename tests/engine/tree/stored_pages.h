@@ -17,9 +17,9 @@ namespace vigil::engine {
 class StoredPages {
  public:
   explicit StoredPages(size_t page_bytes_max = 64,
-                       size_t value_bytes_max = 1 << 20)
-      : bench_({.key_bytes_max = 0,
-                .value_bytes_max = value_bytes_max,
+                       size_t max_value_bytes = 1 << 20)
+      : bench_({.max_key_bytes = 0,
+                .max_value_bytes = max_value_bytes,
                 .page_bytes_max = page_bytes_max},
                clock_) {}
 

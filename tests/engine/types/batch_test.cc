@@ -29,7 +29,7 @@ class BatchTest : public ::testing::Test {
   }
   const Strings& Effects() const { return write_.effects; }
 
-  OneWrite write_{{.key_bytes_max = 100, .value_bytes_max = 100}};
+  OneWrite write_{{.max_key_bytes = 100, .max_value_bytes = 100}};
   std::vector<OperationResult> results_;
 };
 

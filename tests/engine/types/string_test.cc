@@ -14,7 +14,7 @@ using Kind = Mutation::Kind;
 using ExpireIf = Mutation::ExpireIf;
 using absl::StatusCode;
 
-constexpr WriteLimits kLimits{.key_bytes_max = 10, .value_bytes_max = 20};
+constexpr WriteLimits kLimits{.max_key_bytes = 10, .max_value_bytes = 20};
 constexpr KeyState kAbsent{};
 
 KeyState Present(std::string_view value, WallTime expires_at = {}) {
@@ -291,7 +291,7 @@ TEST(StringRules, IncrementFloat) {
   }
 }
 
-// Regression test: a sum could be longer than value_bytes_max.
+// Regression test: a sum could be longer than max_value_bytes.
 TEST(StringRules, ASumIsNoLongerThanAnyOtherValue) {
   for (const Kind kind : {Kind::kIncrement, Kind::kIncrementFloat}) {
     const Mutation mutation{

@@ -17,8 +17,8 @@ TEST(Policy, TheModeChangesInTwoRecordsWhenAllVotersAsk) {
 }
 
 TEST(Policy, EachLimitChangesWhenAllVotersAskForTheSameValue) {
-  const auto with = [](uint64_t databases, uint64_t value_bytes_max) {
-    return Policy{.limits = GroupLimits{databases, 100, value_bytes_max}};
+  const auto with = [](uint64_t databases, uint64_t max_value_bytes) {
+    return Policy{.limits = GroupLimits{databases, 100, max_value_bytes}};
   };
   const Policy old = with(16, 1000), next = with(32, 500);
   EXPECT_EQ(NextPolicy(old, next, {next, old}, true), old);

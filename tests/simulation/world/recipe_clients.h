@@ -77,7 +77,7 @@ class RecipeClients {
   const std::shared_ptr<recipes::QueueCommands> queue_ =
       std::make_shared<recipes::QueueCommands>(
           "q", QueueOptions{.lease = absl::Milliseconds(300),
-                            .attempts_max = 3,
+                            .max_attempts = 3,
                             .ack = Ack::kQuorum,
                             .timeout = absl::Milliseconds(500)});
   uint64_t numbers_ = 0;

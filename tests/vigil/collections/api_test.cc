@@ -99,7 +99,7 @@ TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
 }
 
 TEST_F(Api, ADeleteWinsOverALoadAlsoBesideAValueAboveTheDefaultLimit) {
-  const auto node = Node::Open({.value_bytes_max = 64 << 20}).value();
+  const auto node = Node::Open({.max_value_bytes = 64 << 20}).value();
   const auto load = [&]() -> absl::StatusOr<std::string> {
     EXPECT_TRUE(node->Write(Batch().Delete("k").Set("other",
                                                     std::string(17 << 20, 'x')))

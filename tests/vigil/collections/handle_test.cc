@@ -47,7 +47,7 @@ TEST_F(Handles, AStreamThatFillsTheMemoryAndManyRecordsCanBeDrained) {
   Options options;
   options.max_memory = 2 << 20;
   options.eviction = Eviction::kNoEviction;
-  options.value_bytes_max = 100'000;
+  options.max_value_bytes = 100'000;
   const auto node = Node::Open(options).value();
   const auto workers = node->Stream("s").Group("g");
   ASSERT_TRUE(workers.Create().ok());
@@ -70,7 +70,7 @@ TEST_F(Handles, TheLagOfAGroupIsExactAfterATrimAndARemoval) {
     ASSERT_TRUE(stream.Add({{"f", "v"}}, {.id = StreamId{ms}}).ok());
   ASSERT_TRUE(stream.Group("g").Read("c", {.count = 1}).ok());
   EXPECT_EQ(stream.Group("g").Info()->lag, 5u);
-  ASSERT_TRUE(stream.Trim({.size_max = 3}).ok() &&
+  ASSERT_TRUE(stream.Trim({.max_size = 3}).ok() &&
               stream.Remove({StreamId{5}}).ok());
   EXPECT_EQ(stream.Group("g").Info()->lag, 2u);
   ASSERT_TRUE(stream.Group("g").Read("c").ok());

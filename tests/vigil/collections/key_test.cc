@@ -67,7 +67,7 @@ TEST_F(Keys, AnEmptyStoreWinsOverTheLoaderOfItsKey) {
 
 TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
   const auto node =
-      Node::Open({.key_bytes_max = 100, .value_bytes_max = 1000}).value();
+      Node::Open({.max_key_bytes = 100, .max_value_bytes = 1000}).value();
   for (int i = 0; i < 40; ++i)
     ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
   EXPECT_EQ(ReasonOf(node->Key("a").MoveTo("b").status()), Reason::kTooLarge);

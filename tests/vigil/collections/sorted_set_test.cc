@@ -56,8 +56,8 @@ TEST_F(SortedSets, BadNumbersChangeNothing) {
 
 TEST(SortedSetLargerThanABatch, LosesAWholeRangeOrNothing) {
   Options options;
-  options.key_bytes_max = 100;
-  options.value_bytes_max = 1 << 10;
+  options.max_key_bytes = 100;
+  options.max_value_bytes = 1 << 10;
   const auto node = Node::Open(options).value();
   const auto set = node->SortedSet("set");
   for (int i = 0; i < 3000; ++i)

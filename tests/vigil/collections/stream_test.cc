@@ -52,7 +52,7 @@ TEST_F(Streams, AnEntryNeedsAField) {
 
 TEST_F(Streams, ApproximateTrimmingRemovesAHundredSmallEntriesAtOnce) {
   const StreamAddOptions capped{
-      .trim = {{.size_max = 50, .approximate = true}}};
+      .trim = {{.max_size = 50, .approximate = true}}};
   for (int i = 1; i <= 200; ++i) {
     ASSERT_EQ(node_->Stream("s").Add({{"a", "1"}}, capped)->value.trimmed,
               i == 150 ? 100u : 0u);

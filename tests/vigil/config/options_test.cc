@@ -58,8 +58,8 @@ TEST(Options, AnErrorDoesNotShowAKeyOrASecret) {
   o.security.secrets = {"short"};
   EXPECT_THAT(std::string(o.Validate().message()), Not(HasSubstr("short")));
   o.security.secrets = {};
-  o.security.tls = TlsOptions{
-      .certificate_file = "c", .authority_file = "a", .key_pem = "PRIVATE"};
+  o.security.tls =
+      TlsOptions{.certificate_file = "c", .ca_file = "a", .key_pem = "PRIVATE"};
   EXPECT_THAT(std::string(o.Validate().message()), Not(HasSubstr("PRIVATE")));
 }
 
@@ -174,16 +174,15 @@ std::vector<Refusal> Refusals() {
        "security.tls.certificate_file and _pem", "''", kPem},
       {"TlsWithoutKey",
        [](Options& o) {
-         o.security.tls =
-             TlsOptions{.certificate_file = "c", .authority_file = "a"};
+         o.security.tls = TlsOptions{.certificate_file = "c", .ca_file = "a"};
        },
        "security.tls.key_file and _pem", "''", kPem},
       {"TlsOfFilesAndPem",
        [](Options& o) {
          o.security.tls = TlsOptions{
-             .certificate_file = "c", .key_file = "k", .authority_pem = "a"};
+             .certificate_file = "c", .key_file = "k", .ca_pem = "a"};
        },
-       "security.tls.authority_file and _pem", "'PEM'", kPem},
+       "security.tls.ca_file and _pem", "'PEM'", kPem},
       {"TlsTwice",
        [](Options& o) {
          o.security.tls =
@@ -194,7 +193,7 @@ std::vector<Refusal> Refusals() {
        [](Options& o) {
          o.security.tls = TlsOptions{.certificate_file = "c",
                                      .key_file = "k",
-                                     .authority_file = "a",
+                                     .ca_file = "a",
                                      .reload_period = absl::Milliseconds(99)};
        },
        "security.tls.reload_period", "99ms", "100ms to 1h"},
@@ -202,7 +201,7 @@ std::vector<Refusal> Refusals() {
        [](Options& o) {
          o.security.tls = TlsOptions{.certificate_file = "c",
                                      .key_file = "k",
-                                     .authority_file = "a",
+                                     .ca_file = "a",
                                      .client_certificates = false};
        },
        "security.tls.client_certificates", "false",
@@ -271,11 +270,11 @@ std::vector<Refusal> Refusals() {
       {"UnknownEviction",
        [](Options& o) { o.eviction = static_cast<Eviction>(10); }, "eviction",
        "'10'", "a value of Eviction"},
-      {"KeyLimitZero", [](Options& o) { o.key_bytes_max = 0; }, "key_bytes_max",
+      {"KeyLimitZero", [](Options& o) { o.max_key_bytes = 0; }, "max_key_bytes",
        "'0'", "1 to 65536"},
       {"ValueLimitTooLarge",
-       [](Options& o) { o.value_bytes_max = (64 << 20) + 1; },
-       "value_bytes_max", "67108865", "1 to 67108864"},
+       [](Options& o) { o.max_value_bytes = (64 << 20) + 1; },
+       "max_value_bytes", "67108865", "1 to 67108864"},
       {"LogTooSmall", [](Options& o) { o.log_memory_bytes = 1000; },
        "log_memory_bytes", "1000", "1048576 to "},
       {"DiskLogTooShort", [](Options& o) { o.log_disk_bytes = (1 << 20) - 1; },
@@ -287,7 +286,7 @@ std::vector<Refusal> Refusals() {
        [](Options& o) { o.close_timeout = absl::Milliseconds(99); },
        "close_timeout", "99ms", "100ms to 1h"},
       {"NoAsynchronousOperation",
-       [](Options& o) { o.async_operations_max = 0; }, "async_operations_max",
+       [](Options& o) { o.max_async_operations = 0; }, "max_async_operations",
        "0", "1 to 10000000"},
   };
 }

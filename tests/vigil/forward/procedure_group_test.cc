@@ -82,7 +82,7 @@ class Calls : public ::testing::Test {
   InProcessForwarding net_;
   replication::EngineGroup group_{[] {
     replication::GroupOptions options = replication::Patient();
-    options.engine.value_bytes_max = 1 << 20;
+    options.engine.max_value_bytes = 1 << 20;
     return options;
   }()};
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;

@@ -116,7 +116,7 @@ NodeStatus Master() {
                   .received = 70,
                   .duplicates = 7};
   s.watchers = {{.index = 100, .behind = 20, .gaps = 1}};
-  s.hot_keys = {{.database = 1, .key = "h", .share = 0.25, .share_max = 0.26}};
+  s.hot_keys = {{.database = 1, .key = "h", .share = 0.25, .max_share = 0.26}};
   s.big_keys = {{.key = "b", .bytes = 1 << 20}};
   return s;
 }
@@ -253,7 +253,7 @@ db7:keys=1,expires=0
 slow8:time=1700000000,usec=12000,command=set,key_bytes=5,value_bytes=9,key="a\n\"b\""
 
 # Hotkeys
-hot0:db=1,share=0.2500,share_max=0.2600,key="h"
+hot0:db=1,share=0.2500,max_share=0.2600,key="h"
 
 # Bigkeys
 big0:db=0,bytes=1048576,key="b"

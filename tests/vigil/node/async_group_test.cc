@@ -259,7 +259,7 @@ TEST(Async, AFailedDiskIsReported) {
 TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   GroupOptions options;
   options.members = 1;
-  options.engine.on_storage_failure = OnStorageFailure::kGoOnInMemory;
+  options.engine.on_storage_failure = OnStorageFailure::kContinueInMemory;
   EngineGroup group(options);
   group.Bootstrap();
   NodeWriters a(group[0], {.sync_all = true});

@@ -243,7 +243,7 @@ Begun AwaitStreams(Async& async) {
   EXPECT_AWAITS(group.RemoveConsumer("ann"));
   EXPECT_AWAITS(group.Destroy());
   EXPECT_AWAITS(stream.Remove(ids));
-  EXPECT_AWAITS(stream.Trim({.size_max = 0}));
+  EXPECT_AWAITS(stream.Trim({.max_size = 0}));
   EXPECT_AWAITS(stream.SetLastId({2, 0}));
 }
 

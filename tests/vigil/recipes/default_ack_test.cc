@@ -183,7 +183,7 @@ void WriteSortedSetsAndStreams(auto& api, Ack ack) {
   EXPECT_WAITS(group.RemoveConsumer("ann"));
   EXPECT_WAITS(group.Destroy());
   EXPECT_WAITS(stream.Remove(ids));
-  EXPECT_WAITS(stream.Trim({.size_max = 0}));
+  EXPECT_WAITS(stream.Trim({.max_size = 0}));
   EXPECT_WAITS(stream.SetLastId({2, 0}));
   EXPECT_WAITS(api.FlushAll());
 }

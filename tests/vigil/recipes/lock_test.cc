@@ -366,7 +366,7 @@ TEST(RecipesInAGroup, AStopTokenEndsThemWithoutAMaster) {
 TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
   const auto one_permit = [](Options& options) {
     NoFailover(options);
-    options.async_operations_max = 1;
+    options.max_async_operations = 1;
   };
   testing::Group group(3, {.configure = one_permit});
   for (Store* const store : EachWay(group)) {

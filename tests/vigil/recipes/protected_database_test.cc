@@ -47,7 +47,7 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
 
 TEST(ProtectedDatabase, WhenItFillsTheStoreAllButPushesWork) {
   const auto node = Node::Open(Options::ForCache(2 << 20)).value();
-  const Queue queue(*node, "q", {.lease = absl::Hours(1), .attempts_max = 1});
+  const Queue queue(*node, "q", {.lease = absl::Hours(1), .max_attempts = 1});
   LockGuard lock = Lock(*node, "x").Acquire().value();
   uint64_t pushed = 0;
   for (const size_t bytes : {2000, 100, 0}) {

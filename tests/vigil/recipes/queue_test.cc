@@ -44,7 +44,7 @@ class Queues : public ::testing::Test {
 };
 
 TEST_F(Queues, PushManyAddsAllJobsInOrderOrNone) {
-  const std::string too_large(Queue::kJobBytesMax + 1, 'x');
+  const std::string too_large(Queue::kMaxJobBytes + 1, 'x');
   EXPECT_TRUE(absl::IsInvalidArgument(queue_.PushMany({"a", too_large})));
   EXPECT_TRUE(absl::IsInvalidArgument(queue_.PushMany({"a"}, {.id = "one"})));
   EXPECT_EQ(queue_.PushMany({}), absl::OkStatus());
@@ -96,9 +96,9 @@ TEST_F(Queues, RefuseWhatIsOutOfRange) {
        {queue_.Push("", {.delay = kForever}),
         queue_.Push("", {.priority = 101}),
         queue_.Push("", {.id = std::string(257, 'i')}),
-        queue_.Push(std::string(Queue::kJobBytesMax + 1, 'x')),
+        queue_.Push(std::string(Queue::kMaxJobBytes + 1, 'x')),
         queue_.Retry({}, kForever),
-        Queue(*node_, "q", {.attempts_max = 0}).Pop().status(),
+        Queue(*node_, "q", {.max_attempts = 0}).Pop().status(),
         Queue(*node_, "q", {.time_limit = {}}).Pop().status(),
         Queue(*node_, "q", {.lease = {}})
             .async()
@@ -112,7 +112,7 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
   ASSERT_TRUE(queue_.Push("a", {.id = "7"}).ok());
   const Job first = Queue(*node_, "q", {.lease = kSoon}).Pop().value();
   const Queue last_try(*node_, "q",
-                       {.lease = kPatient.lease, .attempts_max = 2});
+                       {.lease = kPatient.lease, .max_attempts = 2});
   const Job second = last_try.Pop(kForever).value();
   EXPECT_EQ(second.attempt, 2);
   EXPECT_THAT(second.error, HasSubstr("silent"));
@@ -136,7 +136,7 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
   EXPECT_EQ(queue_.Cancel("7"), absl::OkStatus());
   EXPECT_TRUE(absl::IsNotFound(queue_.Cancel("7")));
   ASSERT_TRUE(queue_.Push("c", {.id = "7"}).ok());
-  const Job job = Queue(*node_, "q", {.attempts_max = 1}).Pop().value();
+  const Job job = Queue(*node_, "q", {.max_attempts = 1}).Pop().value();
   ASSERT_TRUE(queue_.Retry(job).ok());
   EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}),
             absl::OkStatus());
@@ -147,7 +147,7 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
 
 TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
   const Queue last_try(*node_, "q",
-                       {.lease = kPatient.lease, .attempts_max = 1});
+                       {.lease = kPatient.lease, .max_attempts = 1});
   const std::function<absl::Status(const Job&)> ends[] = {
       [&](const Job& job) { return queue_.Done(job); },
       [&](const Job& job) { return queue_.Retry(job, absl::Hours(1), "no"); },
@@ -309,7 +309,7 @@ TEST_F(Queues, AreInTheStatusAndTheMetrics) {
     ASSERT_TRUE(Queue(*node_, std::to_string(1000 + i)).Push("").ok());
   ASSERT_TRUE(Queue(*node_, "1000").Clear().ok());
   const NodeStatus status = node_->status();
-  ASSERT_EQ(status.queues.size(), NodeStatus::kRecipesMax);
+  ASSERT_EQ(status.queues.size(), NodeStatus::kMaxRecipes);
   EXPECT_EQ(status.queues.front().name, "1001");
   EXPECT_EQ(status.queues.back().name, "1100");
   EXPECT_THAT(
@@ -320,7 +320,7 @@ TEST_F(Queues, AreInTheStatusAndTheMetrics) {
 TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
   testing::Group group(3, {.configure = NoFailover});
   const Queue rival(group[group.master()], "q", kPatient);
-  const std::string data(Queue::kJobBytesMax, 'x');
+  const std::string data(Queue::kMaxJobBytes, 'x');
   for (Store* const store : EachWay(group)) {
     const Queue queue(*store, "q", kPatient);
     int runs = 0;
@@ -405,7 +405,7 @@ TEST(QueuesInAGroup, OnlyTheMastersClockCounts) {
 TEST(QueuesInAGroup, NoJobIsLostWithTheMasterAndItsWorker) {
   testing::Group group(3);
   const QueueOptions options{
-      .lease = kSoon, .attempts_max = 1000, .timeout = kPatient.timeout};
+      .lease = kSoon, .max_attempts = 1000, .timeout = kPatient.timeout};
   const Queue queue(group.Connect(), "q", options);
   std::set<std::string> open = {"a", "b", "c"};
   for (const std::string& data : open)

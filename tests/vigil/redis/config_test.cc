@@ -62,7 +62,7 @@ TEST(RedisConf, DirectivesBecomeOptions) {
   EXPECT_EQ(port.port, std::nullopt);
   EXPECT_EQ(port.unix_socket_permissions, 0770);
   EXPECT_EQ(port.slow_log_threshold, absl::InfiniteDuration());
-  EXPECT_EQ(port.subscriber_output_bytes_max, 1'000'000u);
+  EXPECT_EQ(port.max_subscriber_output_bytes, 1'000'000u);
   EXPECT_EQ(port.ack, Ack(Ack::kQuorum));
   EXPECT_EQ(config.replicaof()->ToString(), "[::1]:6380");
 }

@@ -81,12 +81,11 @@ TEST_F(RedisPort, RedisCliGetsInByTlsOnlyWithACertificate) {
                     trusted = folder_.path() + "/ca.pem";
   std::ofstream(pem) << issued.certificate << issued.key;
   std::ofstream(trusted) << authority.certificate();
-  const auto server =
-      Start({.port = std::nullopt,
-             .tls_port = 0,
-             .tls = {.certificate_file = pem,
-                     .key_file = pem,
-                     .authority_pem = authority.certificate()}});
+  const auto server = Start({.port = std::nullopt,
+                             .tls_port = 0,
+                             .tls = {.certificate_file = pem,
+                                     .key_file = pem,
+                                     .ca_pem = authority.certificate()}});
   const auto cli = [&](std::vector<std::string> words) {
     words.insert(words.begin(), {"-p", std::to_string(server->tls_port()),
                                  "--tls", "--cacert", trusted});
@@ -110,7 +109,7 @@ TEST_F(RedisPort, AHandshakeThatNeverBeginsIsEvictedOrTimesOut) {
                                      .client_certificates = false},
                              .threads = 1,
                              .auth_timeout = absl::Hours(1),
-                             .clients_max = 2};
+                             .max_clients = 2};
   const auto full = Start(options);
   SocketClient oldest(full->tls_port()), second(full->tls_port()),
       third(full->tls_port());
@@ -124,7 +123,7 @@ TEST_F(RedisPort, AHandshakeThatNeverBeginsIsEvictedOrTimesOut) {
 
 TEST_F(RedisPort, BadClientsHurtNobodyElse) {
   const auto server =
-      Start({.port = 0, .threads = 1, .output_bytes_max = 1 << 20});
+      Start({.port = 0, .threads = 1, .max_output_bytes = 1 << 20});
   SocketClient good(server->port()), silent(server->port()),
       deaf(server->port());
   silent.Send("*2\r\n$3\r\nGET\r\n$500000000\r\nx");
@@ -182,7 +181,7 @@ TEST_F(RedisPort, TenThousandIdleConnections) {
   setrlimit(RLIMIT_NOFILE, &files);
   // Both ends are in this process, and the port leaves a reserve.
   const size_t count = std::min<size_t>(10'000, files.rlim_max / 2 - 200);
-  const auto server = Start({.port = 0, .clients_max = count});
+  const auto server = Start({.port = 0, .max_clients = count});
   std::list<SocketClient> idle;
   while (idle.size() < count)
     ASSERT_EQ(idle.emplace_back(server->port())("ping"), "+PONG\r\n");

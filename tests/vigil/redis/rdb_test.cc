@@ -37,8 +37,8 @@ class Rdb : public ::testing::Test {
   }
   void OpenWithValuesUpTo(size_t bytes) {
     Options options;
-    options.key_bytes_max = 100;
-    options.value_bytes_max = bytes;
+    options.max_key_bytes = 100;
+    options.max_value_bytes = bytes;
     node_ = Node::Open(options).value();
   }
 

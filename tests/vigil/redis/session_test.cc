@@ -152,9 +152,9 @@ TEST_F(RedisSession, AnHttpRequestIsCutBeforeItsBody) {
 TEST_F(RedisSession, AClientOverALimitIsCut) {
   ASSERT_TRUE(node_->Set("big", std::string(3000, 'x')).ok());
   Configure([](auto& options) {
-    options.clients_max = 2;
-    options.bulk_bytes_max = options.input_bytes_max = 2000;
-    options.output_bytes_max = options.subscriber_output_bytes_max = 4000;
+    options.max_clients = 2;
+    options.max_bulk_bytes = options.max_input_bytes = 2000;
+    options.max_output_bytes = options.max_subscriber_output_bytes = 4000;
   });
   const std::string half(1500, 'x');
   EXPECT_THAT(TestClient(service_)("*1\r\n$2001"),
@@ -328,7 +328,7 @@ TEST_F(RedisSession, TrackingAndCachingWithinMultiCoverItsReads) {
 }
 
 TEST_F(RedisSession, AnElementAboveAWaitersLimitHarmsNoOtherWaiter) {
-  Configure([](auto& options) { options.output_bytes_max = 4000; });
+  Configure([](auto& options) { options.max_output_bytes = 4000; });
   TestClient first(service_), second(service_);
   first.Send("blpop q 0\r\n");
   second.Send("blpop q 0\r\n");
@@ -477,7 +477,7 @@ class SmallRedis : public RedisTest {
   SmallRedis()
       : RedisTest({.max_memory = 1 << 20,
                    .eviction = Eviction::kNoEviction,
-                   .value_bytes_max = 100'000}) {}
+                   .max_value_bytes = 100'000}) {}
 };
 
 TEST_F(SmallRedis, AValueOverTheLimitIsAnErrorAndAppliesNothing) {

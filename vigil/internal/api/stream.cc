@@ -27,7 +27,7 @@ auto TupleMembers(MaybeConst<PendingStreamEntry> auto& s) {
   return std::tie(s.id, s.consumer, s.delivered_at, s.deliveries);
 }
 auto TupleMembers(MaybeConst<StreamTrim> auto& s) {
-  return std::tie(s.size_max, s.id_min, s.approximate, s.count_max);
+  return std::tie(s.max_size, s.min_id, s.approximate, s.max_count);
 }
 auto TupleMembers(MaybeConst<StreamAdded> auto& s) {
   return std::tie(s.id, s.trimmed);
@@ -200,19 +200,19 @@ WriteOf<Target, uint64_t> ConsumerGroupHandle<Target>::Acknowledge(
 
 template <typename Target>
 WriteOf<Target, std::vector<StreamEntry>> ConsumerGroupHandle<Target>::Claim(
-    std::string_view consumer, Duration idle_min, Items<StreamId> ids,
+    std::string_view consumer, Duration min_idle, Items<StreamId> ids,
     const ClaimOptions& options) const {
-  return WriteCall(*this, "group.claim", options, name_, consumer, idle_min,
+  return WriteCall(*this, "group.claim", options, name_, consumer, min_idle,
                    options.ids_only, options.delivered_at, options.deliveries,
                    options.force, options.last_delivered_id, ids);
 }
 
 template <typename Target>
 WriteOf<Target, ClaimedEntries> ConsumerGroupHandle<Target>::ClaimIdle(
-    std::string_view consumer, Duration idle_min,
+    std::string_view consumer, Duration min_idle,
     const ClaimIdleOptions& options) const {
   return WriteCall(*this, "group.claim_idle", options, name_, consumer,
-                   idle_min, options.ids_only, options.cursor, options.count);
+                   min_idle, options.ids_only, options.cursor, options.count);
 }
 
 template <typename Target>
@@ -235,7 +235,7 @@ template <typename Target>
 ReadOf<Target, std::vector<PendingStreamEntry>>
 ConsumerGroupHandle<Target>::Pending(const PendingRange& range) const {
   return ReadCall(*this, "group.pending", name_, range.first, range.last,
-                  range.count, range.idle_min, range.consumer);
+                  range.count, range.min_idle, range.consumer);
 }
 
 template class ConsumerGroupHandle<WriteCommands>;

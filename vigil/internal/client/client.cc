@@ -10,6 +10,7 @@
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/client/client_parts.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/former_names.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/read/read_through.h"
 #include "vigil/internal/tasks/exit_hook.h"
@@ -278,8 +279,11 @@ class ClientImpl final : public Client {
           .status();
     }
     absl::StatusOr<OptionTexts> ConfigGet() const override {
-      return client_.Ask({node_}, admin::GetOptionsRequest{},
-                         &admin::GetOptionsReply::options);
+      const absl::StatusOr<OptionTexts> sent =
+          client_.Ask({node_}, admin::GetOptionsRequest{},
+                      &admin::GetOptionsReply::options);
+      if (!sent.ok()) return sent.status();
+      return WithCurrentNames(*sent);
     }
 
    private:

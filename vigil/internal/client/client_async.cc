@@ -22,7 +22,7 @@ ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks,
     : HookedAsync(default_ack),
       parts_(parts),
       answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
-               Options().async_operations_max) {}
+               Options().max_async_operations) {}
 
 template <typename Result>
 AsyncOperation ClientAsync::Post(

@@ -26,13 +26,13 @@ replication::Configuration ToConfiguration(const Options& options) {
 }
 
 replication::GroupLimits ToLimits(const Options& options) {
-  return {static_cast<uint64_t>(options.databases), options.key_bytes_max,
-          options.value_bytes_max};
+  return {static_cast<uint64_t>(options.databases), options.max_key_bytes,
+          options.max_value_bytes};
 }
 
 size_t LogMemoryBytes(const Options& options) {
   if (options.log_memory_bytes != 0) return options.log_memory_bytes;
-  const size_t most = std::max<size_t>(64 << 20, 2 * options.value_bytes_max);
+  const size_t most = std::max<size_t>(64 << 20, 2 * options.max_value_bytes);
   if (options.max_memory == 0) return most;
   // The process may exceed max_memory by a quarter; most of that is for holes.
   // With a disk, RocksDB's buffers take their share, and a replica that is further behind is served
@@ -51,14 +51,14 @@ size_t SendWindowBytes(const Options& options) {
 
 // Writes beyond it are refused, so a small log must not make it small.
 size_t ForwardedBytesMax(const Options& options) {
-  return std::max(LogMemoryBytes(options), 2 * options.value_bytes_max);
+  return std::max(LogMemoryBytes(options), 2 * options.max_value_bytes);
 }
 
 engine::EngineOptions MakeEngineOptions(const Options& options) {
   engine::EngineOptions engine;
   engine.fsync = options.fsync;
-  engine.key_bytes_max = options.key_bytes_max;
-  engine.value_bytes_max = options.value_bytes_max;
+  engine.max_key_bytes = options.max_key_bytes;
+  engine.max_value_bytes = options.max_value_bytes;
   engine.log_memory_bytes = LogMemoryBytes(options);
   engine.log_shrinks = options.log_memory_bytes == 0;
   engine.log_disk_bytes = options.log_disk_bytes;
@@ -99,7 +99,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
 size_t MessageBytesMax(const Options& options) {
   return MakeReplicationOptions(options).message_bytes + kMessageOverhead +
          std::max(engine::SnapshotIterator::kBeyondMax,
-                  options.key_bytes_max + options.value_bytes_max);
+                  options.max_key_bytes + options.max_value_bytes);
 }
 
 size_t CommandBytesMax(const engine::WriteLimits& limits) {

@@ -46,7 +46,7 @@ replication::Configuration ToConfiguration(const Options& options);
 // The limits that the options ask for.
 replication::GroupLimits ToLimits(const Options& options);
 inline LimitsInForce ToLimitsInForce(const engine::WriteLimits& limits) {
-  return {limits.databases, limits.key_bytes_max, limits.value_bytes_max};
+  return {limits.databases, limits.max_key_bytes, limits.max_value_bytes};
 }
 
 // Options::log_memory_bytes, or its default.
@@ -73,8 +73,8 @@ size_t MessageBytesMax(const Options& options);
 // The largest write that can be forwarded. It is sent in parts.
 size_t CommandBytesMax(const engine::WriteLimits& limits);
 
-// The largest message of a master. It does not depend on key_bytes_max and
-// value_bytes_max, because the data may be from a time when they were higher.
+// The largest message of a master. It does not depend on max_key_bytes and
+// max_value_bytes, because the data may be from a time when they were higher.
 size_t MastersMessageBytesMax();
 
 }  // namespace vigil

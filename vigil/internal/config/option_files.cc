@@ -18,12 +18,12 @@ namespace {
 absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(
     const TlsOptions& tls, const std::string& prefix) {
   replication::TlsMaterial material{tls.certificate_pem, tls.key_pem,
-                                    tls.authority_pem};
+                                    tls.ca_pem};
   for (const auto& [option, file, pem] :
        {std::tuple("certificate_file", tls.certificate_file,
                    &material.certificate),
         {"key_file", tls.key_file, &material.key},
-        {"authority_file", tls.authority_file, &material.authority},
+        {"ca_file", tls.ca_file, &material.authority},
         {"client_certificate_file", tls.client_certificate_file,
          &material.client_certificate},
         {"client_key_file", tls.client_key_file, &material.client_key}}) {
@@ -34,8 +34,7 @@ absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(
           prefix, option, " is '", file, "', which cannot be read"));
   }
   std::error_code error;  // as for OpenSSL, a missing folder is an empty one
-  for (std::filesystem::directory_iterator each(tls.authority_directory, error),
-       end;
+  for (std::filesystem::directory_iterator each(tls.ca_directory, error), end;
        each != end; each.increment(error)) {
     if (fnmatch("????????.[0-9]", each->path().filename().c_str(), 0) == 0)
       material.authority += "\n" + ReadWholeFile(each->path()).value_or("");
@@ -56,9 +55,9 @@ std::string AbsolutePath(const std::string& path) {
 SecurityOptions WithAbsolutePaths(SecurityOptions security) {
   if (!security.tls) return security;
   TlsOptions& tls = *security.tls;
-  for (std::string* file : {&tls.certificate_file, &tls.key_file,
-                            &tls.authority_file, &tls.client_certificate_file,
-                            &tls.client_key_file, &tls.authority_directory})
+  for (std::string* file :
+       {&tls.certificate_file, &tls.key_file, &tls.ca_file,
+        &tls.client_certificate_file, &tls.client_key_file, &tls.ca_directory})
     *file = AbsolutePath(*file);
   return security;
 }

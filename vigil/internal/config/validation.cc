@@ -186,7 +186,7 @@ void CheckTls(const TlsOptions& tls, OptionCheck& check) {
     const std::string &file, &pem;
   } parts[] = {{"certificate", tls.certificate_file, tls.certificate_pem},
                {"key", tls.key_file, tls.key_pem},
-               {"authority", tls.authority_file, tls.authority_pem}};
+               {"ca", tls.ca_file, tls.ca_pem}};
   const bool files = !tls.certificate_file.empty();
   for (const auto& part : parts) {
     const bool file = !part.file.empty();

@@ -74,8 +74,8 @@ void LivePolicy::Update() {
     engine_.RelaxMemoryLimit(after.first, after.second);
   const GroupLimits limits = group_.limits.value_or(asked_);
   engine_.SetLimits(
-      static_cast<int>(limits.databases), limits.key_bytes_max,
-      limits.value_bytes_max,
+      static_cast<int>(limits.databases), limits.max_key_bytes,
+      limits.max_value_bytes,
       {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
@@ -154,9 +154,9 @@ std::string LivePolicy::LimitsWarning() const {
                                  " in its group"));
   };
   compare("databases", configured_.databases, databases);
-  compare("key_bytes_max", configured_.key_bytes_max, in_force.key_bytes_max);
-  compare("value_bytes_max", configured_.value_bytes_max,
-          in_force.value_bytes_max);
+  compare("max_key_bytes", configured_.max_key_bytes, in_force.max_key_bytes);
+  compare("max_value_bytes", configured_.max_value_bytes,
+          in_force.max_value_bytes);
   if (lines.empty()) return {};
   return absl::StrCat(
       absl::StrJoin(lines, "; "),

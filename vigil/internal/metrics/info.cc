@@ -328,8 +328,8 @@ void Hotkeys(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.hot_keys.size(); ++i) {
     const HotKey& hot = s.hot_keys[i];
     lines.Add(Sprintf("hot%d", i),
-              Sprintf("db=%d,share=%.4f,share_max=%.4f,key=%s", hot.database,
-                      hot.share, hot.share_max, Quoted(hot.key)));
+              Sprintf("db=%d,share=%.4f,max_share=%.4f,key=%s", hot.database,
+                      hot.share, hot.max_share, Quoted(hot.key)));
   }
 }
 

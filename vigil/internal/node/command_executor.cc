@@ -36,7 +36,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
                                              ports.clock)),
       acks_(std::make_shared<AckWaiter>(
           [this] { return writer_.progress(); }, engine_.durable(),
-          &ports.callbacks, ports.clock, options.async_operations_max)),
+          &ports.callbacks, ports.clock, options.max_async_operations)),
       turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
       server_(engine_, replicator_, writer_, ports.clock,
               options.forwarder.core.writes_max) {

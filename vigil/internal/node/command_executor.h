@@ -49,7 +49,7 @@ class CommandExecutor {
   struct Options {
     WriterOptions writer;
     ForwarderOptions forwarder;
-    size_t async_operations_max = 0;
+    size_t max_async_operations = 0;
     Ack default_ack = Ack::kMemory;
   };
   CommandExecutor(const Ports& ports, const Options& options);

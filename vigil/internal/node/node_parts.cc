@@ -40,7 +40,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options,
   // Blocking calls count as forwarded writes, too, although the option is not
   // meant to limit them: so allow one for each slot.
   const size_t forwarded_max =
-      std::max<size_t>(options.async_operations_max, kSessionSlots);
+      std::max<size_t>(options.max_async_operations, kSessionSlots);
   const bool forwards = options.forward_writes && !options.is_private();
   return {
       .writer = {.sync_all = options.fsync == Fsync::kAlways,
@@ -55,7 +55,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options,
                         [&engine] { return CommandBytesMax(engine.limits()); },
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
-      .async_operations_max = options.async_operations_max,
+      .max_async_operations = options.max_async_operations,
       .default_ack = options.default_ack};
 }
 

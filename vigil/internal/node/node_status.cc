@@ -173,7 +173,7 @@ template <typename Status>
 void ReportRecipes(engine::Engine& engine, const char* prefix,
                    internal::RuleId rule, std::vector<Status>& to) {
   for (const std::string& name :
-       engine.RecipeNames(prefix, NodeStatus::kRecipesMax)) {
+       engine.RecipeNames(prefix, NodeStatus::kMaxRecipes)) {
     const std::string key = prefix + name,
                       owner = internal::kOwnerPrefix + name;
     internal::Request read({.kind = Command::Kind::kRead,

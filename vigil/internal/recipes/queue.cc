@@ -112,7 +112,7 @@ absl::Status RunHandler(const Queue::Handler& handler, const Job& job,
 absl::Duration BackoffAfter(int attempt, const QueueOptions& options) {
   const absl::Duration most = std::min<absl::Duration>(
       options.backoff * std::exp2(std::min(attempt - 1, 62)),
-      options.backoff_max);
+      options.max_backoff);
   return most * (0.5 + static_cast<double>(RandomFromSystem() % 1000) / 2000);
 }
 

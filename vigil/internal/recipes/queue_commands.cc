@@ -14,19 +14,19 @@ absl::Status Validate(const QueueOptions& options) {
   if (options.lease < absl::Milliseconds(1) || options.lease > absl::Hours(24))
     return InvalidOption("lease", absl::FormatDuration(options.lease),
                          "1ms to 24h");
-  if (options.attempts_max < 1)
-    return InvalidOption("attempts_max", std::to_string(options.attempts_max),
+  if (options.max_attempts < 1)
+    return InvalidOption("max_attempts", std::to_string(options.max_attempts),
                          "1 or more");
-  if (std::min(options.backoff, options.backoff_max) < absl::ZeroDuration())
-    return InvalidOption("backoff or backoff_max", "negative", "0 or more");
+  if (std::min(options.backoff, options.max_backoff) < absl::ZeroDuration())
+    return InvalidOption("backoff or max_backoff", "negative", "0 or more");
   if (options.timeout <= absl::ZeroDuration())
     return InvalidOption("timeout", absl::FormatDuration(options.timeout),
                          "more than 0");
   if (options.time_limit <= absl::ZeroDuration())
     return InvalidOption("time_limit", absl::FormatDuration(options.time_limit),
                          "more than 0");
-  return CheckFinite("backoff or backoff_max",
-                     std::max(options.backoff, options.backoff_max));
+  return CheckFinite("backoff or max_backoff",
+                     std::max(options.backoff, options.max_backoff));
 }
 
 // For a rule whose result is whether it was applied.
@@ -49,7 +49,7 @@ OneCall<Receipt> QueueCommands::Push(std::string_view data,
                                      const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);
   // Or a client could not push it in a transaction.
-  if (data.size() > Queue::kJobBytesMax)
+  if (data.size() > Queue::kMaxJobBytes)
     s = InvalidOption("the size of the job", std::to_string(data.size()),
                       "up to 256 KiB");
   if (push.id.size() > 256)
@@ -80,7 +80,7 @@ CallStep Popper::Step(CallStep::Kind kind) const {
   const QueueOptions& options = queue_->options;
   return {kind,
           *queue_->Make({.rule = "queue.pop"}, token_, options.lease,
-                        options.attempts_max),
+                        options.max_attempts),
           since_ + wait_, since_};
 }
 

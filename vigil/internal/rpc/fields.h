@@ -97,7 +97,7 @@ VIGIL_FIELDS(WorkStatus, F(what), F(keys), F(total), F(bytes), F(total_bytes),
 VIGIL_FIELDS(WatcherStatus, F(index), F(behind), F(gaps))
 VIGIL_FIELDS(SlowOperation, F(id), F(ended), F(took), F(operation), F(key),
              F(key_bytes), F(value_bytes))
-VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(share_max))
+VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(max_share))
 VIGIL_FIELDS(BigKey, F(database), F(key), F(bytes))
 VIGIL_FIELDS(QueueStatus, F(name), F(ready), F(running), F(delayed), F(dead),
              F(oldest_age))

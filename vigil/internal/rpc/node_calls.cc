@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/dry_run.h"
 #include "vigil/types/handle.h"
@@ -177,7 +178,7 @@ NodeCalls::Result NodeCalls::operator()(const RecoverRequest& request) const {
 NodeCalls::Result NodeCalls::operator()(const GetOptionsRequest&) const {
   absl::StatusOr<OptionTexts> texts = node.admin().ConfigGet();
   if (!texts.ok()) return texts.status();
-  return GetOptionsReply{*std::move(texts)};
+  return GetOptionsReply{WithFormerNames(*std::move(texts))};
 }
 
 NodeCalls::Result NodeCalls::operator()(

@@ -31,7 +31,7 @@ absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
   }
   if (outstanding_ >= permits_ && delivery == AckDelivery::kPosted) {
     return absl::ResourceExhaustedError(
-        absl::StrCat("async_operations_max operations (", permits_,
+        absl::StrCat("max_async_operations operations (", permits_,
                      ") are outstanding; nothing was applied"));
   }
   // From here on the answer is owed, so its thread must not end.

@@ -60,8 +60,8 @@ absl::Status RespClient::StartTls(const TlsOptions& tls) {
       or_null(separate ? tls.client_certificate_file : tls.certificate_file);
   const std::string& key = separate ? tls.client_key_file : tls.key_file;
   if (context == nullptr ||
-      !SSL_CTX_load_verify_locations(context, or_null(tls.authority_file),
-                                     or_null(tls.authority_directory)) ||
+      !SSL_CTX_load_verify_locations(context, or_null(tls.ca_file),
+                                     or_null(tls.ca_directory)) ||
       (certificate != nullptr &&
        (!SSL_CTX_use_certificate_chain_file(context, certificate) ||
         !SSL_CTX_use_PrivateKey_file(context, key.c_str(),

@@ -32,7 +32,7 @@ bool IsFixed(const Directive& directive, const ServerHost& host) {
 std::string ShownValue(const Config& config, const Directive& directive,
                        const Service& service) {
   const auto stored_max =
-      static_cast<int64_t>(service.limits().value_bytes_max);
+      static_cast<int64_t>(service.limits().max_value_bytes);
   if (directive.name == "proto-max-bulk-len" && service.node() != nullptr)
     return std::to_string(std::min(config.Number(directive.name), stored_max));
   return config.Text(directive.name);

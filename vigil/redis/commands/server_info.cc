@@ -84,7 +84,7 @@ void ClientsSection(Facts& facts, Fields& fields) {
     output = std::max(output, info.output_bytes);
   }
   fields.Add("connected_clients", clients.size());
-  fields.Add("maxclients", facts.service.options()->clients_max);
+  fields.Add("maxclients", facts.service.options()->max_clients);
   fields.Add("client_recent_max_input_buffer", input);
   fields.Add("client_recent_max_output_buffer", output);
   fields.Add("blocked_clients", blocked);

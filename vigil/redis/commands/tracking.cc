@@ -89,7 +89,7 @@ void ClientTracking(Call& call) {
       *call.service().node(),
       {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self,
        mode.redirect, mode.prefixes,
-       session.options().subscriber_output_bytes_max});
+       session.options().max_subscriber_output_bytes});
   // Within EXEC the reads that follow have run already, and nobody knows of them.
   if (!session.may_wait())
     call.service().tracking().InvalidateAll(session.mailbox().id());

@@ -93,10 +93,10 @@ void Store(const Type& type, const std::optional<T>& option,
 // Calls visit(type, word, option) for the words of client-output-buffer-limit. Replicas are no
 // clients here, so their class is left out.
 void ForEachLimit(Words& words, auto& port, auto visit) {
-  visit(kBytes, words[1], port.output_bytes_max);
+  visit(kBytes, words[1], port.max_output_bytes);
   visit(kBytes, words[2], port.output_soft_limit.bytes);
   visit(Time(kSecond, 0), words[3], port.output_soft_limit.time);
-  visit(kBytes, words[9], port.subscriber_output_bytes_max);
+  visit(kBytes, words[9], port.max_subscriber_output_bytes);
   visit(kBytes, words[10], port.subscriber_output_soft_limit.bytes);
   visit(Time(kSecond, 0), words[11], port.subscriber_output_soft_limit.time);
 }
@@ -128,8 +128,8 @@ void ForEachOfPort(RedisServerOptions& o, auto each) {
   visit({"tls-key-file", kText, "", kLive}, o.tls.key_file);
   visit({"tls-client-cert-file", kText, "", kLive}, o.tls.client_certificate_file);
   visit({"tls-client-key-file", kText, "", kLive}, o.tls.client_key_file);
-  visit({"tls-ca-cert-file", kText, "", kLive}, o.tls.authority_file);
-  visit({"tls-ca-cert-dir", kText, "", kLive}, o.tls.authority_directory);
+  visit({"tls-ca-cert-file", kText, "", kLive}, o.tls.ca_file);
+  visit({"tls-ca-cert-dir", kText, "", kLive}, o.tls.ca_directory);
   visit({"tls-auth-clients", Choice("no, yes, optional"), "yes", kAtStart},
         o.tls.client_certificates);
   visit({"unixsocket", kText, "", kAtStart}, o.unix_socket);
@@ -146,24 +146,24 @@ void ForEachOfPort(RedisServerOptions& o, auto each) {
   visit({"replica-forward-writes", kFlag, "no", kLive}, o.forward_writes);
   visit({"replica-serve-stale-data", kFlag, "yes", kLive}, o.serve_stale_data);
   visit({"notify-keyspace-events", kText, "", kLive}, o.notify_keyspace_events);
-  visit({"maxclients", Number(1), "10000", kLive}, o.clients_max);
+  visit({"maxclients", Number(1), "10000", kLive}, o.max_clients);
   visit({"timeout", Time(kSecond, 0), "0", kLive}, o.idle_timeout);
   visit({"tcp-keepalive", Time(kSecond, 0), "300", kLive}, o.tcp_keepalive);
-  visit({"proto-max-bulk-len", kBytes, "536870912", kLive}, o.bulk_bytes_max);
-  visit({"client-query-buffer-limit", kBytes, "1073741824", kLive}, o.input_bytes_max);
+  visit({"proto-max-bulk-len", kBytes, "536870912", kLive}, o.max_bulk_bytes);
+  visit({"client-query-buffer-limit", kBytes, "1073741824", kLive}, o.max_input_bytes);
   visit({"client-output-buffer-limit", kOwn,
          "normal 1073741824 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", kLive}, o);
   visit({"slowlog-log-slower-than", Time(kMicrosecond, -1, INT64_MAX), "10000", kLive},
         o.slow_log_threshold);
   visit({"busy-reply-threshold", Time(kMillisecond, 0), "5000", kLive}, o.script_time_limit);
   visit({"slowlog-max-len", Number(0, INT64_MAX), "128", kLive}, o.slow_log_length);
-  visit({"hash-max-listpack-entries", kBytes, "512", kLive}, o.encodings.hash_size_max);
-  visit({"hash-max-listpack-value", kBytes, "64", kLive}, o.encodings.hash_bytes_max);
-  visit({"set-max-intset-entries", kBytes, "512", kLive}, o.encodings.set_size_max);
-  visit({"set-max-listpack-entries", kBytes, "128", kLive}, o.encodings.set_listpack_size_max);
-  visit({"set-max-listpack-value", kBytes, "64", kLive}, o.encodings.set_listpack_bytes_max);
-  visit({"zset-max-listpack-entries", kBytes, "128", kLive}, o.encodings.sorted_set_size_max);
-  visit({"zset-max-listpack-value", kBytes, "64", kLive}, o.encodings.sorted_set_bytes_max);
+  visit({"hash-max-listpack-entries", kBytes, "512", kLive}, o.encodings.max_hash_entries);
+  visit({"hash-max-listpack-value", kBytes, "64", kLive}, o.encodings.max_hash_value_bytes);
+  visit({"set-max-intset-entries", kBytes, "512", kLive}, o.encodings.max_intset_entries);
+  visit({"set-max-listpack-entries", kBytes, "128", kLive}, o.encodings.max_set_entries);
+  visit({"set-max-listpack-value", kBytes, "64", kLive}, o.encodings.max_set_value_bytes);
+  visit({"zset-max-listpack-entries", kBytes, "128", kLive}, o.encodings.max_sorted_set_entries);
+  visit({"zset-max-listpack-value", kBytes, "64", kLive}, o.encodings.max_sorted_set_value_bytes);
   // clang-format on
 }
 

@@ -144,7 +144,7 @@ absl::Status Call::PublishLocally(std::string_view channel,
   // As much as the log would take of one transaction.
   size_t& bytes = context_.effects.local_message_bytes;
   bytes += 2 * sizeof(std::string) + channel.size() + message.size();
-  if (bytes > 2 * service().limits().value_bytes_max + (128 << 10))
+  if (bytes > 2 * service().limits().max_value_bytes + (128 << 10))
     return absl::InvalidArgumentError(
         "the messages of one transaction are too large");
   context_.effects.local_messages.emplace_back(channel, message);

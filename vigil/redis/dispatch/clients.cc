@@ -107,9 +107,9 @@ void Clients::SetMonitor(Mailbox& mailbox, bool on) {
   monitored_ = !monitors_.empty();
 }
 
-void Clients::TellMonitors(std::string_view lines, size_t output_bytes_max) {
+void Clients::TellMonitors(std::string_view lines, size_t max_output_bytes) {
   const MutexLock lock(mutex_);
-  for (Mailbox* monitor : monitors_) monitor->Push(lines, output_bytes_max);
+  for (Mailbox* monitor : monitors_) monitor->Push(lines, max_output_bytes);
 }
 
 void Clients::Pause(absl::Time now, absl::Time until, bool all) {

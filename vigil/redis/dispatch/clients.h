@@ -55,7 +55,7 @@ class Clients {
 
   void SetMonitor(Mailbox& mailbox, bool on);
   bool monitored() const { return monitored_; }
-  void TellMonitors(std::string_view lines, size_t output_bytes_max);
+  void TellMonitors(std::string_view lines, size_t max_output_bytes);
 
   // Holds back writes, or all commands. A pause only ever gets longer or stricter.
   void Pause(absl::Time now, absl::Time until, bool all);

@@ -52,7 +52,7 @@ auto AnswerMembers(OwnedRun& job) {
 
 // About as much as the result of a procedure may have.
 size_t ResultBytesMax(const Service& service) {
-  return service.limits().value_bytes_max + (128 << 10);
+  return service.limits().max_value_bytes + (128 << 10);
 }
 
 uint64_t VersionIn(Transaction& data, const KeyName& key) {

@@ -85,7 +85,7 @@ template <typename Run>
 size_t ReplyBytesMax(const Service& service) {
   const size_t max_memory = service.node()->admin().GetOptions().max_memory;
   if (max_memory == 0) return SIZE_MAX;
-  return std::max(max_memory, 2 * service.limits().value_bytes_max);
+  return std::max(max_memory, 2 * service.limits().max_value_bytes);
 }
 
 }  // namespace

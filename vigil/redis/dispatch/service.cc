@@ -38,18 +38,18 @@ absl::Status RedisServerOptions::Validate() const {
   require(redis::AreEventLetters(notify_keyspace_events),
           "notify_keyspace_events", notify_keyspace_events,
           "letters of Ag$lshzxeKEtmdn");
-  require(clients_max >= 1, "clients_max", clients_max, "at least 1");
+  require(max_clients >= 1, "max_clients", max_clients, "at least 1");
   require(idle_timeout >= absl::ZeroDuration(), "idle_timeout",
           absl::FormatDuration(idle_timeout), "0 or more");
   require(
       tcp_keepalive >= absl::ZeroDuration() && tcp_keepalive <= absl::Hours(9),
       "tcp_keepalive", absl::FormatDuration(tcp_keepalive), "0 to 9 h");
-  for (const auto& [name, bytes] : {std::pair("bulk_bytes_max", bulk_bytes_max),
-                                    {"input_bytes_max", input_bytes_max}})
+  for (const auto& [name, bytes] : {std::pair("max_bulk_bytes", max_bulk_bytes),
+                                    {"max_input_bytes", max_input_bytes}})
     require(bytes >= 1024, name, bytes, "at least 1 KiB");
   for (const auto& [name, bytes] :
-       {std::pair("output_bytes_max", output_bytes_max),
-        {"subscriber_output_bytes_max", subscriber_output_bytes_max}})
+       {std::pair("max_output_bytes", max_output_bytes),
+        {"max_subscriber_output_bytes", max_subscriber_output_bytes}})
     require(bytes == 0 || bytes >= 1024, name, bytes, "0, or at least 1 KiB");
   return status;
 }
@@ -70,7 +70,7 @@ Service::Service(Node* node, const RedisServerOptions& options)
 Service::Limits Service::limits() const {
   if (node_ == nullptr) return {};
   const LimitsInForce now = Hooks(*node_).limits();
-  return {now.databases, now.value_bytes_max, has_disk_};
+  return {now.databases, now.max_value_bytes, has_disk_};
 }
 
 std::shared_ptr<const RedisServerOptions> Service::options() const {

@@ -53,7 +53,7 @@ class Service {
   // Of the node. The first two are its group's, and may change at any time.
   struct Limits {
     int databases = 1;
-    size_t value_bytes_max = 0;
+    size_t max_value_bytes = 0;
     bool has_disk = false;
   };
 

@@ -25,7 +25,7 @@ lua::Limits TransactionHost::limits() const {
   return {.time = options->script_time_limit == absl::ZeroDuration()
                       ? Duration(absl::InfiniteDuration())
                       : options->script_time_limit,
-          .memory_bytes = options->script_bytes_max};
+          .memory_bytes = options->max_script_bytes};
 }
 
 void TransactionHost::Run(

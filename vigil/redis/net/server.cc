@@ -50,11 +50,10 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
           "tls: the key is not that of the certificate");
     if (!tls.client_certificates) return context;
     part = "authority";
-    !tls.authority_file.empty()
-        ? context.load_verify_file(tls.authority_file)
-        : context.add_certificate_authority(asio::buffer(tls.authority_pem));
-    if (!tls.authority_directory.empty())
-      context.add_verify_path(tls.authority_directory);
+    !tls.ca_file.empty()
+        ? context.load_verify_file(tls.ca_file)
+        : context.add_certificate_authority(asio::buffer(tls.ca_pem));
+    if (!tls.ca_directory.empty()) context.add_verify_path(tls.ca_directory);
     context.set_verify_mode(asio::ssl::verify_peer |
                             asio::ssl::verify_fail_if_no_peer_cert);
     // Without one, a client that resumes its session is refused.

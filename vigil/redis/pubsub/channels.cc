@@ -38,7 +38,7 @@ void Channels::Configure(const RedisServerOptions& options) {
   {
     const MutexLock lock(mutex_);
     event_letters_ = options.notify_keyspace_events;
-    output_bytes_max_ = options.subscriber_output_bytes_max;
+    max_output_bytes_ = options.max_subscriber_output_bytes;
   }
   AdjustWatches();
 }
@@ -210,7 +210,7 @@ void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
 
 void Channels::Deliver(const Receipt& at, std::string_view channel,
                        std::string_view message) {
-  const size_t bytes_max = output_bytes_max_;
+  const size_t bytes_max = max_output_bytes_;
   ForEachMatch(channel, [&](ChannelKind topic, const std::string& name,
                             const Subscribers& subscribers) {
     constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};

@@ -107,7 +107,7 @@ class Channels {
   uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) =
       0;  // what `messages_` has brought
   std::string event_letters_ ABSL_GUARDED_BY(mutex_);
-  size_t output_bytes_max_ ABSL_GUARDED_BY(mutex_) = 0;
+  size_t max_output_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 
   // The callbacks of the watches take `mutex_`, and to end one waits for its
   // callback: so this one is taken first.

@@ -31,12 +31,12 @@ void Invalidate(const Tracking::Tracker& tracker,
   if (!told) {
     reply.Bulk("tracking-redir-broken");
     reply.Integer(tracker.told_id);
-    return receiver.Push(encoded, tracker.output_bytes_max);
+    return receiver.Push(encoded, tracker.max_output_bytes);
   }
   if (info.protocol == 2) reply.Bulk("message");
   reply.Bulk(info.protocol == 2 ? "__redis__:invalidate" : "invalidate");
   keys.empty() ? reply.Null() : reply.Bulks(keys);
-  receiver.Push(encoded, tracker.output_bytes_max);
+  receiver.Push(encoded, tracker.max_output_bytes);
 }
 
 }  // namespace

@@ -47,7 +47,7 @@ class Tracking {
     std::weak_ptr<Mailbox> told;  // the client, unless it redirects
     int64_t told_id = 0;
     std::set<std::string> prefixes;
-    size_t output_bytes_max = 0;
+    size_t max_output_bytes = 0;
   };
 
   // While it exists, this thread runs one transaction of a client.

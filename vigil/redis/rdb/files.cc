@@ -34,8 +34,8 @@ absl::StatusOr<rdb::SizeLimits> AskForLimits(const Admin& admin) {
   if (!texts.ok()) return texts.status();
   rdb::SizeLimits limits;
   if (absl::SimpleAtoi((*texts)["databases"], &limits.databases) &&
-      absl::SimpleAtoi((*texts)["key_bytes_max"], &limits.key_bytes_max) &&
-      absl::SimpleAtoi((*texts)["value_bytes_max"], &limits.value_bytes_max))
+      absl::SimpleAtoi((*texts)["max_key_bytes"], &limits.max_key_bytes) &&
+      absl::SimpleAtoi((*texts)["max_value_bytes"], &limits.max_value_bytes))
     return limits;
   return absl::InternalError("the node does not tell its limits");
 }
@@ -167,7 +167,7 @@ absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin,
   Options alone;
   alone.data_dir = dir / "data";
   alone.databases = limits->databases;
-  alone.value_bytes_max = limits->value_bytes_max;
+  alone.max_value_bytes = limits->max_value_bytes;
   alone.logger = [](LogSeverity, std::string_view) {};
   absl::Status status = admin.Backup(dir / "backup");
   if (status.ok()) status = RestoreBackup(dir / "backup", alone).status();

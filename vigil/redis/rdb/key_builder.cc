@@ -136,7 +136,7 @@ absl::Status KeyBuilder::Write(const StreamCounters& counters) {
       // A stream without entries is made as in Redis' append-only file.
       const auto made =
           stream.Add({{"", ""}},
-                     With(StreamAddOptions{.trim = StreamTrim{.size_max = 0}}));
+                     With(StreamAddOptions{.trim = StreamTrim{.max_size = 0}}));
       if (!made.ok()) return made.status();
     }
     const StreamLastIdOptions rest{counters.entries_added,

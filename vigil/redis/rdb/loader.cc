@@ -72,11 +72,11 @@ class FileLoader final : public Visitor {
     constexpr size_t kFramingBytesMax = 16;  // of each, in their payload
     const std::string name = LibraryName(source);
     const size_t bytes = library_bytes_ + source.size() + kFramingBytesMax;
-    if (name.empty() || bytes > plan_.limits.value_bytes_max) {
+    if (name.empty() || bytes > plan_.limits.max_value_bytes) {
       return OnUnsupported(
           {kLibrariesKey.database, std::string(kLibrariesKey.name),
            "a library of functions has no name, or all together are larger "
-           "than value_bytes_max"});
+           "than max_value_bytes"});
     }
     library_bytes_ = bytes;
     libraries_[name] = source;
@@ -111,7 +111,7 @@ class FileLoader final : public Visitor {
     constexpr size_t kBatchBytes = 64 << 10, kKeyOverhead = 64;
     const size_t bytes = key.name.size() + value.size() + kKeyOverhead;
     if (strings_.bytes + bytes >
-        std::min(kBatchBytes, plan_.limits.value_bytes_max)) {
+        std::min(kBatchBytes, plan_.limits.max_value_bytes)) {
       if (absl::Status s = FlushStrings(); !s.ok()) return s;
     }
     strings_.batch.Set(

@@ -19,7 +19,7 @@ namespace vigil::redis::rdb {
 
 inline SizeLimits LimitsOf(Node& node) {
   const LimitsInForce now = Hooks(node).limits();
-  return {now.databases, now.key_bytes_max, now.value_bytes_max};
+  return {now.databases, now.max_key_bytes, now.max_value_bytes};
 }
 
 struct LoadPlan {

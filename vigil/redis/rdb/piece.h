@@ -79,8 +79,8 @@ using Piece = std::variant<std::string, Elements, StreamEntry, StreamCounters,
 // What the store takes, as in Options. A key beyond these is unsupported.
 struct SizeLimits {
   int databases = INT32_MAX;
-  size_t key_bytes_max = SIZE_MAX;
-  size_t value_bytes_max =
+  size_t max_key_bytes = SIZE_MAX;
+  size_t max_value_bytes =
       SIZE_MAX;  // also of an element, or of a stream's entry
 };
 

@@ -24,8 +24,8 @@ ValueReader::ValueReader(Input& in, Key key, const SizeLimits& limits,
   if (key_.database >= limits.databases)
     unsupported_ =
         absl::StrCat("the store has only ", limits.databases, " databases");
-  if (key_.name.size() > limits.key_bytes_max)
-    unsupported_ = "its name is longer than key_bytes_max";
+  if (key_.name.size() > limits.max_key_bytes)
+    unsupported_ = "its name is longer than max_key_bytes";
 }
 
 bool ValueReader::Read(Encoding encoding, int version) {
@@ -168,16 +168,16 @@ void ValueReader::SkipArray() {
 // Whatever the store has taken must load again, and it leaves an element room for a name.
 bool ValueReader::AdmitElement(size_t bytes) {
   const size_t room =
-      2 * std::min<size_t>(limits_.key_bytes_max, 64 << 10) + 64;
+      2 * std::min<size_t>(limits_.max_key_bytes, 64 << 10) + 64;
   return Admit(bytes - std::min(bytes, room));
 }
 
 bool ValueReader::Admit(size_t bytes) {
   const size_t bytes_max =
-      std::min(limits_.value_bytes_max, Input::kStringBytesMax);
+      std::min(limits_.max_value_bytes, Input::kStringBytesMax);
   if ((in_.TakeSkipped() || bytes > bytes_max) && unsupported_.empty())
     unsupported_ = absl::StrCat(
-        "its value, or an element, is larger than value_bytes_max (", bytes_max,
+        "its value, or an element, is larger than max_value_bytes (", bytes_max,
         ")");
   return unsupported_.empty();
 }
@@ -195,8 +195,8 @@ void ValueReader::Add(PieceElement element) {
   constexpr size_t kPieceBytes = 256 << 10;
   in_.Require(!std::isnan(element.score), "a score is not a number");
   if (element.expires_at != absl::InfiniteFuture() &&
-      element.name.size() > limits_.key_bytes_max)
-    unsupported_ = "a field that expires is longer than key_bytes_max";
+      element.name.size() > limits_.max_key_bytes)
+    unsupported_ = "a field that expires is longer than max_key_bytes";
   const size_t bytes = element.name.size() + element.value.size();
   if (!AdmitElement(bytes)) return;
   if (key_.type != ValueType::kList) RequireNew(element.name);

@@ -87,7 +87,7 @@ void QueuePop(Call& call) {
   if (!ParseKeywords(call, 2,
                      {{"wait", &wait},
                       {"lease", &options.lease},
-                      {"attempts", &options.attempts_max}}))
+                      {"attempts", &options.max_attempts}}))
     return;
   const std::optional<Queue> queue = QueueToWrite(call, options);
   if (!queue) return;

@@ -121,7 +121,7 @@ RequestParser::Result RequestParser::ParseArray(std::string_view input,
     if (rest[0] != '$')
       return Fail(std::string("expected '$', got '") + rest[0] + "'");
     if (!announced || *announced < 0 ||
-        static_cast<size_t>(*announced) > limits.bulk_bytes_max)
+        static_cast<size_t>(*announced) > limits.max_bulk_bytes)
       return Fail("invalid bulk length");
     if (!limits.authenticated && *announced > kUnauthenticatedBulkBytesMax)
       return Fail("unauthenticated bulk length");

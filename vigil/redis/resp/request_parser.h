@@ -20,7 +20,7 @@ namespace vigil::redis {
 using Arguments = std::span<const std::string_view>;
 
 struct RequestLimits {
-  size_t bulk_bytes_max = 512 << 20;
+  size_t max_bulk_bytes = 512 << 20;
   // If not, a command has at most 10 arguments of 16 KiB, as in Redis.
   bool authenticated = true;
 };

@@ -26,7 +26,7 @@ std::string_view ConnectionRefusal(const ClientConnection& client) {
   Clients& clients = client.service().clients();
   // Where nobody has to authenticate, a silent client is as good as a new one.
   const bool may_evict = client.needs_auth() || options.tls_port;
-  if (clients.size() > options.clients_max &&
+  if (clients.size() > options.max_clients &&
       !(may_evict && clients.EvictStranger()))
     return kMaxClientsError;
   if (options.protected_mode && client.user().nopass() &&
@@ -170,7 +170,7 @@ RunMode ClientConnection::run_mode(Ack ack) const {
 
 OwnedRun ClientConnection::NewJob(CommandQueue queue, bool is_exec) const {
   return {std::move(queue), NewContext(), is_exec, state_.protocol,
-          output_bytes_max()};
+          max_output_bytes()};
 }
 
 void ClientConnection::SetTime(absl::Time now) {
@@ -202,17 +202,17 @@ void ClientConnection::PublishInfo(bool blocked, bool paused) {
   mailbox_->SetInfo(info_);
 }
 
-size_t ClientConnection::output_bytes_max() const {
+size_t ClientConnection::max_output_bytes() const {
   if (needs_auth()) return kUnauthenticatedOutputBytesMax;
   const size_t limit = state_.has_subscriber_limits()
-                           ? options_->subscriber_output_bytes_max
-                           : options_->output_bytes_max;
+                           ? options_->max_subscriber_output_bytes
+                           : options_->max_output_bytes;
   return limit == 0 ? SIZE_MAX : limit;
 }
 
 void ClientConnection::EnforceLimits(size_t parser_bytes, Waits waits) {
   if (input_.bytes().size() + parser_bytes + state_.queue.memory_bytes() >
-      options_->input_bytes_max) {
+      options_->max_input_bytes) {
     Overflowed(Counter::kInputLimitDisconnections,
                "its input is over the limit (client-query-buffer-limit)");
   }

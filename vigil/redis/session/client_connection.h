@@ -74,7 +74,7 @@ class ClientConnection {
   // --- What its commands run with.
 
   Reply NewReply() {
-    return Reply(output_.tail(), state_.protocol, output_bytes_max());
+    return Reply(output_.tail(), state_.protocol, max_output_bytes());
   }
   Context NewContext() const;
   RunMode run_mode() const { return run_mode(ack()); }
@@ -94,7 +94,7 @@ class ClientConnection {
 
   // --- Its limits.
 
-  size_t output_bytes_max() const;
+  size_t max_output_bytes() const;
   void CheckOutput(size_t bytes_max) {
     if (output_.size() > bytes_max) OutputOverflowed();
   }

@@ -59,7 +59,7 @@ void Completion::Record(const RedisCommand& command, Arguments arguments,
 
 void Completion::TellMonitors(std::string_view lines) {
   client_.service().clients().TellMonitors(
-      lines, client_.options().subscriber_output_bytes_max);
+      lines, client_.options().max_subscriber_output_bytes);
 }
 
 std::optional<Context::Effects::Block> Completion::TakeBack() {

@@ -12,7 +12,7 @@ Pipeline::Result Pipeline::Parse() {
   // A stranger's limits may end with any command.
   const bool trusted = !client_.needs_auth();
   const Result result = parser_.Parse(
-      client_.input().bytes(), {client_.options().bulk_bytes_max, trusted},
+      client_.input().bytes(), {client_.options().max_bulk_bytes, trusted},
       trusted ? CommandRun::kCommandsMax : 1);
   if (result == Result::kComplete) stopwatch_.Lap();
   return result;

@@ -56,8 +56,8 @@ bool Session::RunNextCommand() {
   // A command that is under way gets its reply, also if it deletes its own user.
   client_.TakeChanges(/*of_users=*/!suspension_.is_on_worker());
   // The limit by which the reply is cut, even if the command raises it.
-  const size_t output_bytes_max = client_.output_bytes_max();
-  client_.CheckOutput(output_bytes_max);
+  const size_t max_output_bytes = client_.max_output_bytes();
+  client_.CheckOutput(max_output_bytes);
   if (!client_.is_open() || ack_wait_.active() || suspension_.active() ||
       (output().held() &&
        !output().CanHold(client_.AckFor(state().queue.flags()))) ||
@@ -75,7 +75,7 @@ bool Session::RunNextCommand() {
   }
   if (!pipeline_.arguments().empty()) Dispatch(pipeline_.arguments());
   client_.NoteLogin();
-  client_.CheckOutput(output_bytes_max);
+  client_.CheckOutput(max_output_bytes);
   if (!suspension_.is_paused()) pipeline_.Consume();
   return true;
 }

@@ -40,7 +40,7 @@ namespace vigil::redis {
 class Session {
  public:
   // `wake` asks for a call of Run(); see Mailbox::SetWake. A client that is not
-  // admitted (clients_max, protected mode) has its error in output(), and is done.
+  // admitted (max_clients, protected mode) has its error in output(), and is done.
   // `from`: what HandOff() has returned in another service.
   Session(Service& service, Peer peer, std::function<void()> wake,
           absl::Time now, const Handoff* from = nullptr)

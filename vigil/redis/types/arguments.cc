@@ -132,7 +132,7 @@ void NotifyRemoval(Call& call, EventClass type, std::string_view event,
 
 bool CheckLength(Call& call, uint64_t offset, size_t size) {
   constexpr uint64_t kRedisBytesMax = 512 << 20;
-  const uint64_t most = call.service().limits().value_bytes_max;
+  const uint64_t most = call.service().limits().max_value_bytes;
   if (offset + size <= most) return true;
   return Reject(call,
                 absl::StrCat("ERR string exceeds maximum allowed size (",

@@ -16,10 +16,10 @@
 namespace vigil::redis {
 namespace {
 
-// Whether it has at most `size_max` elements, and each `fits`. Not if it is too large to read.
-bool IsCompact(const auto& collection, size_t size_max, const auto& fits) {
-  if (collection.Size().value_or(0) > size_max) return false;
-  const auto all = collection.Sample({.count = size_max});
+// Whether it has at most `max_size` elements, and each `fits`. Not if it is too large to read.
+bool IsCompact(const auto& collection, size_t max_size, const auto& fits) {
+  if (collection.Size().value_or(0) > max_size) return false;
+  const auto all = collection.Sample({.count = max_size});
   return all.ok() && std::ranges::all_of(*all, fits);
 }
 
@@ -37,33 +37,33 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
       call.service().options()->encodings;
   const auto short_field = [&](const auto& entry) {
     const auto& [field, text] = entry;
-    return std::max(field.size(), text.size()) <= limits.hash_bytes_max;
+    return std::max(field.size(), text.size()) <= limits.max_hash_value_bytes;
   };
   const auto short_member = [&](const ScoredMember& each) {
-    return each.member.size() <= limits.sorted_set_bytes_max;
+    return each.member.size() <= limits.max_sorted_set_value_bytes;
   };
   const auto integer = [](std::string_view text) {
     return ParseInteger(text).has_value();
   };
   const auto short_text = [&](std::string_view text) {
-    return text.size() <= limits.set_listpack_bytes_max;
+    return text.size() <= limits.max_set_value_bytes;
   };
   constexpr size_t kListPackBytesMax = 8 << 10;  // Redis' default
   Transaction& data = call.data();
   switch (value.type) {
     case ValueType::kHash:
-      if (!IsCompact(data.Hash(key), limits.hash_size_max, short_field))
+      if (!IsCompact(data.Hash(key), limits.max_hash_entries, short_field))
         return "hashtable";
       return HasExpiringField(data.Hash(key)) ? "listpackex" : "listpack";
     case ValueType::kSet:
-      if (IsCompact(data.UnorderedSet(key), limits.set_size_max, integer))
+      if (IsCompact(data.UnorderedSet(key), limits.max_intset_entries, integer))
         return "intset";
-      return IsCompact(data.UnorderedSet(key), limits.set_listpack_size_max,
+      return IsCompact(data.UnorderedSet(key), limits.max_set_entries,
                        short_text)
                  ? "listpack"
                  : "hashtable";
     case ValueType::kSortedSet:
-      return IsCompact(data.SortedSet(key), limits.sorted_set_size_max,
+      return IsCompact(data.SortedSet(key), limits.max_sorted_set_entries,
                        short_member)
                  ? "listpack"
                  : "skiplist";

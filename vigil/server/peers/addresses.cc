@@ -44,9 +44,9 @@ std::optional<TlsOptions> Addresses::tls() const {
   if (!config_.Flag("tls-replication") && !only_tls) return std::nullopt;
   TlsOptions tls = config_.PortOptions().tls;
   // Redis needs no authority then. The node needs one for its own certificate.
-  if (tls.authority_file.empty() && !tls.client_certificates &&
+  if (tls.ca_file.empty() && !tls.client_certificates &&
       !config_.Flag("tls-replication"))
-    tls.authority_file = tls.certificate_file;
+    tls.ca_file = tls.certificate_file;
   tls.check_host = false;  // as in Redis
   return tls;
 }
@@ -54,7 +54,7 @@ std::optional<TlsOptions> Addresses::tls() const {
 absl::StatusOr<TlsOptions> Addresses::OptionalTls() const {
   if (tls() || other_port() == 0) return absl::NotFoundError("");
   TlsOptions optional = config_.PortOptions().tls;
-  if (optional.authority_file.empty())
+  if (optional.ca_file.empty())
     return absl::InvalidArgumentError("tls-ca-cert-file is missing");
   optional.check_host = false;
   optional.optional = true;

@@ -87,7 +87,7 @@ TEST_F(ScriptCommands, ACommandTakesAsManyArgumentsAsUnpackGives) {
 }
 
 TEST_F(ScriptCommands, CommandsCannotFillTheMemoryForAScript) {
-  Configure([](auto& o) { o.script_bytes_max = 4 << 20; });
+  Configure([](auto& o) { o.max_script_bytes = 4 << 20; });
   client_("setrange k 1000000 x");
   EXPECT_THAT(Eval("local t = {} for i = 1, 7000 do t[i] = 'k' end "
                    "redis.call('mget', unpack(t))"),
@@ -235,7 +235,7 @@ TEST_F(ScriptCommands, AFunctionIsShownKilledUndoneAndCalledAgain) {
 }
 
 TEST_F(ScriptCommands, ALibraryHasTheLimitsOfAScript) {
-  Configure([](auto& o) { o.script_bytes_max = 4 << 20; });
+  Configure([](auto& o) { o.max_script_bytes = 4 << 20; });
   EXPECT_THAT(Load("#!lua name=l\nlocal text = ('x'):rep(1e5) for i = 1, 99 do "
                    "redis.register_function{function_name = i, "
                    "description = text, callback = function() end} end"),

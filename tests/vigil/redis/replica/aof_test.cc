@@ -30,7 +30,7 @@ class Aof : public testing::Test {
 
   TempDir dir_;
   const std::unique_ptr<Node> node_ =
-      Node::Open({.value_bytes_max = 1024}).value();
+      Node::Open({.max_value_bytes = 1024}).value();
 };
 
 TEST_F(Aof, CommandsFindWhatHasExpiredSince) {

@@ -138,7 +138,7 @@ class RedisFollowerAlone : public testing::Test {
 
   ScriptedRedis source_;
   const std::unique_ptr<Node> node_ =
-      Node::Open({.value_bytes_max = 1024}).value();
+      Node::Open({.max_value_bytes = 1024}).value();
   const std::unique_ptr<RedisFollower> follower_ =
       RedisFollower::Attach(*node_);
 };

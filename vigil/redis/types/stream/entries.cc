@@ -24,9 +24,9 @@ bool ParseTrimThreshold(Call& call, size_t& i,
   const bool by_size = Is(call[i++], "maxlen");
   if (i + 1 < call.size() && (call[i] == "~" || call[i] == "="))
     trim->approximate = call[i++] == "~";
-  return by_size ? ParseStreamCount(call, i, trim->size_max,
+  return by_size ? ParseStreamCount(call, i, trim->max_size,
                                     "ERR The MAXLEN argument must be >= 0.")
-                 : ParseStreamId(call, call[i], trim->id_min);
+                 : ParseStreamId(call, call[i], trim->min_id);
 }
 
 // "*", "5-*" or "5-1".
@@ -75,7 +75,7 @@ bool ParseAddOrTrim(Call& call, bool adds, size_t& i,
         call,
         "ERR syntax error, LIMIT cannot be used without the special ~ option");
   if (approximate && limit != 0u)
-    options.trim->count_max = limit.value_or(kDefaultLimit);
+    options.trim->max_count = limit.value_or(kDefaultLimit);
   return true;
 }
 

@@ -170,7 +170,7 @@ bool ParsePendingRange(Call& call, PendingRange& range) {
     const auto ms = call.Integer(i + 1);
     if (!ms) return false;
     if (call.size() < 8) return Reject(call, kSyntaxError);
-    range.idle_min = absl::Milliseconds(*ms);
+    range.min_idle = absl::Milliseconds(*ms);
     i += 2;
   }
   if (i + 3 < call.size()) range.consumer = call[i + 3];
