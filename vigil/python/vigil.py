@@ -808,6 +808,7 @@ class Queue:
         lease = _Lease(_seconds(self._lease) * 0.8, sent,
                        lambda: _now() < limit and self._send("EXTEND", job.id, job.token, _ms(self._lease)))
         job.stop = _When(lambda: stop.is_set() or _now() >= limit or not lease.is_valid())
+        # QUEUE.RELEASE by its former name, because the owner may still run version 0.4.
         verb, options = "GIVEBACK", ()
         try:
             lease.start()

@@ -97,7 +97,7 @@ class Queue {
   Queue(StoreOrTransaction target, std::string_view name,
         const QueueOptions& options = {});
 
-  // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or GiveBack on
+  // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or Release on
   // In(transaction). They take effect with its other writes, or not at all, and never make it run
   // again, however busy the queue is. If one of them fails on the master, so does the whole
   // transaction: with kNotFound, if the attempt is over. A Push whose id waits already is no failure there.
@@ -118,7 +118,7 @@ class Queue {
   //
   // `stop` is requested when the lease may be lost, after Cancel, at the `time_limit`, at `cancel`,
   // and when the store closes, which waits for the handler for up to five seconds. An error after
-  // one of the last two gives the job back. Returns kCancelled then; or an error of Pop that
+  // one of the last two releases the job. Returns kCancelled then; or an error of Pop that
   // waiting does not cure.
   absl::Status Work(const Handler& handler,
                     const std::stop_token& cancel = {}) const;
@@ -132,7 +132,7 @@ class Queue {
   }
 
   // Begins an attempt at the first job. `wait` may be infinite, and outlasts a failover. While it
-  // waits, it writes nothing. If its outcome is unknown, it gives the job back if it can.
+  // waits, it writes nothing. If its outcome is unknown, it releases the job if it can.
   // kNotFound: no job came in that time. kCancelled: `cancel` was requested, which ends the call
   // at once; or the store was closed.
   absl::StatusOr<Job> Pop(Duration wait = {},
@@ -150,7 +150,7 @@ class Queue {
   absl::Status Retry(const Job& job, Duration delay,
                      std::string_view error = {}) const;
   // Makes the job ready again. This attempt does not count.
-  absl::Status GiveBack(const Job& job) const;
+  absl::Status Release(const Job& job) const;
   // Begins the lease anew, for a job that takes long.
   absl::Status Extend(const Job& job) const;
 
@@ -197,7 +197,7 @@ class AsyncQueue {
   }
   Deferred<Receipt> Retry(const Job& job, Duration delay,
                           std::string_view error = {}) const;
-  Deferred<Receipt> GiveBack(const Job& job) const;
+  Deferred<Receipt> Release(const Job& job) const;
   Deferred<Receipt> Extend(const Job& job) const;
 
  private:

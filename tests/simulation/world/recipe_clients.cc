@@ -113,7 +113,7 @@ void RecipeClients::Finish(Process& process, const Job& job) {
   const uint64_t kind = world_.random.Uniform(6);
   if (kind < 2) {
     const auto call = kind == 0
-                          ? queue_->GiveBack(job)
+                          ? queue_->Release(job)
                           : queue_->Retry(job, absl::Milliseconds(50), "no");
     return Execute(process, **call.command, [](auto&) {});
   }

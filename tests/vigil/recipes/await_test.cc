@@ -259,7 +259,7 @@ Begun AwaitRecipes(Node& node) {
   EXPECT_EQ(queue.Cancel(kLongText), absl::OkStatus()) << "the id has arrived";
   EXPECT_AWAITS(queue.async().Pop());
   EXPECT_AWAITS(queue.async().Extend(queue.Pop().value()));
-  EXPECT_AWAITS(queue.async().GiveBack(queue.Pop().value()));
+  EXPECT_AWAITS(queue.async().Release(queue.Pop().value()));
   EXPECT_AWAITS(queue.async().Retry(queue.Pop().value()));
   EXPECT_AWAITS(queue.async().Retry(queue.Pop().value(),
                                     {.delay = 1s, .error = kLongText}));

@@ -212,7 +212,7 @@ void WriteByRecipes(Store& store, Ack ack) {
   EXPECT_WAITS(mails.async().Push("x"));
   EXPECT_WAITS(mails.async().PushMany(kAB));
   EXPECT_WAITS(mails.async().Extend(mails.Pop().value()));
-  EXPECT_WAITS(mails.async().GiveBack(mails.Pop().value()));
+  EXPECT_WAITS(mails.async().Release(mails.Pop().value()));
   EXPECT_WAITS(mails.async().Retry(mails.Pop().value()));
   EXPECT_WAITS(mails.async().Done(mails.Pop().value()));
   LockGuard guard = Lock(store, "x", {.ttl = 1h}).Acquire().value();
@@ -296,7 +296,7 @@ TEST(DefaultAck, NoRecipeSucceedsWithoutTheDiskThatItAsksFor) {
     const Lock lock(client, "x");
     for (const absl::Status& status :
          {queue.Push("x"), queue.PushMany(kAB), queue.Pop().status(),
-          queue.Done(job), queue.Retry(job), queue.GiveBack(job),
+          queue.Done(job), queue.Retry(job), queue.Release(job),
           queue.Extend(job), queue.Cancel("id"), queue.Clear(),
           queue.Redrive().status(), queue.ClearDeadLetters().status(),
           ResultOf(queue.async().Pop()).status(), limiter.Take("k").status(),

@@ -117,7 +117,7 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
   EXPECT_EQ(second.attempt, 2);
   EXPECT_THAT(second.error, HasSubstr("silent"));
   for (const absl::Status& over :
-       {queue_.Done(first), queue_.Retry(first), queue_.GiveBack(first),
+       {queue_.Done(first), queue_.Retry(first), queue_.Release(first),
         queue_.Extend(first), Queue(*node_, "other").Done(second)})
     EXPECT_TRUE(absl::IsNotFound(over)) << over;
   EXPECT_EQ(queue_.Retry(second, {}, "no space"), absl::OkStatus());
@@ -126,7 +126,7 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
 
   EXPECT_EQ(queue_.Redrive("8").value(), 0u);
   EXPECT_EQ(queue_.Redrive("7").value(), 1u);
-  EXPECT_EQ(queue_.GiveBack(queue_.Pop().value()), absl::OkStatus());
+  EXPECT_EQ(queue_.Release(queue_.Pop().value()), absl::OkStatus());
   EXPECT_EQ(queue_.Pop().value().attempt, 1);
 }
 
@@ -151,7 +151,7 @@ TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
   const std::function<absl::Status(const Job&)> ends[] = {
       [&](const Job& job) { return queue_.Done(job); },
       [&](const Job& job) { return queue_.Retry(job, absl::Hours(1), "no"); },
-      [&](const Job& job) { return queue_.GiveBack(job); },
+      [&](const Job& job) { return queue_.Release(job); },
       [&](const Job& job) {
         return Queue(*node_, "q", {.lease = kSoon}).Extend(job);
       }};

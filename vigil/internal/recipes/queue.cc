@@ -145,7 +145,7 @@ absl::Status WorkOn(const recipes::Popper& popper,
   const SharedCommand end =
       *(result.ok() ? queue.Done(job)
         : ending.stop_requested()
-            ? queue.GiveBack(job)
+            ? queue.Release(job)
             : queue.Retry(job, BackoffAfter(job.attempt, queue.options),
                           late + result.ToString()))
            .command;
@@ -213,7 +213,7 @@ absl::Status Queue::Work(const Handler& handler,
     const absl::Status worked = WorkOn(popper, handler, *commands_,
                                        *target_.store, **hooks, ending.token());
     if (!worked.ok()) {
-      GiveBack(*job).IgnoreError();
+      Release(*job).IgnoreError();
       return worked;
     }
   }
@@ -237,8 +237,8 @@ absl::Status Queue::Retry(const Job& job, Duration delay,
                           std::string_view error) const {
   return commands_->Retry(job, delay, error).Run(target_.commands()).status();
 }
-absl::Status Queue::GiveBack(const Job& job) const {
-  return commands_->GiveBack(job).Run(target_.commands()).status();
+absl::Status Queue::Release(const Job& job) const {
+  return commands_->Release(job).Run(target_.commands()).status();
 }
 absl::Status Queue::Extend(const Job& job) const {
   return OnStore(target_, commands_->Extend(job))
@@ -305,8 +305,8 @@ Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay,
                                     std::string_view error) const {
   return Defer(queue_.target_, queue_.commands_->Retry(job, delay, error));
 }
-Deferred<Receipt> AsyncQueue::GiveBack(const Job& job) const {
-  return Defer(queue_.target_, queue_.commands_->GiveBack(job));
+Deferred<Receipt> AsyncQueue::Release(const Job& job) const {
+  return Defer(queue_.target_, queue_.commands_->Release(job));
 }
 Deferred<Receipt> AsyncQueue::Extend(const Job& job) const {
   return Defer(queue_.target_, queue_.commands_->Extend(job));

@@ -35,7 +35,7 @@ struct QueueCommands {
   OneCall<Receipt> Done(const Job& job) const { return End("queue.done", job); }
   OneCall<Receipt> Retry(const Job& job, absl::Duration delay,
                          std::string_view error) const;
-  OneCall<Receipt> GiveBack(const Job& job) const {
+  OneCall<Receipt> Release(const Job& job) const {
     return End("queue.give_back", job);
   }
   OneCall<Receipt> Extend(const Job& job) const;

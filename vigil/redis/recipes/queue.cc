@@ -93,7 +93,7 @@ void QueuePop(Call& call) {
   if (!queue) return;
   AwaitTaking(call, queue->async().Pop(wait), absl::StatusCode::kNotFound,
               ReplyJob, [async = queue->async()](const Job& job) {
-                async.GiveBack(job).Then(nullptr).status().IgnoreError();
+                async.Release(job).Then(nullptr).status().IgnoreError();
               });
 }
 
@@ -123,12 +123,11 @@ void QueueRetry(Call& call) {
       &Reply::Ok);
 }
 
-void QueueGiveBack(Call& call) {
+void QueueRelease(Call& call) {
   const std::optional<Job> job = ParseAttempt(call);
   if (!job) return;
   WriteQueue(
-      call, [&](const auto& queue) { return queue.GiveBack(*job); },
-      &Reply::Ok);
+      call, [&](const auto& queue) { return queue.Release(*job); }, &Reply::Ok);
 }
 
 // queue id token lease
@@ -237,12 +236,14 @@ void AddQueueCommands(CommandTable& table) {
           {"queue.dead", -2, kRecipeRead | kNoMulti, QueueDead, kName},
           {"queue.done", 4, kRecipeWrite, AllOrNothing<QueueDone>, kName},
           {"queue.extend", 5, kAlone, QueueExtend, kName},
-          {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueGiveBack>,
+          // The name of QUEUE.RELEASE in version 0.4, which ACL rules may contain.
+          {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueRelease>,
            kName},
           {"queue.pop", -2, kAlone | kBlocking, QueuePop, kName},
           {"queue.push", -3, kRecipeWrite | kDenyOom, AllOrNothing<QueuePush>,
            kName},
           {"queue.redrive", -2, kAlone, QueueRedrive, kName},
+          {"queue.release", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
           {"queue.retry", -4, kRecipeWrite, AllOrNothing<QueueRetry>, kName},
           {"queue.status", 2, kRecipeRead | kNoMulti, QueueStatusCommand,
            kName},
