@@ -508,7 +508,7 @@ std::vector<BigKey> Engine::big_keys() const {
   return largest;
 }
 
-std::vector<WorkStatus> Engine::tasks() const { return parts_->tasks->list(); }
+std::vector<TaskStatus> Engine::tasks() const { return parts_->tasks->list(); }
 
 uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
 

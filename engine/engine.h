@@ -282,7 +282,7 @@ class Engine {
   // --- Status.
   EngineStatus status() const;
   const Stats& stats() const;
-  std::vector<WorkStatus> tasks() const;  // long operations that are running
+  std::vector<TaskStatus> tasks() const;  // long operations that are running
   // The largest keys that the housekeeper found in its last complete scan.
   std::vector<BigKey> big_keys() const;
   // The first `count` names of the queues or locks whose keys begin with `prefix`, without that.

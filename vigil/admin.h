@@ -23,7 +23,7 @@
 #include "vigil/options.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
-#include "vigil/work.h"
+#include "vigil/task.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -167,7 +167,7 @@ class Admin {
 
   // Compares the copies of all members and read replicas now, at one index of the log, while reads
   // and writes go on. Call it on the master. Each node takes up to half a core meanwhile
-  // (NodeStatus::works). OK means that there is a report, also if copies differ: see
+  // (NodeStatus::tasks). OK means that there is a report, also if copies differ: see
   // DifferingCopies, and CopyReport::compared. A node against which a majority agrees then
   // repairs itself (Options::auto_repair).
   //   kFailedPrecondition  this node is not the master; MasterOf(status) names it
@@ -176,7 +176,7 @@ class Admin {
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both the check may go on
   [[nodiscard]] virtual absl::StatusOr<CheckReport> Check(
-      const WorkOptions& options = {}) = 0;
+      const TaskOptions& options = {}) = 0;
 
   // Copies everything that is persisted to the new directory `dir`, on this
   // node's machine, while reads and writes go on. OK means that the backup is complete
@@ -197,7 +197,7 @@ class Admin {
   //                        destroyed. After both, what was copied is removed,
   //                        at once or as soon as the disk answers
   [[nodiscard]] virtual absl::Status Backup(
-      const std::string& dir, const WorkOptions& options = {}) = 0;
+      const std::string& dir, const TaskOptions& options = {}) = 0;
 
   // NodeAdmin::SetOptions and GetOptions with options as text, the way that
   // ParseOptions takes them and FormatOptions gives them. ConfigGet has the group's
@@ -224,12 +224,12 @@ class NodeAdmin : public Admin {
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both the work may go on
   [[nodiscard]] virtual absl::Status Checkpoint(
-      const WorkOptions& options = {}) = 0;
+      const TaskOptions& options = {}) = 0;
 
   // Returns when all writes that this node has are on its disk, on any node. It costs one fsync,
   // however many keys there are. Errors as for Checkpoint.
   [[nodiscard]] virtual absl::Status SyncLog(
-      const WorkOptions& options = {}) = 0;
+      const TaskOptions& options = {}) = 0;
 
   // Makes this node master and the only member, as Redis' REPLICAOF NO ONE does. The other
   // nodes follow when they learn of it, drop the writes that it lacks, and get their votes back.

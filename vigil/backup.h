@@ -19,7 +19,7 @@
 #include "vigil/change.h"
 #include "vigil/options.h"
 #include "vigil/status.h"
-#include "vigil/work.h"
+#include "vigil/task.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -37,7 +37,7 @@ struct BackupInfo {
 
 // Called with the progress about ten times a second, on a thread other than the
 // caller's, until the call returns.
-using OnWork = std::function<void(const WorkStatus&)>;
+using OnProgress = std::function<void(const TaskStatus&)>;
 
 // Reads every byte of the backup in `dir`, and changes nothing. OK means that
 // all of them are as they were written.
@@ -47,8 +47,8 @@ using OnWork = std::function<void(const WorkStatus&)>;
 //   kInternal            the disk failed
 //   kDeadlineExceeded    options.timeout has passed; kCancelled: options.cancel
 absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
-                                        const OnWork& on_work = nullptr,
-                                        const WorkOptions& options = {});
+                                        const OnProgress& on_progress = nullptr,
+                                        const TaskOptions& options = {});
 
 // Restores the backup in `dir` to node.data_dir, completely or not at all. (If
 // the process dies at the very end, Node::Open refuses the data_dir: remove it,
@@ -70,10 +70,9 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 //   kDeadlineExceeded    options.timeout has passed; kCancelled:
 //                        options.cancel. The data_dir is missing or empty, or
 //                        is removed as soon as the disk answers
-absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
-                                         const Options& node,
-                                         const OnWork& on_work = nullptr,
-                                         const WorkOptions& options = {});
+absl::StatusOr<BackupInfo> RestoreBackup(
+    const std::string& dir, const Options& node,
+    const OnProgress& on_progress = nullptr, const TaskOptions& options = {});
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -156,7 +156,7 @@ class Client : public Store {
 
   // What an operator does with `node` (admin.h). Changes of members need the master,
   // and Recover a surviving member. All but ConfigGet need ClientAccess::kAdmin.
-  // Backup takes an absolute path, and no WorkOptions::cancel. After Failover,
+  // Backup takes an absolute path, and no TaskOptions::cancel. After Failover,
   // topology() may show the new master a moment later. Lifetime: the client's.
   virtual Admin& admin(const std::string& node = {}) = 0;
 

@@ -32,7 +32,7 @@
 #include "absl/time/time.h"
 #include "vigil/change.h"
 #include "vigil/operation.h"
-#include "vigil/work.h"
+#include "vigil/task.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -96,7 +96,7 @@ struct DroppedWrites {
 absl::Status ReadDroppedWrites(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
-    const WorkOptions& options = {});
+    const TaskOptions& options = {});
 
 // One of the files in <data_dir>/dropped.
 struct DroppedFile {
@@ -115,7 +115,7 @@ struct DroppedFile {
 //   kDeadlineExceeded  options.timeout has passed
 //   kCancelled         options.cancel was requested
 absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
-    const std::string& data_dir, const WorkOptions& options = {});
+    const std::string& data_dir, const TaskOptions& options = {});
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -60,9 +60,9 @@
 #include "vigil/options.h"
 #include "vigil/status.h"
 #include "vigil/store.h"
+#include "vigil/task.h"
 #include "vigil/transaction.h"
 #include "vigil/values.h"
-#include "vigil/work.h"
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -89,11 +89,11 @@ class Node : public Store {
   //   kResourceExhausted   the disk is full; free some space and try again
   //   kDataLoss            the directory is damaged; no data were discarded
   //   kInternal            the disk failed
-  //   kDeadlineExceeded    work.timeout has passed
-  //   kCancelled           work.cancel was requested. After both, the directory
+  //   kDeadlineExceeded    task.timeout has passed
+  //   kCancelled           task.cancel was requested. After both, the directory
   //                        may stay in use until the disk answers
   static absl::StatusOr<std::unique_ptr<Node>> Open(
-      const Options& options, const WorkOptions& work = {});
+      const Options& options, const TaskOptions& task = {});
 
   // --- Writes
 

@@ -386,7 +386,7 @@ struct Options {
   // ten times a second and at their end. Runs on a thread of its own, like
   // `logger`, and must not call the node. The work does not wait for it: if it
   // is slow, it misses older reports.
-  std::function<void(const WorkStatus&)> on_progress = {};
+  std::function<void(const TaskStatus&)> on_progress = {};
 
   // Sentinel events as they happen, in order, on the node's callback thread.
   // May call the node; must not destroy it.

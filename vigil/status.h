@@ -311,21 +311,21 @@ struct KeyspaceStatus {
   uint64_t expires = 0;  // keys that have an expiry
 };
 
-// Work that takes long. `what` is one of
+// A long-running task. `what` is one of
 //   "load", "full_sync", "rewind", "backup", "verify"
 //   "replay"   of the log; its records count as keys
 //   "check"    a round of Admin::Check; has no keys
 //   "flush"    erasing the keys of flushed databases; has no bytes
 //   "restore"  of a backup; its keys are estimated from the bytes
-// While a node opens, and for work that is done without a node, only
+// While a node opens, and for a task that runs without a node, only
 // Options::on_progress and similar callbacks report it.
-struct WorkStatus {
+struct TaskStatus {
   std::string what;
   uint64_t keys = 0;         // done
   uint64_t total = 0;        // estimated number of keys; 0: unknown
   uint64_t bytes = 0;        // done
   uint64_t total_bytes = 0;  // estimated; 0: unknown
-  // Averages since the work began.
+  // Averages since the task began.
   double keys_per_second = 0;
   double bytes_per_second = 0;
   absl::Duration eta = absl::InfiniteDuration();  // infinite: unknown
@@ -510,7 +510,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   uint64_t misses = 0;  // and not found
   uint64_t dropped_log_lines = 0;           // see Options::logger
   std::vector<OperationStatus> operations;  // those called since the start
-  std::vector<WorkStatus> works;            // under way
+  std::vector<TaskStatus> tasks;            // running
   std::vector<WatcherStatus> watchers;
   uint64_t callback_exceptions = 0;     // caught; the log says which
   std::vector<SlowOperation> slow_log;  // newest first

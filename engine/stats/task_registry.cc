@@ -64,8 +64,8 @@ void TaskRegistry::Task::AddFileBytes(uint64_t bytes) {
   Add(static_cast<uint64_t>(keys) - keys_, bytes);
 }
 
-WorkStatus TaskRegistry::Task::status() const {
-  WorkStatus work{.what = what_,
+TaskStatus TaskRegistry::Task::status() const {
+  TaskStatus work{.what = what_,
                   .keys = keys_,
                   .total = total_keys_,
                   .bytes = bytes_,
@@ -83,9 +83,9 @@ WorkStatus TaskRegistry::Task::status() const {
   return work;
 }
 
-std::vector<WorkStatus> TaskRegistry::list() const {
+std::vector<TaskStatus> TaskRegistry::list() const {
   MutexLock lock(mu_);
-  std::vector<WorkStatus> tasks;
+  std::vector<TaskStatus> tasks;
   for (const Task* task : tasks_) tasks.push_back(task->status());
   return tasks;
 }

@@ -24,7 +24,7 @@ namespace vigil::engine {
 
 class TaskRegistry {
  public:
-  using Listener = std::function<void(const WorkStatus&)>;
+  using Listener = std::function<void(const TaskStatus&)>;
 
   // `listener` may be empty. The threads that do the work call it, while the
   // registry is not locked; two of them may do so at the same time, also for
@@ -49,7 +49,7 @@ class TaskRegistry {
 
    private:
     friend class TaskRegistry;
-    WorkStatus status() const;
+    TaskStatus status() const;
 
     TaskRegistry& registry_;
     const std::string what_;
@@ -61,7 +61,7 @@ class TaskRegistry {
     std::atomic<int64_t> report_at_ns_;
   };
 
-  std::vector<WorkStatus> list() const;
+  std::vector<TaskStatus> list() const;
 
  private:
   const Clock& clock_;

@@ -28,19 +28,19 @@ class EngineTasks : public EngineTest {
 
   void Open() {
     engine_ = *Engine::Open(options_, nullptr, clock_, nullptr,
-                            [this](const WorkStatus& task) {
+                            [this](const TaskStatus& task) {
                               MutexLock lock(mu_);
                               reported_.push_back(task);
                             });
   }
-  std::vector<WorkStatus> reported() {
+  std::vector<TaskStatus> reported() {
     MutexLock lock(mu_);
     return reported_;
   }
   // "what keys/total bytes"
   std::vector<std::string> Running() const {
     std::vector<std::string> tasks;
-    for (const WorkStatus& task : engine_->tasks()) {
+    for (const TaskStatus& task : engine_->tasks()) {
       tasks.push_back(task.what + " " + std::to_string(task.keys) + "/" +
                       std::to_string(task.total) + " " +
                       std::to_string(task.bytes));
@@ -50,7 +50,7 @@ class EngineTasks : public EngineTest {
 
  private:
   Mutex mu_;
-  std::vector<WorkStatus> reported_ ABSL_GUARDED_BY(mu_);
+  std::vector<TaskStatus> reported_ ABSL_GUARDED_BY(mu_);
 };
 
 TEST_F(EngineTasks, AFullSyncReportsKeysAndBytes) {
@@ -125,7 +125,7 @@ TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
        shard_id = (shard_id + 1) % 4) {
     data.Write(shard_id, [](Shard& shard) { shard.EraseSomeFlushed(); });
     flush.Update();
-    const std::vector<WorkStatus> left = tasks.list();
+    const std::vector<TaskStatus> left = tasks.list();
     if (left.empty()) break;
     EXPECT_EQ(left[0].keys, kKeys - data.flushed_cells());
   }
@@ -148,7 +148,7 @@ TEST_F(EngineTasks, ErasingFlushedKeysIsATask) {
     while (engine_->status().bytes.cells > kKeys) std::this_thread::yield();
   }
   while (!engine_->tasks().empty()) std::this_thread::yield();
-  for (const WorkStatus& task : reported()) {
+  for (const TaskStatus& task : reported()) {
     EXPECT_EQ(task.what, "flush");
     EXPECT_LE(task.keys, task.total);
     if (task.keys == task.total) keys += task.keys;

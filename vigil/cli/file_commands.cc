@@ -15,15 +15,15 @@
 namespace vigil::cli {
 namespace {
 
-WorkOptions WorkOf(const Arguments& arguments) {
-  return {.timeout = arguments.timeout.value_or(WorkOptions{}.timeout)};
+TaskOptions WorkOf(const Arguments& arguments) {
+  return {.timeout = arguments.timeout.value_or(TaskOptions{}.timeout)};
 }
 
-// Runs `work`, which takes an OnWork, and describes the backup that it returns.
+// Runs `work`, which takes an OnProgress, and describes the backup that it returns.
 Answer WithProgress(const char* done, const auto& work) {
   const absl::StatusOr<BackupInfo> info = [&] {
     ProgressLine progress;
-    return work([&](const WorkStatus& status) { progress.Show(status); });
+    return work([&](const TaskStatus& status) { progress.Show(status); });
   }();
   if (!info.ok()) return info.status();
   std::cout << done << ": "
@@ -118,7 +118,7 @@ auto WithRemoteProgress(Client& client, const std::string& node,
   for (ProgressLine progress; result.wait_for(std::chrono::milliseconds(250)) !=
                               std::future_status::ready;) {
     const NodeStatus status = client.status(node).value_or(NodeStatus{});
-    for (const WorkStatus& work : status.works) {
+    for (const TaskStatus& work : status.tasks) {
       if (work.what == what) progress.Show(work);
     }
   }
@@ -167,8 +167,8 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
 }
 
 Answer Verify(const Arguments& arguments) {
-  return WithProgress("intact", [&](const OnWork& on_work) {
-    return VerifyBackup(arguments.path, on_work, WorkOf(arguments));
+  return WithProgress("intact", [&](const OnProgress& on_progress) {
+    return VerifyBackup(arguments.path, on_progress, WorkOf(arguments));
   });
 }
 
@@ -184,8 +184,8 @@ Answer Restore(const Arguments& arguments) {
     node.members.push_back(
         {member.substr(0, equals), member.substr(equals + 1)});
   }
-  return WithProgress("restored", [&](const OnWork& on_work) {
-    return RestoreBackup(arguments.path, node, on_work, WorkOf(arguments));
+  return WithProgress("restored", [&](const OnProgress& on_progress) {
+    return RestoreBackup(arguments.path, node, on_progress, WorkOf(arguments));
   });
 }
 

@@ -101,7 +101,7 @@ ProgressLine::~ProgressLine() {
   if (in_place_) std::cerr << "\r\033[K";
 }
 
-void ProgressLine::Show(const WorkStatus& work) {
+void ProgressLine::Show(const TaskStatus& work) {
   in_place_ = isatty(STDERR_FILENO) == 1;
   if (!in_place_ && SteadyNow() - shown_ < absl::Seconds(1)) return;
   shown_ = SteadyNow();

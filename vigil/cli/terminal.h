@@ -39,7 +39,7 @@ absl::Status Confirm(const std::string& warning, bool yes);
 class ProgressLine {
  public:
   ~ProgressLine();
-  void Show(const WorkStatus& work);
+  void Show(const TaskStatus& work);
 
  private:
   absl::Time shown_ = SteadyNow();

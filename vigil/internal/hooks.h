@@ -231,7 +231,7 @@ absl::Status CheckCertificates(const TlsOptions& tls);
 // replicas until a Witness watches the group, as Redis does not fail over without sentinels.
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
     std::shared_ptr<SharedPort> port, const Options& options,
-    const WorkOptions& work);
+    const TaskOptions& work);
 
 // Threads that any number of clients and witnesses can share, as those of a sentinel do. The
 // threads end with the last of these, and the last copy of the result. A callback that takes its

@@ -38,7 +38,7 @@ struct LoadingPort::Progress {
 
   const absl::Time began = absl::Now();
   Mutex mutex;
-  WorkStatus step ABSL_GUARDED_BY(mutex);
+  TaskStatus step ABSL_GUARDED_BY(mutex);
 };
 
 absl::Status LoadingPort::OpenFor(uint64_t bytes) {
@@ -49,7 +49,7 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   const auto sockets = port_.DuplicateSockets();
   if (!sockets.ok()) return sockets.status();
   progress_ = std::make_shared<Progress>();
-  WorkStatus first;
+  TaskStatus first;
   first.total_bytes = bytes;
   on_progress()(first);
 
@@ -80,9 +80,9 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   return server.status();
 }
 
-OnWork LoadingPort::on_progress() const {
+OnProgress LoadingPort::on_progress() const {
   if (!progress_) return nullptr;
-  return [progress = progress_](const WorkStatus& step) {
+  return [progress = progress_](const TaskStatus& step) {
     const MutexLock lock(progress->mutex);
     progress->step = step;
   };

@@ -28,7 +28,7 @@ class LoadingPort {
   absl::Status OpenFor(uint64_t bytes);
   // Takes the bytes of the present step, for INFO. It may be called on any thread, and
   // outlive this object. Null: the port is not open.
-  OnWork on_progress() const;
+  OnProgress on_progress() const;
 
  private:
   struct Progress;

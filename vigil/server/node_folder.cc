@@ -236,7 +236,7 @@ absl::Status NodeFolder::Save(const PlacementState& placement_state) {
   return written;
 }
 
-absl::Status NodeFolder::BackUp(Node& node, const WorkOptions& work) const {
+absl::Status NodeFolder::BackUp(Node& node, const TaskOptions& work) const {
   RemoveCopy(Sibling(".backup"));
   RemoveCopy(Sibling(".backup.tmp"));
   return node.admin().Backup(Sibling(".backup"), work);

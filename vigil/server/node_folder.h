@@ -63,7 +63,7 @@ class NodeFolder {
 
   // A node cannot change its group, so these two replace the folder. In between,
   // close the node. First, to take its data along:
-  absl::Status BackUp(Node& node, const WorkOptions& work) const;
+  absl::Status BackUp(Node& node, const TaskOptions& work) const;
   // `options` are the new node's. `restores`: the new folder gets the data of BackUp. Returns
   // where the old folder is now; empty: it was redundant.
   absl::StatusOr<std::string> Replace(const PlacementState& placement_state,

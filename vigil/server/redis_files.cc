@@ -95,7 +95,7 @@ absl::Status ReplayRedisFile(Node& store, const std::string& file,
 absl::StatusOr<ImportOptions> BeginLoad(const std::vector<std::string>& files,
                                         const LoadContext& context) {
   const Process& process = context.process;
-  WorkStatus work;
+  TaskStatus work;
   for (const std::string& file : files) {
     std::error_code none;
     if (const uint64_t size = fs::file_size(file, none); !none)
@@ -206,7 +206,7 @@ absl::Status SetDataAside(const fs::path& data_dir, const Process& process) {
 absl::Status MakeDataDir(const Options& node, bool replaces,
                          const LoadContext& context) {
   const Process& process = context.process;
-  const WorkOptions work{absl::InfiniteDuration(), process.stopping()};
+  const TaskOptions work{absl::InfiniteDuration(), process.stopping()};
   const fs::path scratch = node.data_dir + ".loading";
   std::error_code ignored;  // a later step fails, with its own error
   fs::remove_all(scratch, ignored);

@@ -51,7 +51,7 @@ TEST_F(ProcessDirectory, WorkInProgressOutlivesChdir) {
     Options copy = test::OptionsOfGroup(1, "")[0];
     copy.data_dir = "copy";
     // The work begins in the folder. Its first report leaves that.
-    const OnWork leave = [](const WorkStatus&) {
+    const OnProgress leave = [](const TaskStatus&) {
       std::filesystem::current_path("/proc");
     };
     std::filesystem::current_path(folder_);

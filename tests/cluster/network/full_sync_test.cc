@@ -35,7 +35,7 @@ class NodeFullSync : public testing::Test {
       o.max_value_bytes = 16 << 10;
       o.log_disk_bytes = o.log_memory_bytes = 1 << 20;
       o.checkpoint_period = absl::Milliseconds(100);
-      o.on_progress = [this](const WorkStatus& work) {
+      o.on_progress = [this](const TaskStatus& work) {
         if (work.what == "full_sync") shown_keys_ = work.keys;
       };
       o.on_event = [this, node = o.node_id[0] - 'a'](const Event& event) {
@@ -143,10 +143,10 @@ TEST_F(NodeFullSync, ItsProgressIsInTheStatus) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options&) {}));
   ASSERT_NO_FATAL_FAILURE(BeginSync());
   const NodeStatus status = replica().status();
-  ASSERT_EQ(status.works.size(), 1u);
-  EXPECT_EQ(status.works[0].what, "full_sync");
-  EXPECT_GT(status.works[0].keys, 0u);
-  EXPECT_LT(status.works[0].keys, status.works[0].total);
+  ASSERT_EQ(status.tasks.size(), 1u);
+  EXPECT_EQ(status.tasks[0].what, "full_sync");
+  EXPECT_GT(status.tasks[0].keys, 0u);
+  EXPECT_LT(status.tasks[0].keys, status.tasks[0].total);
   EndSync();
 }
 

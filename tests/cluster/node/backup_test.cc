@@ -48,7 +48,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
 
   int reported = 0;
   const auto checked =
-      VerifyBackup(Dir("backup"), [&](const WorkStatus&) { ++reported; });
+      VerifyBackup(Dir("backup"), [&](const TaskStatus&) { ++reported; });
   ASSERT_TRUE(checked.ok()) << checked.status();
   EXPECT_GT(checked->bytes, 0u);
   EXPECT_GE(checked->position.index, 1000u);
@@ -230,11 +230,12 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
   ASSERT_TRUE(SetKeys(Master(group), "k", 2000).ok());
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   for (const std::string what : {"verify", "restore"}) {
-    WorkStatus last;
-    const OnWork on_work = [&](const WorkStatus& work) { last = work; };
-    const auto done = what == "verify" ? VerifyBackup(Dir("backup"), on_work)
-                                       : RestoreBackup(Dir("backup"),
-                                                       NewGroup(1)[0], on_work);
+    TaskStatus last;
+    const OnProgress on_progress = [&](const TaskStatus& work) { last = work; };
+    const auto done =
+        what == "verify"
+            ? VerifyBackup(Dir("backup"), on_progress)
+            : RestoreBackup(Dir("backup"), NewGroup(1)[0], on_progress);
     ASSERT_TRUE(done.ok()) << done.status();
     EXPECT_EQ(last.what, what);
     EXPECT_EQ(last.keys, 2000u);
@@ -252,7 +253,7 @@ TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   Options restored = NewGroup(1)[0];
   ASSERT_TRUE(RestoreBackup(Dir("backup"), restored).ok());
   std::atomic<int> loads{0};
-  restored.on_progress = [&](const WorkStatus& work) {
+  restored.on_progress = [&](const TaskStatus& work) {
     loads += work.what == "load";
   };
   const LiveNode node(restored);

@@ -21,7 +21,7 @@ using engine::MemoryStorage;
 
 absl::StatusOr<std::unique_ptr<Node>> OpenOn(std::shared_ptr<MemoryDisk> disk,
                                              const Options& options,
-                                             const WorkOptions& work = {}) {
+                                             const TaskOptions& work = {}) {
   return NodeImpl::Open(options, work,
                         [disk](const std::string&, const Logger&) {
                           return std::make_unique<MemoryStorage>(disk);
@@ -42,7 +42,7 @@ class NodeHangingDisk : public ::testing::Test {
     EXPECT_TRUE(Eventually([&] { return disk_.use_count() == 1; }));
   }
 
-  absl::StatusOr<std::unique_ptr<Node>> Open(const WorkOptions& work = {}) {
+  absl::StatusOr<std::unique_ptr<Node>> Open(const TaskOptions& work = {}) {
     return OpenOn(disk_, options_, work);
   }
 

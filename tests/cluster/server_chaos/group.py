@@ -74,7 +74,7 @@ class Host:
     def is_working_on(self, what, unloaded=False):
         """`what` is "full_sync" or "rewind"."""
         info = self.info()
-        return (any(name.startswith("work") and work["what"] == what for name, work in info.items())
+        return (any(name.startswith("task") and task["what"] == what for name, task in info.items())
                 and (not unloaded or info["loading"] == 1))
 
     def pause(self):
@@ -182,7 +182,7 @@ class Group(Deployment):
                 batch.execute()
 
     def describe(self):
-        shown = ("role master_host master_link_status member_kind epoch last_index loading work0 "
+        shown = ("role master_host master_link_status member_kind epoch last_index loading task0 "
                  "failover_obstacle db0").split()
         return "".join(
             f"\n  {host} ({host.ip}), whose sentinel names {host.named_master()}: "

@@ -294,9 +294,9 @@ TEST_F(RocksDbBackup, TwoRestoresDoNotShareADirectory) {
 
 TEST_F(RocksDbBackup, ReportsItsProgress) {
   Run(100);
-  std::vector<WorkStatus> reported;
+  std::vector<TaskStatus> reported;
   TaskRegistry report(
-      task_clock_, [&](const WorkStatus& work) { reported.push_back(work); });
+      task_clock_, [&](const TaskStatus& work) { reported.push_back(work); });
   ASSERT_TRUE(storage_->Backup(backup(), kLabels, report, {}).ok());
   ASSERT_FALSE(reported.empty());
   EXPECT_EQ(reported.back().what, "backup");
@@ -349,7 +349,7 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
   // Cancel in the middle of the copy.
   std::stop_source stop;
   TaskRegistry cancel(task_clock_,
-                      [&](const WorkStatus&) { stop.request_stop(); });
+                      [&](const TaskStatus&) { stop.request_stop(); });
   Limit cancelled;
   cancelled.stop = stop.get_token();
   EXPECT_EQ(storage_->Backup(backup(), kLabels, cancel, cancelled).code(),

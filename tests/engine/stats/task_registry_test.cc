@@ -17,9 +17,9 @@ using testing::SizeIs;
 class TaskRegistryTest : public testing::Test {
  protected:
   ManualClock clock_;
-  std::vector<WorkStatus> reported_;
+  std::vector<TaskStatus> reported_;
   TaskRegistry registry_{
-      clock_, [this](const WorkStatus& task) { reported_.push_back(task); }};
+      clock_, [this](const TaskStatus& task) { reported_.push_back(task); }};
 };
 
 TEST_F(TaskRegistryTest, ListsRunningTasks) {
@@ -32,7 +32,7 @@ TEST_F(TaskRegistryTest, ListsRunningTasks) {
     EXPECT_THAT(registry_.list(), SizeIs(2));
   }
   ASSERT_THAT(registry_.list(), SizeIs(1));
-  const WorkStatus task = registry_.list()[0];
+  const TaskStatus task = registry_.list()[0];
   EXPECT_EQ(task.what, "load");
   EXPECT_EQ(task.keys, 10u);
   EXPECT_EQ(task.bytes, 700u);

@@ -57,7 +57,7 @@ NodeState StateOf(const Node& node) {
           .linked = s.linked,
           .syncing = s.syncing,
           .in_full_sync =
-              std::ranges::count(s.works, "full_sync", &WorkStatus::what) > 0,
+              std::ranges::count(s.tasks, "full_sync", &TaskStatus::what) > 0,
           .full_syncs = s.full_syncs,
           .rewinds = s.rewinds,
           .dropped_writes = s.dropped_writes,

@@ -90,7 +90,7 @@ NodeStatus Master() {
                   {.name = "set", .calls = 1}};
   s.keyspaces = {{.database = 0, .keys = 10, .expires = 2},
                  {.database = 7, .keys = 1}};
-  s.works = {{.what = "backup",
+  s.tasks = {{.what = "backup",
               .keys = 50,
               .total = 200,
               .bytes = 5000,
@@ -166,8 +166,8 @@ checkpoint_index:100
 rdb_changes_since_last_save:20
 aof_last_write_status:ok
 aof_buffer_length:4096
-work0:what=backup,keys=50,total=200,bytes=5000,total_bytes=20000,keys_per_sec=25,bytes_per_sec=2500,eta_seconds=6
-work1:what=flush,keys=3,bytes=0,keys_per_sec=0,bytes_per_sec=0
+task0:what=backup,keys=50,total=200,bytes=5000,total_bytes=20000,keys_per_sec=25,bytes_per_sec=2500,eta_seconds=6
+task1:what=flush,keys=3,bytes=0,keys_per_sec=0,bytes_per_sec=0
 
 # Stats
 total_commands_processed:1001

@@ -131,7 +131,7 @@ TEST(StatusTable, HasARowForEachMember) {
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
   const NodeStatus sent{.unavailable_reason = "\xc3\xa4",
                         .lineage = "\xff",
-                        .works = {{}},
+                        .tasks = {{}},
                         .big_keys = {{.key = "\xff"}}};
   const Request like = StatusRequest{};
   const auto got =
@@ -139,7 +139,7 @@ TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
   EXPECT_EQ(got.unavailable_reason, "\xc3\xa4");
   EXPECT_EQ(got.lineage, "\\xff");
   EXPECT_EQ(got.big_keys.at(0).key, "\xff");
-  EXPECT_EQ(got.works.at(0).eta, absl::InfiniteDuration());
+  EXPECT_EQ(got.tasks.at(0).eta, absl::InfiniteDuration());
   EXPECT_TRUE(got.health.ok());
 }
 

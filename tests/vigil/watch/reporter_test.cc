@@ -103,13 +103,13 @@ TEST_F(ReporterTest, LinesWaitWhileTheSystemRefusesAThread) {
 
 TEST_F(ReporterTest, OnProgressMayBlockAndThrowAndStillGetsTheLastReport) {
   uint64_t keys = 0;
-  options_.on_progress = [&](const WorkStatus& work) {
+  options_.on_progress = [&](const TaskStatus& work) {
     turnstile_.Pass();
     keys = work.keys;
     throw std::runtime_error("from on_progress");
   };
   const Reporter reporter(options_);
-  WorkStatus work;
+  TaskStatus work;
   for (work.keys = 1; work.keys <= 1000; ++work.keys)
     reporter.on_progress()(work);
   turnstile_.Open();

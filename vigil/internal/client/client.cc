@@ -257,7 +257,7 @@ class ClientImpl final : public Client {
           {node_}, admin::RecoverRequest{options.dry_run, options.confirmed},
           options.timeout);
     }
-    absl::StatusOr<CheckReport> Check(const WorkOptions& options) override {
+    absl::StatusOr<CheckReport> Check(const TaskOptions& options) override {
       if (options.cancel.stop_possible()) {
         return absl::InvalidArgumentError(
             "cancel is set, but a client cannot cancel a check; use timeout");
@@ -265,7 +265,7 @@ class ClientImpl final : public Client {
       return client_.Call({node_}, admin::CheckRequest{}, options.timeout);
     }
     absl::Status Backup(const std::string& dir,
-                        const WorkOptions& options) override {
+                        const TaskOptions& options) override {
       if (options.cancel.stop_possible()) {
         return absl::InvalidArgumentError(
             "cancel is set, but a client cannot cancel a backup; use timeout");

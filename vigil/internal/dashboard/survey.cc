@@ -254,7 +254,7 @@ std::vector<std::string> Survey::Remarks() const {
     if (master != nullptr && status->server.version != master->server.version)
       remark("version ", status->server.version, "; the master has ",
              master->server.version);
-    for (const WorkStatus& work : status->works)
+    for (const TaskStatus& work : status->tasks)
       remark(work.what, " at ", Bytes(work.bytes), " of ",
              Bytes(work.total_bytes));
   }

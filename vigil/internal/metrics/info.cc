@@ -113,7 +113,7 @@ void Memory(const NodeStatus& s, Lines& lines) {
   }
 }
 
-std::string InWords(const WorkStatus& work) {
+std::string InWords(const TaskStatus& work) {
   std::string line = absl::StrCat("what=", work.what, ",keys=", work.keys);
   if (work.total != 0) absl::StrAppend(&line, ",total=", work.total);
   absl::StrAppend(&line, ",bytes=", work.bytes);
@@ -138,8 +138,8 @@ void Persistence(const NodeStatus& s, Lines& lines) {
     lines.AddWords("aof_last_write_error", s.health.message());
     lines.Add("aof_buffer_length", s.back_pressure.backlog_bytes);
   }
-  for (size_t i = 0; i < s.works.size(); ++i)
-    lines.Add(Sprintf("work%d", i), InWords(s.works[i]));
+  for (size_t i = 0; i < s.tasks.size(); ++i)
+    lines.Add(Sprintf("task%d", i), InWords(s.tasks[i]));
 }
 
 void Stats(const NodeStatus& s, Lines& lines) {

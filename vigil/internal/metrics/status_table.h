@@ -181,7 +181,7 @@ void VisitStore(auto& s, auto&& row) {
   row("keyspaces", s.keyspaces);
   row("memory", s.memory);
   row("health", s.health);
-  row("works", s.works);
+  row("tasks", s.tasks);
   row("big_keys", s.big_keys);
   row("server", s.server);
   row("certificate_expiry", s.certificate_expiry);

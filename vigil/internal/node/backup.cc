@@ -27,12 +27,12 @@ namespace vigil {
 namespace {
 
 // For work that runs without a node.
-engine::TaskRegistry::Listener ListenerOf(const OnWork& on_work) {
-  if (!on_work) return nullptr;
-  return
-      [on_work, exceptions = ExceptionsWithoutNode()](const WorkStatus& work) {
-        exceptions.Run("on_work", [&] { on_work(work); });
-      };
+engine::TaskRegistry::Listener ListenerOf(const OnProgress& on_progress) {
+  if (!on_progress) return nullptr;
+  return [on_progress,
+          exceptions = ExceptionsWithoutNode()](const TaskStatus& work) {
+    exceptions.Run("on_progress", [&] { on_progress(work); });
+  };
 }
 
 // The label that says when a backup was begun, in milliseconds since 1970.
@@ -148,12 +148,12 @@ using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&,
 
 // Runs `doing` on a thread of its own, and waits for it as long as `options`
 // allow.
-absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
-                                   const OnWork& on_work, Doing doing) {
+absl::StatusOr<BackupInfo> Bounded(const Task& task, const TaskOptions& options,
+                                   const OnProgress& on_progress, Doing doing) {
   if (absl::Status s = CheckHeadroom(kStorageFootprint); !s.ok()) return s;
   const auto gate = std::make_shared<CallbackGate>();
   const auto info = std::make_shared<BackupInfo>();
-  const OnWork guarded = CallbackGate::Guard(gate, on_work);
+  const OnProgress guarded = CallbackGate::Guard(gate, on_progress);
   const auto blocking = BlockingTask::Begin(
       task.thread, task.what, Limit::In(options.timeout, options.cancel),
       [info, guarded, doing = std::move(doing)](const Limit& limit) {
@@ -173,7 +173,7 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const WorkOptions& options,
 }  // namespace
 
 absl::Status NodeAdminImpl::Backup(const std::string& dir,
-                                   const WorkOptions& options) {
+                                   const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   const std::string to = AbsolutePath(dir);
   const Limit limit = Limit::In(options.timeout, options.cancel);
@@ -197,17 +197,17 @@ std::optional<absl::Time> LastBackupOf(const engine::Engine& engine) {
 }
 
 absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
-                                        const OnWork& on_work,
-                                        const WorkOptions& options) {
+                                        const OnProgress& on_progress,
+                                        const TaskOptions& options) {
   return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
-                 options, on_work,
+                 options, on_progress,
                  std::bind_front(VerifyFiles, AbsolutePath(dir)));
 }
 
 absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
                                          const Options& node,
-                                         const OnWork& on_work,
-                                         const WorkOptions& options) {
+                                         const OnProgress& on_progress,
+                                         const TaskOptions& options) {
   if (absl::Status valid = node.Validate(); !valid.ok()) return valid;
   if (node.data_dir.empty()) {
     return absl::InvalidArgumentError(
@@ -223,7 +223,7 @@ absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
   return Bounded({.thread = "vigil-restore",
                   .what = "the restore",
                   .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
-                 options, on_work,
+                 options, on_progress,
                  std::bind_front(Restore, AbsolutePath(dir), to));
 }
 

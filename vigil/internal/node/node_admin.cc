@@ -102,7 +102,7 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
   return report;
 }
 
-absl::StatusOr<CheckReport> NodeAdminImpl::Check(const WorkOptions& options) {
+absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   const auto answer = std::make_shared<OneShot<absl::StatusOr<CheckReport>>>();
   const std::stop_callback on_close(parts_.closing.get_token(), [answer] {
@@ -158,7 +158,7 @@ absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,
   return parts_.security->Update(security, Limit::In(timeout));
 }
 
-absl::Status NodeAdminImpl::Checkpoint(const WorkOptions& options) {
+absl::Status NodeAdminImpl::Checkpoint(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   engine::Engine& engine = *parts_.engine;
   if (engine.memory_only()) {
@@ -172,7 +172,7 @@ absl::Status NodeAdminImpl::Checkpoint(const WorkOptions& options) {
       });
 }
 
-absl::Status NodeAdminImpl::SyncLog(const WorkOptions& options) {
+absl::Status NodeAdminImpl::SyncLog(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   engine::Engine& engine = *parts_.engine;
   if (engine.memory_only())

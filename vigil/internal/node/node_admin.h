@@ -40,12 +40,12 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status FinishUpgrade(Duration timeout) override {
     return Change({Kind::kFinishUpgrade, {}, {}}, timeout);
   }
-  absl::StatusOr<CheckReport> Check(const WorkOptions& options) override;
+  absl::StatusOr<CheckReport> Check(const TaskOptions& options) override;
   // In backup.cc, beside what reads a backup.
   absl::Status Backup(const std::string& dir,
-                      const WorkOptions& options) override;
-  absl::Status Checkpoint(const WorkOptions& options) override;
-  absl::Status SyncLog(const WorkOptions& options) override;
+                      const TaskOptions& options) override;
+  absl::Status Checkpoint(const TaskOptions& options) override;
+  absl::Status SyncLog(const TaskOptions& options) override;
   absl::Status ConfigSet(const OptionTexts& options) override;
   absl::StatusOr<OptionTexts> ConfigGet() const override;
   absl::Status TakeOver(Duration timeout) override;

@@ -64,7 +64,7 @@ Value ToValue(engine::Entry&& entry) {
 int OwnThreadSlot() { return ThisThreadSlot(); }
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
-                                                 const WorkOptions& work) {
+                                                 const TaskOptions& work) {
   return OpenOnSharedPort(nullptr, options, work);
 }
 
@@ -75,7 +75,7 @@ absl::Status CheckCertificates(const TlsOptions& tls) {
 
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
     std::shared_ptr<SharedPort> port, const Options& options,
-    const WorkOptions& work) {
+    const TaskOptions& work) {
   if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
   return NodeImpl::Open(
       options, work,
@@ -88,7 +88,7 @@ absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
 }
 
 absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
-    const Options& options, const WorkOptions& work, OpenStorage open_storage,
+    const Options& options, const TaskOptions& work, OpenStorage open_storage,
     std::unique_ptr<NodeNetwork> network,
     std::shared_ptr<SharedPort> shared_port, const Clock* clock) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;

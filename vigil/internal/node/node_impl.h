@@ -36,7 +36,7 @@ class NodeImpl final : public HookedNode {
   // Implements Node::Open, with any storage, network (null: gRPC) and clock (null: the system's).
   // REQUIRES: the options are valid.
   static absl::StatusOr<std::unique_ptr<Node>> Open(
-      const Options& options, const WorkOptions& work, OpenStorage open_storage,
+      const Options& options, const TaskOptions& work, OpenStorage open_storage,
       std::unique_ptr<NodeNetwork> network = nullptr,
       std::shared_ptr<SharedPort> shared_port = nullptr,
       const Clock* clock = nullptr);

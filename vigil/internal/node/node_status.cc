@@ -165,7 +165,7 @@ void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
   to.slow_log = stats.slow.entries();
   to.hot_keys = stats.hot.Top(kHotKeys);
   to.big_keys = engine.big_keys();
-  to.works = engine.tasks();
+  to.tasks = engine.tasks();
 }
 
 // `rule` describes the queue or lock whose key begins with `prefix`.

@@ -92,7 +92,7 @@ VIGIL_FIELDS(LatencyBucket, F(below), F(count))
 VIGIL_FIELDS(OperationStatus, F(name), F(calls), F(timed), F(mean), F(p50),
              F(p99), F(p999), F(max), F(buckets), F(total))
 VIGIL_FIELDS(KeyspaceStatus, F(database), F(keys), F(expires))
-VIGIL_FIELDS(WorkStatus, F(what), F(keys), F(total), F(bytes), F(total_bytes),
+VIGIL_FIELDS(TaskStatus, F(what), F(keys), F(total), F(bytes), F(total_bytes),
              F(keys_per_second), F(bytes_per_second), F(eta))
 VIGIL_FIELDS(WatcherStatus, F(index), F(behind), F(gaps))
 VIGIL_FIELDS(SlowOperation, F(id), F(ended), F(took), F(operation), F(key),

@@ -231,7 +231,7 @@ absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
 absl::Status ReadDroppedWrites(
     const std::string& file,
     const std::function<void(const DroppedWrite&)>& visit,
-    const WorkOptions& options) {
+    const TaskOptions& options) {
   const auto gate = std::make_shared<CallbackGate>();
   // By reference: the thread may end after this call, and must not keep alive
   // what `visit` holds.
@@ -250,7 +250,7 @@ absl::Status ReadDroppedWrites(
 }
 
 absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
-    const std::string& data_dir, const WorkOptions& options) {
+    const std::string& data_dir, const TaskOptions& options) {
   const auto files = std::make_shared<std::vector<DroppedFile>>();
   if (data_dir.empty()) return *files;
   const auto blocking = BlockingTask::Begin(

@@ -72,10 +72,10 @@ Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
                     absl::StrCat("dropped ", dropped, " log lines: ", why)};
       });
   if (!options.on_progress) return;
-  progress_ = std::make_shared<ReportQueue<WorkStatus>>(
+  progress_ = std::make_shared<ReportQueue<TaskStatus>>(
       "vigil-progress", kProgressMax,
       [on_progress = options.on_progress,
-       barrier = exceptions()](const WorkStatus& work) {
+       barrier = exceptions()](const TaskStatus& work) {
         return barrier.Run("on_progress", [&] { on_progress(work); });
       });
 }
@@ -90,7 +90,7 @@ Logger Reporter::logger() const {
 
 decltype(Options::on_progress) Reporter::on_progress() const {
   if (progress_ == nullptr) return {};
-  return [queue = progress_](const WorkStatus& work) { queue->Put(work); };
+  return [queue = progress_](const TaskStatus& work) { queue->Put(work); };
 }
 
 void Reporter::Retry() const {

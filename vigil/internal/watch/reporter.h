@@ -56,7 +56,7 @@ class Reporter {
   // A line about the logger would make it throw again.
   ExceptionBarrier unlogged_;
   std::shared_ptr<ReportQueue<Line>> lines_;
-  std::shared_ptr<ReportQueue<WorkStatus>> progress_;  // null: no on_progress
+  std::shared_ptr<ReportQueue<TaskStatus>> progress_;  // null: no on_progress
 };
 
 // For the callbacks of calls that have no node. It logs to standard error.

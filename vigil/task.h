@@ -1,16 +1,16 @@
-// WorkOptions: time-out and cancellation of an operation that may take long.
+// TaskOptions: time-out and cancellation of an operation that may take long.
 //
 //   std::stop_source stop;  // stop.request_stop() from any thread
 //   node->admin().Backup(dir, {.timeout = absl::Minutes(5),
 //                      .cancel = stop.get_token()});
 //
 // The call returns at the time-out or when it is cancelled, even if the disk
-// does not answer. The work then stops before its next step, and is undone. A
+// does not answer. The task then stops before its next step, and is undone. A
 // step that hangs in the kernel, because the disk does not answer, cannot be
 // interrupted: its thread, and what it uses (a directory, memory), stay until
 // the disk answers or the process ends.
-#ifndef VIGIL_WORK_H_
-#define VIGIL_WORK_H_
+#ifndef VIGIL_TASK_H_
+#define VIGIL_TASK_H_
 
 #include <stop_token>
 
@@ -20,7 +20,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-struct WorkOptions {
+struct TaskOptions {
   // The default is longer than a healthy disk needs for any data that fit in
   // memory. Zero or less: the call returns kDeadlineExceeded. Infinite: it may
   // wait for ever.
@@ -32,4 +32,4 @@ struct WorkOptions {
 }  // namespace vigil
 #pragma GCC visibility pop
 
-#endif  // VIGIL_WORK_H_
+#endif  // VIGIL_TASK_H_
