@@ -31,7 +31,7 @@ struct BackupInfo {
   uint64_t files = 0;
   uint64_t bytes = 0;
   // When it was begun, by its node's clock; the infinite past: not recorded.
-  absl::Time made = absl::InfinitePast();
+  absl::Time created_at = absl::InfinitePast();
   uint64_t keys = 0;  // that the node had then, in all databases
 };
 

@@ -165,12 +165,12 @@ struct ReplicaStatus {
   std::string name;
   std::string address;
   MemberKind kind = MemberKind::kMember;
-  bool linked = false;         // its stream from this node is up
-  bool syncing = false;        // linked, but not caught up: in a full sync, say
-  uint64_t held_index = 0;     // it holds the log up to this record
-  uint64_t lag = 0;            // records that it does not hold yet
-  absl::Duration silence;      // time since it was last heard from
-  uint64_t durable_index = 0;  // it has synced the log up to this record
+  bool linked = false;       // its stream from this node is up
+  bool syncing = false;      // linked, but not caught up: in a full sync, say
+  uint64_t match_index = 0;  // it holds the log up to this record
+  uint64_t lag = 0;          // records that it does not hold yet
+  absl::Duration heartbeat_age;  // time since it was last heard from
+  uint64_t durable_index = 0;    // it has synced the log up to this record
 };
 
 // The writes that a failover at this moment could lose: those of this epoch
@@ -185,12 +185,12 @@ struct UnreplicatedStatus {
 struct ForwardingStatus {
   // Writes that this node has forwarded to the master.
   uint64_t sent = 0;
-  uint64_t retried = 0;     // copies sent again, after a lost answer, say
-  uint64_t recognised = 0;  // the master had already decided an earlier copy
-  uint64_t refused = 0;     // ended with an error; nothing was applied
-  uint64_t unknown = 0;     // ended with an unknown outcome, but not cancelled
-  uint64_t under_way = 0;   // at the master at this moment
-  uint64_t waiting = 0;     // for a master, or for their turn
+  uint64_t retried = 0;       // copies sent again, after a lost answer, say
+  uint64_t deduplicated = 0;  // the master had already decided an earlier copy
+  uint64_t refused = 0;       // ended with an error; nothing was applied
+  uint64_t unknown = 0;    // ended with an unknown outcome, but not cancelled
+  uint64_t in_flight = 0;  // at the master at this moment
+  uint64_t waiting = 0;    // for a master, or for their turn
   // As master: writes that other nodes have forwarded to this one.
   uint64_t received = 0;    // with the copies that were sent again
   uint64_t duplicates = 0;  // copies of writes that had already been decided
@@ -374,7 +374,7 @@ struct LockStatus {
   uint64_t token = 0;
   uint64_t waiters = 0;
   // Since the holder's last renewal. Beyond the `ttl`, the holder is dead or cut off.
-  absl::Duration silence = {};
+  absl::Duration heartbeat_age = {};
   absl::Duration ttl = {};
   std::string name = {};
 };
@@ -535,7 +535,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // it. `unavailable_reason` says what to do.
   bool retired = false;
   // It is master, and takes the writes that need no quorum, whatever `unavailable_reason` says.
-  bool takes_writes = false;
+  bool accepts_writes = false;
   // The first kMaxRecipes of each, by name. Ages go by this node's wall clock.
   static constexpr size_t kMaxRecipes = 100;
   std::vector<QueueStatus> queues = {};

@@ -34,7 +34,7 @@ auto TupleMembers(MaybeConst<QueueStatus> auto& s) {
   return std::tie(s.ready, s.running, s.delayed, s.dead, s.oldest_age);
 }
 auto TupleMembers(MaybeConst<LockStatus> auto& s) {
-  return std::tie(s.holder, s.token, s.waiters, s.silence, s.ttl);
+  return std::tie(s.holder, s.token, s.waiters, s.heartbeat_age, s.ttl);
 }
 
 }  // namespace vigil

@@ -29,9 +29,9 @@ Answer WithProgress(const char* done, const auto& work) {
   std::cout << done << ": "
             << (info->group.empty() ? "a private store"
                                     : "group " + info->group)
-            << (info->made == absl::InfinitePast()
+            << (info->created_at == absl::InfinitePast()
                     ? ""
-                    : ", made " + Clock(info->made))
+                    : ", made " + Clock(info->created_at))
             << ", " << info->keys << " keys, epoch " << info->position.epoch
             << ", index " << info->position.index << ", " << info->files
             << " files, " << Bytes(info->bytes) << "\n";

@@ -71,7 +71,7 @@ std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
            !each.linked   ? "unlinked"
            : each.syncing ? "syncing"
                           : "ok",
-           "-", absl::StrCat(each.held_index), absl::StrCat(each.lag), ""});
+           "-", absl::StrCat(each.match_index), absl::StrCat(each.lag), ""});
     }
   }
   return rows;

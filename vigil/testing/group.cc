@@ -47,7 +47,7 @@ bool Follows(const NodeStatus& replica, const NodeStatus& master,
   const auto link = std::ranges::find(master.replicas, replica.server.node_id,
                                       &ReplicaStatus::name);
   return link != master.replicas.end() && link->linked && !link->syncing &&
-         link->held_index >= index && replica.linked && !replica.syncing &&
+         link->match_index >= index && replica.linked && !replica.syncing &&
          replica.role.epoch == master.role.epoch &&
          replica.members_version == master.members_version &&
          replica.kind != MemberKind::kNewcomer &&

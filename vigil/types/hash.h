@@ -116,7 +116,7 @@ class HashHandle : public Handle {
   WriteOf<Target, std::vector<FieldExpiry>> Persist(
       Names fields, const AckOptions& options = {}) const;
   // nullopt: there is no such field (HPTTL, HPEXPIRETIME).
-  ReadOf<Target, std::vector<std::optional<absl::Duration>>> Ttl(
+  ReadOf<Target, std::vector<std::optional<absl::Duration>>> TimeToLive(
       Names fields) const;
   ReadOf<Target, std::vector<std::optional<absl::Time>>> ExpiresAt(
       Names fields) const;

@@ -183,7 +183,7 @@ class Group(Deployment):
 
     def describe(self):
         shown = ("role master_host master_link_status member_kind epoch last_index loading task0 "
-                 "failover_obstacle db0").split()
+                 "unavailable_reason db0").split()
         return "".join(
             f"\n  {host} ({host.ip}), whose sentinel names {host.named_master()}: "
             + " ".join(f"{name}={value}" for name, value in host.info().items() if name in shown)

@@ -134,11 +134,11 @@ void Scripts::FailOverAPair(Process& master) {
     return world_.checks.Fail(
         "5: an election while the witness sees the master");
   master.Kill("kill");
-  const auto takes_writes = [&] {
+  const auto accepts_writes = [&] {
     return replica.member().core().is_settled_master() &&
            clients_.Fill(replica, 1);
   };
-  if (!Await("5: a pair with a witness does not fail over", takes_writes))
+  if (!Await("5: a pair with a witness does not fail over", accepts_writes))
     return;
   RunFor(12 * down_after);
   replica.Kill("kill");

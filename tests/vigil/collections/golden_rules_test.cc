@@ -162,7 +162,7 @@ void CallHashes(Recorder& store) {
         hash.IncrementFloat("a", 0.5),
         hash.IncrementDecimal("a", "0.25"),
         hash.Expire({"b"}, 2 * kTtl, {.when = ExpireIf::kGreater}),
-        hash.Ttl({"a", "b"}),
+        hash.TimeToLive({"a", "b"}),
         hash.PopMany({"c"}),
         hash.Remove("a")};
   store.Run({.rule = engine::kTimerRule, .key = {"h"}});

@@ -26,7 +26,7 @@ TEST_F(Hashes, SetReplacesAnExpiryUnlessItIsToBeKept) {
   EXPECT_FALSE(hash.Set("a", "2", {.keep_ttl = true})->value);
   EXPECT_EQ(hash.Increment("a")->value, 3);
   EXPECT_FALSE(hash.Set("b", "2")->value);
-  EXPECT_THAT(*hash.Ttl({"b", "c"}),
+  EXPECT_THAT(*hash.TimeToLive({"b", "c"}),
               ElementsAre(absl::InfiniteDuration(), std::nullopt));
   EXPECT_THAT(hash.Persist({"a", "b", "c"})->value,
               ElementsAre(FieldExpiry::kSet, FieldExpiry::kUnchanged,

@@ -239,7 +239,7 @@ TEST_F(Forwarding, AnErrorInDoubtIsReturnedOnlyWhenItsAckIsReached) {
   BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually(
       [&] { return group_[0].engine->last_index() > before; }));
-  EXPECT_EQ(nodes_[1]->forwarder().counters().under_way, 1u);
+  EXPECT_EQ(nodes_[1]->forwarder().counters().in_flight, 1u);
   group_.Join();
   EXPECT_TRUE(absl::IsInvalidArgument(increment_.Get().status()));
   EXPECT_GT(group_[0].replicator->commit_point().index, before);

@@ -33,7 +33,7 @@ NodeStatus Master() {
   s.replicas = {{.name = "b",
                  .address = "127.0.0.1:7002",
                  .linked = true,
-                 .held_index = 119,
+                 .match_index = 119,
                  .lag = 1},
                 {.name = "c", .address = "[::1]:7003", .lag = 120}};
   s.good_replicas = 1;
@@ -108,10 +108,10 @@ NodeStatus Master() {
                  .value_bytes = 9}};
   s.forwarding = {.sent = 20,
                   .retried = 3,
-                  .recognised = 2,
+                  .deduplicated = 2,
                   .refused = 1,
                   .unknown = 4,
-                  .under_way = 5,
+                  .in_flight = 5,
                   .waiting = 6,
                   .received = 70,
                   .duplicates = 7};
@@ -211,10 +211,10 @@ failover_state:none
 # Forwarding
 forwarded_writes:20
 forwarded_writes_retried:3
-forwarded_writes_recognised:2
+forwarded_writes_deduplicated:2
 forwarded_writes_refused:1
 forwarded_writes_unknown:4
-forwarded_writes_under_way:5
+forwarded_writes_in_flight:5
 forwarded_writes_waiting:6
 forwarded_writes_received:70
 forwarded_writes_duplicates:7

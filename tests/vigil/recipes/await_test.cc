@@ -94,7 +94,7 @@ Begun AwaitHashesAndSets(Async& async) {
   EXPECT_AWAITS(hash.Expire(kAB, 1h, {.when = ExpireIf::kLess}));
   EXPECT_AWAITS(hash.ExpireAt(kAB, absl::InfiniteFuture()));
   EXPECT_AWAITS(hash.Persist(kAB));
-  EXPECT_AWAITS(hash.Ttl(kAB));
+  EXPECT_AWAITS(hash.TimeToLive(kAB));
   EXPECT_AWAITS(hash.ExpiresAt(kAB));
   EXPECT_AWAITS(hash.Remove("a"));
   EXPECT_AWAITS(hash.PopMany(kAB));

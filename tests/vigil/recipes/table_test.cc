@@ -129,7 +129,7 @@ TEST(TablesInAGroup, SlidingGetDoesNotWaitForAMaster) {
   for (int i = 0; i < 2000; ++i)
     ASSERT_TRUE(table.Get(std::to_string(i % 200)).ok());
   const ForwardingStatus renewals = group[replica].status().forwarding;
-  EXPECT_LE(renewals.waiting + renewals.under_way, 128u);
+  EXPECT_LE(renewals.waiting + renewals.in_flight, 128u);
 }
 
 }  // namespace

@@ -226,7 +226,7 @@ TEST(RedisForwardingCutOff, APopThatWaitsForAMasterEndsWithItsClient) {
   group.Isolate(number);
   const auto unfinished = [&] {
     const ForwardingStatus status = replica.status().forwarding;
-    return status.waiting + status.under_way;
+    return status.waiting + status.in_flight;
   };
   Service service(&replica,
                   {.write_timeout = absl::Hours(1), .forward_writes = true});

@@ -18,7 +18,7 @@ NodeStatus MasterNamed(const std::string& name, const std::string& peer) {
   NodeStatus status;
   status.server.node_id = status.role.master = name;
   status.role.role = NodeRole::kMaster;
-  status.formed = status.takes_writes = true;
+  status.formed = status.accepts_writes = true;
   status.peers.emplace_back().name = peer;
   return status;
 }
@@ -30,7 +30,7 @@ TEST(Survey, ASecondMasterIsNotOkWhileItTakesWrites) {
   EXPECT_EQ(survey.StateOf(*survey.topology.Find("a")), "ok");
   EXPECT_EQ(survey.StateOf(*survey.topology.Find("b")), "second master");
   EXPECT_THAT(survey.Remarks(), Contains(HasSubstr("TWO MASTERS")));
-  b.takes_writes = false;
+  b.accepts_writes = false;
   EXPECT_THAT(survey.Rivals(), IsEmpty());
 }
 
@@ -56,7 +56,7 @@ TEST(Survey, AGroupWhoseMasterHasAFullDiskTakesNoWrites) {
   a.peers.clear();
   EXPECT_EQ(Survey(a).unavailable_reason(), "");
   a.health = absl::ResourceExhaustedError("the disk is full");
-  a.takes_writes = false;
+  a.accepts_writes = false;
   const Survey survey(a);
   EXPECT_EQ(survey.unavailable_reason(), "a: the disk is full");
   EXPECT_EQ(survey.Refused(), "writes");

@@ -166,7 +166,7 @@ WriteOf<Target, std::vector<FieldExpiry>> HashHandle<Target>::Persist(
 
 template <typename Target>
 ReadOf<Target, std::vector<std::optional<absl::Duration>>>
-HashHandle<Target>::Ttl(Names fields) const {
+HashHandle<Target>::TimeToLive(Names fields) const {
   return ReadCall(*this, "hash.expiries", /*from now*/ true, fields);
 }
 

@@ -75,7 +75,8 @@ std::string Survey::unavailable_reason() const {
 
 std::string Survey::Refused() const {
   const NodeStatus* const master = Find(topology.master);
-  return master != nullptr && master->takes_writes ? "quorum writes" : "writes";
+  return master != nullptr && master->accepts_writes ? "quorum writes"
+                                                     : "writes";
 }
 
 bool Survey::conclusive() const {
@@ -93,7 +94,7 @@ std::vector<std::string> Survey::Rivals() const {
   if (!is_master(Find(topology.master))) return rivals;
   for (const auto& [name, status] : nodes) {
     if (name != topology.master && is_master(Find(name)) &&
-        status->takes_writes)
+        status->accepts_writes)
       rivals.push_back(name);
   }
   return rivals;
@@ -275,9 +276,9 @@ std::string Age(absl::Duration age) {
 
 std::string HolderOf(const LockStatus& lock) {
   if (lock.holder.empty()) return "-";
-  return lock.silence < lock.ttl
+  return lock.heartbeat_age < lock.ttl
              ? lock.holder
-             : lock.holder + " (silent for " + Age(lock.silence) + ")";
+             : lock.holder + " (silent for " + Age(lock.heartbeat_age) + ")";
 }
 
 std::string JsonString(const std::string& text) {

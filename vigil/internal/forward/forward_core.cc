@@ -190,7 +190,7 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
 
 void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
                             MonoTime now) {
-  if (reply.duplicate) ++counters_.recognised;
+  if (reply.duplicate) ++counters_.deduplicated;
   // A master of version 0.4 leaves the leader out of the receipt of a lease.
   if (reply.receipt.leader == 0 && reply.receipt.epoch == write.epoch.number)
     reply.receipt.leader = write.epoch.leader.value;
@@ -312,7 +312,7 @@ MonoTime ForwardCore::next_time() const {
 ForwardingStatus ForwardCore::counters() const {
   ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
-    counters.under_way +=
+    counters.in_flight +=
         write.state == State::kUnderWay || write.state == State::kCommitting;
     counters.waiting +=
         write.state == State::kWaiting || write.state == State::kIdle;

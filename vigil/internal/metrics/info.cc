@@ -182,8 +182,8 @@ void Replication(const NodeStatus& s, Lines& lines) {
     const ReplicaStatus& replica = s.replicas[i];
     const HostPort at = Split(replica.address);
     lines.Add(Sprintf("slave%d", i), "ip=", at.host, ",port=", at.port,
-              ",state=", StateOf(replica), ",offset=", replica.held_index,
-              ",lag=", absl::ToInt64Seconds(replica.silence),
+              ",state=", StateOf(replica), ",offset=", replica.match_index,
+              ",lag=", absl::ToInt64Seconds(replica.heartbeat_age),
               ",name=", replica.name, ",records_behind=", replica.lag,
               ",kind=", View(ToString(replica.kind)));
   }
@@ -206,7 +206,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("limits_warning", s.limits_warning);
   lines.AddWords("alarm", s.alarm);
-  lines.AddWords("failover_obstacle", s.unavailable_reason);
+  lines.AddWords("unavailable_reason", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
   lines.AddWords("differing_copies",
                  absl::StrJoin(DifferingCopies(s.last_check), ","));

@@ -163,7 +163,7 @@ void ExposeRecipes(const NodeStatus& s, Exposition& out) {
   }
   for (const LockStatus& each : s.locks) {
     out.Add(Gauge("lock_held", "Whether a lock has a holder that renews it."),
-            each.silence < each.ttl,
+            each.heartbeat_age < each.ttl,
             {{"lock", LabelOf(each.name)}, {"holder", LabelOf(each.holder)}});
   }
   for (const LockStatus& each : s.locks) {

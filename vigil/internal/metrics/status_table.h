@@ -142,14 +142,14 @@ void VisitFields(MaybeConst<ForwardingStatus> auto& s, auto&& row) {
       Counter("forwarded_writes_total",
               "Writes that this node has sent to the master."));
   row("retried", s.retried, Info{kForwarding, "forwarded_writes_retried"});
-  row("recognised", s.recognised,
-      Info{kForwarding, "forwarded_writes_recognised"});
+  row("deduplicated", s.deduplicated,
+      Info{kForwarding, "forwarded_writes_deduplicated"});
   row("refused", s.refused, Info{kForwarding, "forwarded_writes_refused"},
       errors.Where("outcome", "refused"));
   row("unknown", s.unknown, Info{kForwarding, "forwarded_writes_unknown"},
       errors.Where("outcome", "unknown"));
-  row("under_way", s.under_way,
-      Info{kForwarding, "forwarded_writes_under_way"});
+  row("in_flight", s.in_flight,
+      Info{kForwarding, "forwarded_writes_in_flight"});
   row("waiting", s.waiting, Info{kForwarding, "forwarded_writes_waiting"});
   row("received", s.received, Info{kForwarding, "forwarded_writes_received"});
   row("duplicates", s.duplicates,
@@ -260,7 +260,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("chained", s.chained);
   row("formed", s.formed);
   row("retired", s.retired);
-  row("takes_writes", s.takes_writes);
+  row("accepts_writes", s.accepts_writes);
   row("refusal", s.refusal);
   row("replicas", s.replicas);
   row("lineage", s.lineage);

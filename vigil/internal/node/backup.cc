@@ -62,7 +62,7 @@ absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
       .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
       .files = manifest.files.size(),
       .bytes = manifest.bytes(),
-      .made = BackupTimeIn(manifest.labels),
+      .created_at = BackupTimeIn(manifest.labels),
       .keys = engine::KeysIn(manifest.labels)};
 }
 

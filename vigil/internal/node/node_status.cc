@@ -58,10 +58,10 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now,
          .kind = KindOf(from.view.configuration, member),
          .linked = progress.linked,
          .syncing = progress.linked && !progress.formed,
-         .held_index = progress.held,
+         .match_index = progress.held,
          // Both values are of the replicator's last step.
          .lag = Behind(from.view.position.index, progress.held),
-         .silence = now - progress.heard,
+         .heartbeat_age = now - progress.heard,
          .durable_index = progress.durable});
   }
 }
@@ -249,9 +249,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.memory.policy = NameOf(options->eviction_policy());
   to.formed = from.view.formed && !from.view.observer;
   const replication::WriteTerms terms = parts.replicator->write_terms();
-  to.takes_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
-                    parts.commands->admission().suspension().empty() &&
-                    !(options->refuse_writes_when_isolated && from.isolated);
+  to.accepts_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
+                      parts.commands->admission().suspension().empty() &&
+                      !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
   to.alarm = parts.alarm.get();
   to.certificate_expiry = parts.security->certificate_expiry();

@@ -25,7 +25,7 @@ absl::Status LeaderElection::WhileLeader(const Job& job,
 absl::StatusOr<std::string> LeaderElection::Leader() const {
   absl::StatusOr<LockStatus> status = lock_.status();
   if (!status.ok()) return status.status();
-  if (status->silence >= status->ttl)
+  if (status->heartbeat_age >= status->ttl)
     return absl::NotFoundError("nobody leads");
   return std::move(status->holder);
 }

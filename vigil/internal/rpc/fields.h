@@ -83,7 +83,7 @@ VIGIL_FIELDS(UpgradeHold, F(name), F(cause), F(remaining))
 VIGIL_FIELDS(DifferingKey, F(database), F(key))
 VIGIL_FIELDS(CheckReport, F(index), F(copies), F(majority), F(keys))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing),
-             F(held_index), F(lag), F(silence), F(durable_index))
+             F(match_index), F(lag), F(heartbeat_age), F(durable_index))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen),
              F(refusal), F(down_reason), F(refusal_reason))
 VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address),
@@ -101,8 +101,8 @@ VIGIL_FIELDS(HotKey, F(database), F(key), F(share), F(max_share))
 VIGIL_FIELDS(BigKey, F(database), F(key), F(bytes))
 VIGIL_FIELDS(QueueStatus, F(name), F(ready), F(running), F(delayed), F(dead),
              F(oldest_age))
-VIGIL_FIELDS(LockStatus, F(name), F(holder), F(token), F(waiters), F(silence),
-             F(ttl))
+VIGIL_FIELDS(LockStatus, F(name), F(holder), F(token), F(waiters),
+             F(heartbeat_age), F(ttl))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index),

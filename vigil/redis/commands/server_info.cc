@@ -251,8 +251,9 @@ void ReplicationSection(Facts& facts, Fields& fields) {
         : WaitsForItsVote(status.members, each.name, each.kind) ? "wait_vote"
                                                                 : "online";
     fields.Add(absl::StrCat("slave", number++), "ip=", at.host,
-               ",port=", at.port, ",state=", state, ",offset=", each.held_index,
-               ",lag=", absl::ToInt64Seconds(each.silence));
+               ",port=", at.port, ",state=", state,
+               ",offset=", each.match_index,
+               ",lag=", absl::ToInt64Seconds(each.heartbeat_age));
   }
   fields.Add("master_failover_state", master && status.failover == "wait_drain"
                                           ? "waiting-for-sync"

@@ -37,7 +37,7 @@ int64_t CountHolders(const Node& node, const Receipt& write) {
   if (write.index != 0 && write.epoch != status.role.epoch)
     return node.CountReplicas(write);
   return std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
-    return each.linked && !each.syncing && each.held_index >= write.index;
+    return each.linked && !each.syncing && each.match_index >= write.index;
   });
 }
 
@@ -210,7 +210,7 @@ void Role(State& state, Call& call) {
   for (const ReplicaStatus& replica : status.replicas) {
     const Endpoint at = state.AddressOf(status, replica.name, replica.address);
     reply.Bulks(
-        {at.host, absl::StrCat(at.port), absl::StrCat(replica.held_index)});
+        {at.host, absl::StrCat(at.port), absl::StrCat(replica.match_index)});
   }
 }
 

@@ -77,7 +77,7 @@ void ReplyLockStatus(Reply& reply, const LockStatus& lock) {
   reply.Field("holder", lock.holder);
   reply.Field("token", lock.token);
   reply.Field("waiters", lock.waiters);
-  reply.Field("silence", absl::ToInt64Milliseconds(lock.silence));
+  reply.Field("heartbeat-age", absl::ToInt64Milliseconds(lock.heartbeat_age));
   reply.Field("ttl", absl::ToInt64Milliseconds(lock.ttl));
 }
 
