@@ -156,7 +156,7 @@ void Discovery::OnFailure(const AskFailed& failed) {
                     ", which this node was told to join, does not answer";
   if (std::exchange(refusals_[failed.to], text) != text)
     outbox_.Announce(
-        refuses ? event_names::kUnwelcome : event_names::kUnreachable,
+        refuses ? event_names::kPeerRefused : event_names::kUnreachable,
         refuses ? text : absl::StrCat(text, ": ", failed.why));
 }
 

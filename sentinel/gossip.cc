@@ -291,7 +291,7 @@ void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   instance.refusal = failed.why;
   instance.refusal_reason = failed.reason;
   outbox_.Announce(
-      event_names::kUnwelcome,
+      event_names::kPeerRefused,
       absl::StrCat(topology_.Describe(instance), " ", instance.refusal));
 }
 

@@ -67,7 +67,7 @@ void RequestFilter::Announce(const Question& question,
                              const std::string& text) {
   if (announced_.size() < kAnnouncedMax &&
       announced_.insert(question.from).second)
-    outbox_.Announce(event_names::kStranger, text);
+    outbox_.Announce(event_names::kRequestRejected, text);
 }
 
 absl::Status RequestFilter::Check(const Question& question) {

@@ -9,7 +9,7 @@
 //   o.security.secrets = {ReadSecret()};  // optional beside certificates
 //
 // If one node refuses another, both report which side refused and why: in the
-// log, in the event -unwelcome, in NodeStatus::refusal and PeerStatus::refusal.
+// log, in the event -peer-refused, in NodeStatus::refusal and PeerStatus::refusal.
 // Only the caller can say why it refuses a certificate: a node whose own is
 // refused in the handshake sees a closed connection.
 #ifndef VIGIL_SECURITY_H_

@@ -35,8 +35,8 @@ inline constexpr char kRoute[] = "+route";
 
 // Who may take part (not in Redis).
 inline constexpr char kIdentityLost[] = "-identity-lost";
-inline constexpr char kStranger[] = "-stranger";
-inline constexpr char kUnwelcome[] = "-unwelcome";
+inline constexpr char kRequestRejected[] = "-request-rejected";
+inline constexpr char kPeerRefused[] = "-peer-refused";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
 inline constexpr char kExpelled[] = "-expelled";
 // Another group, or its witness, counts a node of this group as its own. The text is an address there.

@@ -22,11 +22,11 @@ CASES = {
     # The group has shrunk to one member long ago, so no peer is missed.
     "OnlyOneCopy": ({"copies": "3 1x59"}, {"copies": "2x60"}, {"copies": "3x57 1x2"}),
     "NotWritable": ({"writable": NEVER}, {"writable": "1x59 0"}),
-    "NoSuccessor": ({"master": ALWAYS, "members": "3x60", "promotable_members": NEVER},
-                    {"master": ALWAYS, "members": "3x60", "promotable_members": ALWAYS},
-                    {"master": ALWAYS, "members": ALWAYS, "promotable_members": NEVER}),
+    "NoPromotableReplica": ({"master": ALWAYS, "members": "3x60", "promotable_members": NEVER},
+                            {"master": ALWAYS, "members": "3x60", "promotable_members": ALWAYS},
+                            {"master": ALWAYS, "members": ALWAYS, "promotable_members": NEVER}),
     "PeerDown": ({"peer_up peer=b": NEVER}, {"peer_up peer=b": "1x57 0x2", "peer_refused peer=b": NEVER}),
-    "Storage": ({"storage_healthy": NEVER}, {"storage_healthy": ALWAYS}),
+    "StorageUnhealthy": ({"storage_healthy": NEVER}, {"storage_healthy": ALWAYS}),
     "ReplicaNotLinked": ({"replication_linked": NEVER}, {"replication_linked": "1x57 0x2"}),
     "UnreplicatedWrites": ({"unreplicated_age_seconds": "9x60"}, {"unreplicated_age_seconds": ALWAYS}),
     "RefusedWrites": ({"refused_writes_total reason=memory": "0+1x60"},
@@ -52,9 +52,9 @@ CASES = {
 # The same, but with a value an hour. The rules are asked at 60 hours after the start of 1970.
 HOUR = 3600
 HOURLY_CASES = {
-    "CertificateEndsSoon": ({"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x60"},
-                            {"certificate_expiry_timestamp_seconds": f"{240 * HOUR}x60"},
-                            {"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x59 {2000 * HOUR}"}),
+    "CertificateExpiresSoon": ({"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x60"},
+                               {"certificate_expiry_timestamp_seconds": f"{240 * HOUR}x60"},
+                               {"certificate_expiry_timestamp_seconds": f"{200 * HOUR}x59 {2000 * HOUR}"}),
     # The node that made the backups has lost its directory, and none has been made since.
     "NoRecentBackup": ({"last_backup_timestamp_seconds": f"0x19 {20 * HOUR}x20 0x19"},
                        {"last_backup_timestamp_seconds": NEVER},

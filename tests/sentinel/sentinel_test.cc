@@ -204,7 +204,7 @@ TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
   const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kUnwelcome,
                           "another version"};
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(1))),
-              testing::Contains("-unwelcome another version"));
+              testing::Contains("-peer-refused another version"));
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(2))), IsEmpty());
 }
 
@@ -319,7 +319,7 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
         << row.why;
     EXPECT_THAT(Only<PassToMember>(actions), IsEmpty()) << row.why;
     EXPECT_THAT(Lines(Receive(row.question)),
-                Not(Contains(StartsWith("-stranger"))))
+                Not(Contains(StartsWith("-request-rejected"))))
         << row.why << ": announced once";
   }
   int reported = 0;
@@ -345,7 +345,7 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
     Pass(ms);
     for (const std::string& line : Lines(refused(ms + 1))) {
       EXPECT_THAT(line, testing::EndsWith("b:1 refused this node: no"));
-      EXPECT_THAT(line, StartsWith("-unwelcome"));
+      EXPECT_THAT(line, StartsWith("-peer-refused"));
       ++told;
     }
   }

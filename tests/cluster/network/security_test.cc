@@ -120,7 +120,7 @@ TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
   LiveNode& heir = group.at(static_cast<size_t>(next));
   EXPECT_EQ(heir->Get("k")->data, "v");
   EXPECT_TRUE(heir->Set("k", "w", {.ack = Ack::kQuorum}).ok());
-  EXPECT_THAT(heir.LogText(), Not(HasSubstr("-unwelcome")));
+  EXPECT_THAT(heir.LogText(), Not(HasSubstr("-peer-refused")));
   // Reopen the old master.
   group.nodes.push_back(std::make_unique<LiveNode>(group.options[m]));
   EXPECT_TRUE(Eventually([&] {

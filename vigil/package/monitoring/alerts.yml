@@ -20,7 +20,7 @@ groups:
         expr: vigil_writable == 0
         for: 1m
         annotations: {summary: "{{ $labels.node }} cannot write: see vigil-cli status"}
-      - alert: VigilNoSuccessor
+      - alert: VigilNoPromotableReplica
         expr: vigil_master == 1 and vigil_members > 1 and vigil_promotable_members == 0
         for: 5m
         annotations: {summary: "Nobody could replace {{ $labels.node }}: see vigil-cli explain"}
@@ -28,7 +28,7 @@ groups:
         expr: vigil_peer_up == 0 or vigil_peer_refused == 1
         for: 5m
         annotations: {summary: "{{ $labels.node }} misses {{ $labels.peer }}: see vigil-cli status"}
-      - alert: VigilStorage
+      - alert: VigilStorageUnhealthy
         expr: vigil_storage_healthy == 0
         for: 1m
         annotations: {summary: "The disk of {{ $labels.node }} is full or has failed"}
@@ -67,7 +67,7 @@ groups:
       - alert: VigilDeadLetters
         expr: max by (job, namespace, group, queue) (vigil_queue_jobs{state="dead"}) > 0
         annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
-      - alert: VigilCertificateEndsSoon  # shorten the time if yours are renewed later than that
+      - alert: VigilCertificateExpiresSoon  # shorten the time if yours are renewed later than that
         expr: vigil_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         annotations: {summary: "The certificate of {{ $labels.node }}, or its authority, ends within a week"}
       # For daily backups, on any node. It is silent until the group's first backup. The range
