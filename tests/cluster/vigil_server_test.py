@@ -656,6 +656,13 @@ class WhoseDataWin(WithFiles):
         self.assertRegex(redis_cli(self.server().start().ready().port, "client ack quorum"),
                          "^ERR .* write-ack quorum")
 
+    def test_a_write_ack_that_is_a_number_holds_for_queues_too(self):
+        master, replica = self.hosts(2, "--write-ack", "1")
+        for process in master, replica, self.sentinel(master, "sentinel quorum m 1"):
+            process.start()
+        until(lambda: master.redis.execute_command("QUEUE.PUSH", "jobs", "data"))
+        self.assertEqual(replica.redis.execute_command("QUEUE.STATUS", "jobs")[:2], ["ready", 1])
+
     def test_the_mode_is_the_groups_and_changes_when_all_ask(self):
         master, *replicas = servers = self.group_of_three()
         for server in *replicas, master:

@@ -157,7 +157,10 @@ Context ClientConnection::NewContext() const {
 }
 
 Ack ClientConnection::AckFor(uint32_t flags) const {
-  if ((flags & kRecipe) == 0) return ack();
+  // A port whose ack is a number has chosen that in place of a quorum. A vigil-server with
+  // such a write-ack is in the available mode, and would refuse a quorum.
+  if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas)
+    return ack();
   return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack,
                            internal::kRecipeAck);
 }
