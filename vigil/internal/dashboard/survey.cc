@@ -137,9 +137,7 @@ std::string Survey::Advice() const {
       down.push_back(node.name);
     }
   }
-  if (down.empty() || !conclusive())
-    return why.substr(0, std::min(why.find(": "), why.find("; "))) +
-           ". See `vigil-cli explain`.";
+  if (down.empty() || !conclusive()) return why + ". See `vigil-cli explain`.";
   const bool one = down.size() == 1;
   const std::string who =
       one ? down[0] + " is down. Start it"
