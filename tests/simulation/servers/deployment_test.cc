@@ -91,6 +91,7 @@ class Deployment : public testing::TestWithParam<int>,
       if (i == 20) c().Kill(), c().Start();
     }
     ASSERT_TRUE(b().Has("old"));
+    ASSERT_TRUE(c().Has("old") || world_.profile.memory_only);
     // If its files have led it to its replicas, the wiped master takes no writes.
     const bool has_begun_anew = a().Has("new");
     if (has_begun_anew) {

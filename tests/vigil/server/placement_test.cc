@@ -173,17 +173,20 @@ TEST(Placement, ALesserMasterStopsBeforeItFollows) {
 
 TEST(Placement, TheLineInTheFile) {
   const std::vector moved = {Server("a", "2", "d", "Da"), Server("d", "2", "d", "Da")};
+  const std::vector moved_with_writes = {WithKeys(moved[0]), WithKeys(moved[1])};
   const ServerFacts wiped = Server("a", "2", "a", "A");
   const auto with = [&](History history) { ServerFacts master = wiped; master.standing.history = history; return master; };
   Check(Nothing, {
       {"it has a master", kReader, moved, kStay},
       {"its master has changed groups", kLostReader, moved, kReplace, 5},
+      {"its master was sent to another group", WithKeys(kLostReader), moved_with_writes, kReplace, 5},
       {"a failover comes first", kLostVoter, moved, kReplace, 40},
       {"strict", WithKeys(kLostVoter), moved, kStay, 0, {.strict = true}},
       {"its master is back empty", WithKeys(kLostReader), {wiped}, kTell, 5},
       {"also in a cache", WithKeys(kLostReader), {wiped}, kTell, 5, {.stores = false}},
       {"also if no key is left", Flushed(kLostReader), {wiped}, kTell, 5},
       {"also under another name, with writes", WithKeys(Server("b", "1", "", "Xbc")), {WithKeys(wiped)}, kTell, 5},
+      {"also behind a replica that is back empty", WithKeys(Server("b", "1", "", "abD")), moved_with_writes, kTell, 5},
       {"also long after", WithKeys(kLostReader), {with(History::kEstablished)}, kTell, 5},
       {"also with an old dump of its own", WithKeys(kLostReader), {with(History::kLoaded)}, kTell, 5},
       {"an operator has given it a backup", WithKeys(kLostReader), {with(History::kRestored)}, kReplace, 5},

@@ -482,9 +482,11 @@ Step Placement::FollowLine(Orphaned& phase, const Turn& turn, bool may_tell) {
   }
   // Its node may be about to find that master, which has only just appeared.
   if (is_kin && turn.now - phase.apart_since < kGracePeriod) return {};
-  // If the server of its line follows another master, somebody has decided for that master.
-  if (AwaitsDecision(own, *server))
-    return may_tell ? Step{Step::kTell, server->address} : Step{};
+  // An operator has sent its former master to another group. As in Redis, the replicas go along.
+  const bool is_led_away = !server->is_master() && own.HasVoter(server->name) &&
+                           !own.Lists(master->name);
+  if (AwaitsDecision(own, *master) && !is_led_away)
+    return may_tell ? Step{Step::kTell, master->address} : Step{};
   // Even sentinels do not give a master that has lost its data a replica that has more.
   const bool is_outranked = !is_kin && master->standing.named &&
                             own.Lists(master->name) && Outranks(own, *master);

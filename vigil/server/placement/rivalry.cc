@@ -87,6 +87,7 @@ bool WouldLoseTooMuch(const ServerFacts& own, const ServerFacts& other) {
 bool AwaitsDecision(const ServerFacts& own, const ServerFacts& master) {
   return own.has_history() && !own.has_master() && master.is_master() &&
          own.lineage != master.lineage && !master.standing.named &&
+         !master.standing.detached &&
          master.standing.history != History::kRestored;
 }
 
