@@ -41,7 +41,7 @@ Verdict Judge(const ServerFacts& own, const ServerFacts& other, bool claimed);
 // Whether `own`, which has data and no master, keeps its data from `master`, the master of another
 // group. That master may have restarted without its data, and no lapse of time makes its writes
 // worth more than the older ones. Sentinels that name the master decide for it, and so does an
-// operator who has given it a backup.
+// operator who has given it a backup or has promoted it.
 bool AwaitsDecision(const ServerFacts& own, const ServerFacts& master);
 
 // Rule 1, without the sentinels.
