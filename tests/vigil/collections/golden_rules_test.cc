@@ -1,7 +1,7 @@
 // Calls each rule, and compares the command, its result and the value that it stores with
-// testdata/rules.txt. These bytes are sent and stored, so if the test fails, nodes of two versions would
-// misread each other: change the code, not the file. For a new rule, add a call after all
-// others, and add the line that the test prints.
+// testdata/rules.txt and values.txt. These bytes are sent and stored, so if a test fails, nodes of two
+// versions would misread each other: change the code, not the files. For a new rule, add a call after
+// all others, and add the lines that the tests print.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -31,6 +31,8 @@ std::string Hex(std::string_view bytes) {
 // Executes commands, and keeps a line for each.
 class Recorder final : public WriteCommands {
  public:
+  explicit Recorder(const engine::WriteLimits& limits) : limits_(limits) {}
+
   // For a rule that no handle calls. A lock has a second key.
   void Run(Command command, const auto&... arguments) {
     internal::Request request(command, arguments...);
@@ -40,6 +42,8 @@ class Recorder final : public WriteCommands {
   }
 
   std::vector<std::string> lines;
+  std::vector<std::string>
+      values;  // of collections, and of the lock's second key
   std::set<std::string_view> rules;
 
  private:
@@ -54,8 +58,13 @@ class Recorder final : public WriteCommands {
     std::string stored;
     bench_.With([&](engine::Workspace& workspace) {
       EXPECT_EQ(bench_.Execute(command, workspace, outcome), absl::OkStatus());
-      if (rule.has(engine::Rule::kWrites))
-        stored = Stored(workspace.Read(workspace.Locate(command.key)));
+      if (!rule.has(engine::Rule::kWrites)) return true;
+      const engine::KeyState key =
+          workspace.Read(workspace.Locate(command.key));
+      stored = Stored(key);
+      if (key.exists && key.type != ValueType::kString) AddValue(rule, key);
+      if (command.key.name == "lock")
+        AddValue(rule, workspace.Read(workspace.Locate(KeyName("owner"))));
       return true;
     });
     rules.insert(rule.name);
@@ -63,6 +72,11 @@ class Recorder final : public WriteCommands {
                                  Hex(engine::TupleOf(command)), " ",
                                  Hex(outcome.tuple.view()), " ", Hex(stored)));
     return absl::OkStatus();
+  }
+
+  void AddValue(const engine::Rule& rule, const engine::KeyState& key) {
+    values.push_back(
+        absl::StrCat(std::string(rule.name), " ", Hex(Stored(key))));
   }
 
   static void ExpectLongerIsRefused(Command command) {
@@ -82,7 +96,7 @@ class Recorder final : public WriteCommands {
                       : "";
   }
 
-  const engine::WriteLimits limits_{.databases = 2};
+  const engine::WriteLimits limits_;
   ManualClock clock_;
   engine::Workbench bench_{limits_, clock_};
 };
@@ -322,25 +336,42 @@ void CallRecipes(Recorder& store) {
   store.Run({.rule = "rate.take", .key = {"rate"}}, 2, 5, kTtl);
 }
 
-TEST(GoldenBytes, OfEachRule) {
-  Recorder store;
+void CallAll(Recorder& store) {
   for (const auto call : {CallStringsAndKeys, CallBitmaps, CallHashes, CallSets,
                           CallLists, CallSortedSets, CallStreams, CallRecipes})
     call(store);
-  for (const engine::Rule& rule : engine::AllRules())
-    EXPECT_TRUE(store.rules.contains(rule.name))
-        << rule.name << " is not called";
+}
 
-  std::ifstream file(VIGIL_SOURCE_DIR
-                     "/tests/vigil/collections/testdata/rules.txt");
+void ExpectFileHas(const std::string& name,
+                   const std::vector<std::string>& lines) {
+  std::ifstream file(VIGIL_SOURCE_DIR "/tests/vigil/collections/testdata/" +
+                     name);
   std::set<std::string> golden;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with('#')) golden.insert(line);
   }
-  for (const std::string& line : store.lines)
-    EXPECT_TRUE(golden.contains(line)) << "not in rules.txt: " << line;
-  for (const std::string& line : store.lines) golden.erase(line);
+  for (const std::string& line : lines)
+    EXPECT_TRUE(golden.contains(line)) << "not in " << name << ": " << line;
+  for (const std::string& line : lines) golden.erase(line);
   EXPECT_EQ(golden, std::set<std::string>()) << "no call has these bytes";
+}
+
+TEST(GoldenBytes, OfEachRule) {
+  Recorder store({.databases = 2});
+  CallAll(store);
+  for (const engine::Rule& rule : engine::AllRules())
+    EXPECT_TRUE(store.rules.contains(rule.name))
+        << rule.name << " is not called";
+  ExpectFileHas("rules.txt", store.lines);
+}
+
+// With pages of this size, all elements are in the value of their key: also the state of each job.
+TEST(GoldenBytes, OfTheElementsOfEachCollection) {
+  engine::WriteLimits limits{.databases = 2};
+  limits.page_bytes_max = 4096;
+  Recorder store(limits);
+  CallAll(store);
+  ExpectFileHas("values.txt", store.values);
 }
 
 }  // namespace
