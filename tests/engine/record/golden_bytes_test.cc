@@ -1,4 +1,4 @@
-// The bytes of heads and digests, as version 0.4 stores and sends them. If a test fails, nodes of two
+// The bytes of records, heads, pages and digests, as version 0.4 stores and sends them. If a test fails, nodes of two
 // versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 
@@ -6,6 +6,8 @@
 #include "engine/record/digest.h"
 #include "engine/record/element_effect.h"
 #include "engine/record/head.h"
+#include "engine/record/page.h"
+#include "engine/record/record.h"
 
 namespace vigil::engine {
 namespace {
@@ -20,6 +22,49 @@ TEST(GoldenBytes, OfAHead) {
   EXPECT_EQ(HexOfEncoded(Head{.roots = {{{1, 0, "L"}}}}), "0000000200014c");
   const Head head{1, 2, 3, {4}, 5, "m", {{{6, 7, ""}, {8, 0, "L"}}}};
   EXPECT_EQ(HexOfEncoded(head), "020406080a016d0c0e001000014c");
+}
+
+TEST(GoldenBytes, OfPagesAndTheirKeys) {
+  EXPECT_EQ(absl::BytesToHexString(std::string(PageKey(1, 300))),
+            "0100000000000000ac02");
+  EXPECT_EQ(absl::BytesToHexString(InnerPage::Encode({{3, 4}, {5, 6, "s"}})),
+            "4902000300000000000000040000000000000005000000000000000600000001"
+            "00000073");
+  SmallBuffer<64> leaf;
+  for (const LeafEntry& entry : {LeafEntry{"a"}, LeafEntry{"b", "v"},
+                                 LeafEntry{"", "w"}, LeafEntry{"c", "", 7}})
+    entry.AppendTo(leaf);
+  EXPECT_EQ(absl::BytesToHexString(std::string(leaf.view())),
+            "046105620676067705631f");
+}
+
+TEST(GoldenBytes, OfABatch) {
+  std::string effects, record;
+  AppendEffect({RecordType::kSet,
+                0,
+                {7},
+                "a",
+                "v",
+                8,
+                Cause::kCommand,
+                ValueType::kHash},
+               effects);
+  AppendEffect(
+      {.type = RecordType::kDelete, .key = "b", .cause = Cause::kEvicted},
+      effects);
+  AppendEffect({.type = RecordType::kPublish, .key = "c", .value = "m"},
+               effects);
+  EncodeRecord({.type = RecordType::kBatch, .index = 9, .value = effects},
+               record);
+  EXPECT_EQ(absl::BytesToHexString(record),
+            "17000000efe797b4030009000143070801016176020801006204000101636d");
+}
+
+TEST(GoldenBytes, OfTheEnginesOwnKeys) {
+  EXPECT_EQ(kMapKey, "map");
+  EXPECT_EQ(FlushKey(3), "flush/\3");
+  EXPECT_EQ(kExternalReplicaKey, "mirror");
+  EXPECT_EQ(kExternalReplicaPositionKey, "mirror/position");
 }
 
 TEST(GoldenBytes, OfAnElementsEffect) {

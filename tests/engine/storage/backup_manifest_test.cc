@@ -42,17 +42,20 @@ TEST(BackupManifest, ReadsWhatItWrote) {
   EXPECT_EQ(Example().bytes(), 40977u);
 }
 
-TEST(BackupManifest, IsTextThatPeopleCanRead) {
-  const std::string text = EncodeBackupManifest(Example());
-  EXPECT_EQ(text.substr(0, text.rfind("end ")),
-            "vigil-backup 1\n"
-            "label empty \n"
-            "label group my%20group\n"
-            "label lineage %00%FF%25%0A\n"
-            "checkpoint 1000\n"
-            "last 18446744073709551615\n"
-            "file CURRENT 16 0000000000000000\n"
-            "file 000012.sst 40961 ffffffffffffffff\n");
+// As version 0.4 stores it. If this test fails, change the code, not the bytes.
+TEST(GoldenBytes, OfABackupManifest) {
+  const std::string text =
+      "vigil-backup 1\n"
+      "label empty \n"
+      "label group my%20group\n"
+      "label lineage %00%FF%25%0A\n"
+      "checkpoint 1000\n"
+      "last 18446744073709551615\n"
+      "file CURRENT 16 0000000000000000\n"
+      "file 000012.sst 40961 ffffffffffffffff\n"
+      "end 345673e424af0b49\n";
+  EXPECT_EQ(EncodeBackupManifest(Example()), text);
+  EXPECT_EQ(DecodeBackupManifest(text).value(), Example());
 }
 
 TEST(BackupManifest, EveryChangedByteAndEveryShorterTextIsRefused) {

@@ -15,13 +15,16 @@ TEST(PersistentState, ComesBackAsItWas) {
   EXPECT_EQ(*DecodePersistentState(Encode({})), PersistentState{});
 }
 
-TEST(PersistentState, CanBeReadByAPerson) {
-  const std::string text = Encode(kState);
-  EXPECT_EQ(text.substr(0, text.find("sum ")),
-            "vigil-sentinel 1\n"
-            "owner 00000000000000a1\n"
-            "epoch 9\n"
-            "vote 7 00000000000000b2\n");
+// As version 0.4 stores it. If this test fails, change the code, not the bytes.
+TEST(GoldenBytes, OfASentinelsVote) {
+  const std::string text =
+      "vigil-sentinel 1\n"
+      "owner 00000000000000a1\n"
+      "epoch 9\n"
+      "vote 7 00000000000000b2\n"
+      "sum f9a3b5651a84b236\n";
+  EXPECT_EQ(Encode(kState), text);
+  EXPECT_EQ(DecodePersistentState(text).value(), kState);
 }
 
 TEST(PersistentState, EveryDamageIsNoticed) {
