@@ -1,12 +1,9 @@
 #include "engine/rocksdb/open.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <cerrno>
+#include <atomic>
 #include <cstdarg>
 #include <memory>
-#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -115,6 +112,28 @@ std::shared_ptr<rocksdb::FileSystem> FileSystemOf(
                                         : rocksdb::FileSystem::Default();
 }
 
+// Notes whether the size of a file that exists could not be read. RocksDB reports that I/O error
+// as corruption when it opens a database.
+class SizeErrors final : public rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  const char* Name() const override { return "VigilSizeErrors"; }
+  rocksdb::IOStatus GetFileSize(const std::string& path,
+                                const rocksdb::IOOptions& options,
+                                uint64_t* size,
+                                rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus got = target()->GetFileSize(path, options, size, debug);
+    if (!got.ok() && !got.IsPathNotFound()) seen_ = true;
+    return got;
+  }
+
+  bool seen() const { return seen_; }
+
+ private:
+  std::atomic<bool> seen_ = false;
+};
+
 struct Opened {
   rocksdb::Status status;
   std::unique_ptr<RocksDb> db = {};
@@ -123,8 +142,9 @@ struct Opened {
 // `main_only` leaves out the log and the snapshot. REQUIRES: then `read_only`.
 Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
                 WALRecoveryMode mode, bool read_only, bool main_only = false) {
+  const auto size_errors = std::make_shared<SizeErrors>(FileSystemOf(options));
   std::shared_ptr<rocksdb::FileSystem> below =
-      std::make_shared<PrivateFiles>(FileSystemOf(options));
+      std::make_shared<PrivateFiles>(size_errors);
   if (options.shortage) below = NewRetryingFiles(below, dir, options.shortage);
   const auto tables = std::make_shared<DirectTables>(below);
   auto files = std::make_shared<WalFiles>(tables, dir);
@@ -150,6 +170,8 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
       read_only
           ? rocksdb::DB::OpenForReadOnly(how, dir, families, &handles, &db)
           : rocksdb::DB::Open(how, dir, families, &handles, &db);
+  if (status.IsCorruption() && size_errors->seen())
+    return {rocksdb::Status::IOError(status.getState())};
   if (!status.ok()) return {status};
   auto opened = std::make_unique<RocksDb>(std::move(files), std::move(env),
                                           std::move(db), std::move(handles));
@@ -182,12 +204,7 @@ absl::Status CheckTableFormats(const std::string& dir) {
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
     if (!name.ends_with(".sst")) continue;
-    const std::string path = dir + "/" + name;
-    // RocksDB also reports it as corruption if it cannot get a table's size.
-    if (struct stat status; stat(path.c_str(), &status) != 0 && errno != ENOENT)
-      return CannotOpen(dir, rocksdb::Status::IOError(
-                                 name, std::generic_category().message(errno)));
-    if (const auto format = UnsupportedFormatOf(path)) {
+    if (const auto format = UnsupportedFormatOf(dir + "/" + name)) {
       return absl::FailedPreconditionError(absl::StrCat(
           "'", dir, "' has the table ", name, " of RocksDB's format ", *format,
           ", which RocksDB ", ROCKSDB_MAJOR, ".", ROCKSDB_MINOR,
