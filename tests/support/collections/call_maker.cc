@@ -29,7 +29,7 @@ constexpr CallForm kCallForms[] = {
     {"hash.increment_float", "h", "ns"},
     {"hash.increment_decimal", "h", "nv"},
     {"hash.expire", "h", "01t0[n]", 3},
-    {"hash.expire", "h", "c(t)(t)[n]"},
+    {"hash.expire", "h", "x(t)(t)[n]"},
     {"hash.delete_expired", "h", ""},
     {"hash.get", "h", "n"},
     {"hash.size", "h", ""},
@@ -89,7 +89,7 @@ constexpr CallForm kCallForms[] = {
 
     {"key.copy", "hh", "bb"},
     {"key.delete_many", "***", ""},
-    {"key.persist", "*", "00000"},
+    {"key.persist", "*", ""},
     {"key.copy", "**", "bb"},
     {"sort.store", "*l", "00cmb1"},
     {"sort.store_joined", "sl", "(w)[w]0cb1"},
@@ -106,7 +106,8 @@ constexpr CallForm kCallForms[] = {
     {"hyperloglog.merge", "yy", ""},
 
     // The recipes' keys meet no other calls. Tokens, callers and grants are 0 or 1.
-    {"queue.push", "Q", "ni(t)", 4},
+    {"queue.push", "Q", "ni", 3},
+    {"queue.push", "Q", "nit"},
     {"queue.push", "Q", "g0t"},
     {"queue.pop", "Q", "bte", 4},
     {"queue.done", "Q", "0b"},
@@ -260,6 +261,8 @@ void CallMaker::AddArgument(char letter, Writer& out) {
     }
     case 'w':  // a pattern of SORT
       return out.Add(std::string_view(OneIn(2) ? "b*" : "h*->0"));
+    case 'x':  // an ExpireIf
+      return out.Add(Between(0, 4));
     default:
       std::abort();
   }
