@@ -349,9 +349,9 @@ TEST_F(Pops, WithoutAnAnswerHaveAnUnknownOutcome) {
       group_.Eventually([&] { return !group_[0].engine->Exists("q"); }));
   nodes_[1]->forwarder().Stop();
   net_.HoldAnswers(false);
-  EXPECT_EQ(job_.Get().status(),
-            absl::CancelledError("the wait for the write was cancelled: its "
-                                 "outcome is unknown"));
+  const absl::Status status = job_.Get().status();
+  EXPECT_EQ(status.code(), absl::StatusCode::kCancelled);
+  EXPECT_TRUE(MayHaveBeenApplied(status));
 }
 
 TEST_F(Pops, ThatAreForwardedOutlastCancel) {
