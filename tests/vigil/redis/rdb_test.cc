@@ -47,6 +47,19 @@ class Rdb : public ::testing::Test {
   std::unique_ptr<Node> node_ = Node::Open({}).value();
 };
 
+TEST_F(Rdb, AnImportWaitsForTheDefaultAck) {
+  Options options;
+  options.data_dir = folder_.path() + "/node";
+  options.fsync = Fsync::kNever;
+  options.default_ack = Ack::kQuorumDurable;
+  const auto node = Node::Open(options).value();
+  ASSERT_EQ(ImportRdb(*node, FileOf("redis-7.4"), {.skip_unsupported = true})
+                .status(),
+            absl::OkStatus());
+  const NodeStatus status = node->status();
+  EXPECT_EQ(status.durable_index, status.last_index);
+}
+
 TEST_F(Rdb, ExpiriesOfFieldsComeInAndGoOut) {
   const auto expect_expiries_in = [&](const std::string& file) {
     ASSERT_TRUE(node_->FlushAll().ok());
