@@ -85,12 +85,10 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
       absl::CancelledError("the node is being destroyed; nothing was applied");
   Command sent = command;
   std::unique_ptr<CombinedWait> combined;
-  if (internal::IsCombined(command.ack)) sent.ack = command.ack.level();
-  // A procedure may add a level to the replicas of its call. If a master of version 0.4 answers
-  // a repetition of that call from the stored result, it waits for the level only.
-  if (internal::IsCombined(command.ack) ||
-      (command.kind == Command::Kind::kCall && command.ack.replicas() > 0))
+  if (internal::IsCombined(command.ack)) {
+    sent.ack = command.ack.level();
     combined = std::make_unique<CombinedWait>(CombinedWait{command.ack, {}});
+  }
   std::shared_ptr<const Command> copy = CopyCommand(sent);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
@@ -355,8 +353,7 @@ bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
   Pending& pending = pending_.at(finish.write);
   CombinedWait* const combined = pending.combined.get();
   if (combined == nullptr || combined->write != nullptr ||
-      !finish.result.ok() || !finish.result->status.ok() ||
-      finish.result->receipt.reached.replicas() >= combined->ack.replicas())
+      !finish.result.ok() || !finish.result->status.ok())
     return false;
   combined->number = finish.write;
   combined->write = pending.command;

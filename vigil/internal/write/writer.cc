@@ -13,6 +13,9 @@
 namespace vigil {
 namespace {
 
+// The stored answer of a procedure has its Ack. Version 0.4 reads only the level of a combined one.
+constexpr uint32_t kProtocolWithCombinedAcks = 8;
+
 // Whether `error` was decided by the present data (kNotFound, say), and so must
 // wait for the Ack like a write. With a dedup entry the decision is in a record,
 // and the caller waits for that.
@@ -319,6 +322,13 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
   answer.ack = handle.ack();
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
   if (answer.ack != call.ack) {
+    if (internal::IsCombined(answer.ack) &&
+        !engine_.limits().formats.Allows(kProtocolWithCombinedAcks)) {
+      return absl::UnavailableError(
+          "the procedure needs both a number of replicas and another Ack, "
+          "which version 0.4 could not honour after a failover; nothing was "
+          "applied. Run `vigil-cli upgrade finish` first");
+    }
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
       return admitted.status();
   }
