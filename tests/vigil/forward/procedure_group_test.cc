@@ -113,6 +113,16 @@ TEST_F(Calls, ThatNeedACombinedAckAreRefusedUntilTheUpgradeIsFinished) {
   EXPECT_EQ(called->receipt.reached.replicas(), 2);
 }
 
+TEST_F(Calls, ThatChangeNothingHaveNoReceiptIfTheyMissACombinedAck) {
+  const Ack ack = internal::AckForBoth(Ack::kQuorum, Ack::Replicas(3));
+  const absl::Status missed =
+      nodes_[1]
+          ->Call("take", {"empty"}, "", {.ack = ack, .timeout = kLong})
+          .status();
+  EXPECT_EQ(missed.code(), absl::StatusCode::kDeadlineExceeded);
+  EXPECT_FALSE(ReceiptOf(missed).has_value());
+}
+
 TEST_F(Calls, ANewMasterHasTheResultEvenWithoutTheProcedure) {
   Promised<CallResult> called;
   net_.HoldAnswers(true);

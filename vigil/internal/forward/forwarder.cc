@@ -390,16 +390,18 @@ ForwardReply Forwarder::CombinedWait::Conclude(
   }
   // The error of the Wait is not passed on, because it may say that nothing was applied.
   const absl::StatusCode code = waited.status().code();
-  reply.status = WithReceipt(
-      absl::Status(
-          code == absl::StatusCode::kCancelled
-              ? code
-              : absl::StatusCode::kDeadlineExceeded,
-          absl::StrCat("the write has reached '",
-                       ToString(reply.receipt.reached), "', but the wait for '",
-                       ToString(Ack::Replicas(ack.replicas())),
-                       "' has ended with ", absl::StatusCodeToString(code))),
-      reply.receipt);
+  const absl::Status missed(
+      code == absl::StatusCode::kCancelled
+          ? code
+          : absl::StatusCode::kDeadlineExceeded,
+      absl::StrCat("the write has reached '", ToString(reply.receipt.reached),
+                   "', but the wait for '",
+                   ToString(Ack::Replicas(ack.replicas())), "' has ended with ",
+                   absl::StatusCodeToString(code)));
+  // The receipt of an error says that the write has changed data. The master's reply tells
+  // that only for a pop.
+  reply.status = reply.popped ? WithReceipt(missed, reply.receipt)
+                              : engine::WithUnknownOutcome(missed);
   return std::move(reply);
 }
 
