@@ -1,5 +1,6 @@
 #include "vigil/testing/group_network.h"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -67,12 +68,15 @@ class ForwardCalls final : public ForwardTransport {
           });
     };
     const auto failed =
-        [&listener, number = batch.number,
+        [this, &listener, number = batch.number,
          not_sent = NotSentError(batch, "no connection")](Fault fault) {
           listener.OnBroken(number,
                             fault == Fault::kLost ? ErrorOf(fault) : not_sent);
+          if (fault == Fault::kLost) broke_ = true;
         };
-    if (!caller_.IsConnected(address) ||
+    // This batch may have been made before the listener learnt of a loss.
+    const bool connected = caller_.IsConnected(address);
+    if (broke_.exchange(false) || !connected ||
         caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)
       failed(Fault::kUnreachable);
   }
@@ -82,6 +86,7 @@ class ForwardCalls final : public ForwardTransport {
   void Close() override { caller_.Close(); }
 
  private:
+  std::atomic<bool> broke_{false};  // a batch was lost since the last Send()
   Switchboard::Caller caller_;
 };
 
