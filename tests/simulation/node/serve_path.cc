@@ -59,11 +59,9 @@ void ServePath::Serve(const ForwardBatch& batch, Respond respond) {
 }
 
 void ServePath::Apply(const ForwardBatch& batch, const Respond& respond) {
+  if (batch.repeat)
+    return respond(attached_.Repeat(batch.replica, batch.number));
   ForwardAnswer answer{.batch = batch.number};
-  if (batch.repeat) {
-    const ForwardAnswer& kept = attached_[batch.replica];
-    return respond(kept.batch == batch.number ? kept : answer);
-  }
   for (const ForwardRequest& request : batch.requests) {
     if (auto reply = Apply(request, batch.completes_quorum, respond))
       answer.replies.push_back(*std::move(reply));
@@ -83,7 +81,7 @@ void ServePath::Apply(const ForwardBatch& batch, const Respond& respond) {
           batch.replica,
           EncodeAttachment(batch.requests.front().session, answer), waits))
     return respond(std::move(answer));
-  attached_[batch.replica] = std::move(answer);
+  attached_.Keep(batch.replica, std::move(answer), with_.clock.Mono());
 }
 
 std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request,

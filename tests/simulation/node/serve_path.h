@@ -5,8 +5,6 @@
 #ifndef VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
 #define VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_
 
-#include <cstdint>
-#include <map>
 #include <optional>
 
 #include "engine/engine.h"
@@ -15,6 +13,7 @@
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
+#include "vigil/internal/forward/attached_answers.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/forwarded_attempt.h"
 
@@ -44,8 +43,7 @@ class ServePath final : public ForwardHandler {
   void OnApplied(Operation op, const Written& written);
 
   const Surroundings with_;
-  // By replica, the last answer that went with the log.
-  std::map<uint64_t, ForwardAnswer> attached_;
+  AttachedAnswers attached_;
 };
 
 }  // namespace vigil::simulation

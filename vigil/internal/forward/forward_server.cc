@@ -9,12 +9,6 @@
 #include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
-namespace {
-
-// Each start of a replica leaves an answer behind. This is several times the largest group.
-constexpr size_t kAttachedMax = 128;
-
-}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine,
                              replication::Replicator& replicator,
@@ -145,19 +139,13 @@ bool ForwardServer::AnswerWithLog(const ForwardBatch& batch, Served& served) {
           acknowledge, batch.round_trip))
     return false;
   MutexLock lock(mu_);
-  attached_[batch.replica] = {clock_.Mono(), std::move(served.answer)};
-  if (attached_.size() > kAttachedMax)
-    attached_.erase(std::ranges::min_element(
-        attached_, {}, [](const auto& each) { return each.second.first; }));
+  attached_.Keep(batch.replica, std::move(served.answer), clock_.Mono());
   return true;
 }
 
 ForwardAnswer ForwardServer::Repeat(const ForwardBatch& batch) {
   MutexLock lock(mu_);
-  const auto it = attached_.find(batch.replica);
-  if (it != attached_.end() && it->second.second.batch == batch.number)
-    return it->second.second;
-  return {.batch = batch.number};
+  return attached_.Repeat(batch.replica, batch.number);
 }
 
 void ForwardServer::Moved() {

@@ -19,12 +19,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <utility>
 
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/engine.h"
 #include "replication/replicator.h"
+#include "vigil/internal/forward/attached_answers.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/forwarded_attempt.h"
 #include "vigil/internal/forward/write_session.h"
@@ -90,9 +90,7 @@ class ForwardServer final : public ForwardHandler {
   std::atomic<uint64_t> duplicates_{0};
   Mutex mu_;
   SessionTable sessions_ ABSL_GUARDED_BY(mu_);
-  // By replica, the last answer that went with the log.
-  std::map<uint64_t, std::pair<MonoTime, ForwardAnswer>> attached_
-      ABSL_GUARDED_BY(mu_);
+  AttachedAnswers attached_ ABSL_GUARDED_BY(mu_);
   // The batches that have replies and are still being served, with the time to release these.
   std::map<Served*, MonoTime> unanswered_ ABSL_GUARDED_BY(mu_);
   // It stays when its batch is answered, so that most batches need not wake the thread.

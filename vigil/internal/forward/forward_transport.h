@@ -21,6 +21,13 @@
 
 namespace vigil {
 
+// A sender has at most this many batches in flight, counted from its oldest unanswered batch. A
+// master can repeat as many answers to each replica.
+inline constexpr uint32_t kWindowBatches = 16;
+// A master of version 0.4 can repeat only its last answer. So a replica has only one batch in
+// flight until the group has this protocol. A client never asks for a repeat, and need not wait.
+inline constexpr uint32_t kProtocolWithBatchWindow = 8;
+
 struct ForwardRequest {
   uint64_t call = 0;  // of this copy, for its reply; never 0
   SessionId session;
@@ -47,7 +54,8 @@ struct ForwardBatch {
   bool completes_quorum = false;
   // No requests. If the answer to the batch of this number went with the log, send it again.
   bool repeat = false;
-  // If the sender is busy, how long its last batch took: so soon the next may come. Else zero.
+  // If the sender is busy, how long its last batch took: the next batch comes within that time.
+  // Else zero.
   absl::Duration round_trip = {};
 };
 
@@ -110,7 +118,8 @@ class ForwardTransport {
   // Does not block. Batches to one address arrive in order while the connection
   // lives. There is no new connection to that address before the listener has learnt that the
   // old one is broken. A batch does not wait for a connection to be made: it gets a
-  // NotSentError(), so that its sender always knows whether it may arrive.
+  // NotSentError(), so that its sender always knows whether it may arrive. So does the first
+  // batch after a connection broke, which could overtake the writes that were lost.
   // REQUIRES: one call at a time, always with the same listener.
   virtual void Send(const std::string& address, const ForwardBatch& batch,
                     Listener& listener) = 0;
