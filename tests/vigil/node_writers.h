@@ -3,6 +3,7 @@
 #ifndef VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 #define VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
@@ -37,7 +38,8 @@ class NodeWriters final : public WriteCommands {
              presence},
             {.writer = options,
              .forwarder = {.enabled = forwarding != nullptr,
-                           .session = {1, static_cast<uint64_t>(node.name[0])}},
+                           .session = {1, static_cast<uint64_t>(node.name[0])},
+                           .pipelining = [this] { return pipelining_.load(); }},
              .max_async_operations = 1000}),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
@@ -69,6 +71,7 @@ class NodeWriters final : public WriteCommands {
     executor_.Stop();
   }
 
+  void set_pipelining(bool on) { pipelining_ = on; }
   Forwarder& forwarder() { return commands.forwarder(); }
   ForwardServer& server() { return commands.server(); }
   // Hands a request to this node, past the network.
@@ -97,6 +100,7 @@ class NodeWriters final : public WriteCommands {
   }
 
   replication::EngineGroup::Node& node_;
+  std::atomic<bool> pipelining_{true};
   InProcessForwarding nowhere_;
   InProcessForwarding& network_;
   const std::unique_ptr<ForwardTransport> transport_;

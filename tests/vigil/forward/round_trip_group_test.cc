@@ -110,6 +110,8 @@ TEST_P(RoundTrip, ALoneWriteTakesTwoMessagesAndOnlyTheNetworksThreads) {
 TEST_P(RoundTrip, EightWritersCauseLessThanOneMessageForEachWrite) {
   constexpr int kWrites = 8 * 50;
   StopThePace();
+  // The delay stands for a busy master on a quick network.
+  nodes_[1]->set_pipelining(false);
   group_.network().Delay(group_[0].address, group_[1].address,
                          absl::Milliseconds(1));
   const int before = group_.network().messages();
@@ -133,9 +135,18 @@ TEST_P(RoundTrip, TheMasterLearnsOfTheCommitThoughNoFurtherWriteComes) {
   EXPECT_TRUE(group_[0].AwaitCommit(done->receipt.index, kLong));
 }
 
-TEST_P(RoundTrip, AnAnswerThatIsLostWithTheStreamIsRepeatedAndLeavesNoDoubt) {
+TEST_P(RoundTrip, AnswersThatAreLostWithTheStreamAreRepeatedAndLeaveNoDoubt) {
   group_[1].on_attachment = nullptr;
-  for (int i = 1; i <= 3; ++i) EXPECT_EQ(Increment()->value, i);
+  EXPECT_EQ(Increment()->value, 1);
+  // That round trip was long, so the next two batches are in flight together.
+  Promised<IncrementResult> second;
+  ASSERT_TRUE(
+      nodes_[1]
+          ->async.Increment("n", 1, {.ack = GetParam(), .timeout = kLong})
+          .Then(second.done())
+          .accepted());
+  EXPECT_EQ(Increment()->value, 3);
+  EXPECT_EQ(second.Get()->value, 2);
   EXPECT_EQ(nodes_[1]->forwarder().counters().retried, 0u);
 }
 

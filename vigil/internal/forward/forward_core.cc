@@ -99,7 +99,7 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
   // Until there is a new master, the old one may still answer.
   if (!route_) return;
   actions_.push_back(KeepOnly{route_->address});
-  in_flight_.reset();
+  window_.OnNewMaster();
   for (auto& [number, write] : writes_) {
     if (write.state == State::kUnderWay || write.state == State::kCommitting) {
       write.in_doubt = true;
@@ -125,11 +125,7 @@ ForwardCore::Write* ForwardCore::Find(uint64_t call, State state) {
 }
 
 void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
-  if (in_flight_ && in_flight_->batch == answer.batch) {
-    answered_at_ = now;
-    round_trip_ = now - in_flight_->sent_at;
-    in_flight_.reset();
-  }
+  window_.OnAnswered(answer.batch, now);
   for (ForwardReply& reply : answer.replies) {
     const uint64_t call = reply.call;
     if (Write* const write = Find(call, State::kUnderWay))
@@ -140,7 +136,7 @@ void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
 void ForwardCore::OnBroken(uint64_t batch, const absl::Status& why,
                            MonoTime now) {
   const uint64_t first = IsNotSent(why) ? batch : 0;
-  if (in_flight_ && in_flight_->batch <= batch) in_flight_.reset();
+  window_.OnLost(first, batch);
   for (auto next = writes_.begin(); next != writes_.end();) {
     auto& [number, write] = *next++;
     if (write.state == State::kUnderWay && write.batch >= first &&
@@ -256,11 +252,9 @@ void ForwardCore::OnTime(MonoTime now) {
       EndInTime(number, write);
     }
   }
-  if (route_ && in_flight_ && in_flight_->repeat_at <= now) {
-    in_flight_->repeat_at = MonoTime::InfiniteFuture();
-    actions_.push_back(
-        Send{.batch = in_flight_->batch, .route = *route_, .repeat = true});
-  }
+  if (!route_) return;
+  while (const std::optional<uint64_t> batch = window_.TakeOverdue(now))
+    actions_.push_back(Send{.batch = *batch, .route = *route_, .repeat = true});
 }
 
 void ForwardCore::Cancel(uint64_t number) {
@@ -300,10 +294,12 @@ MonoTime ForwardCore::next_time() const {
   MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture()
                                      : deadlines_.begin()->first;
   if (!route_) return next;
-  if (in_flight_) return std::min(next, in_flight_->repeat_at);
+  next = std::min(next, window_.next_repeat());
+  const MonoTime opens_at = window_.opens_at();
   for (const uint64_t number : idle_) {
+    if (next <= opens_at) break;  // no write can be sent sooner
     const Write& write = writes_.at(number);
-    next = std::min(next, write.retry_at);
+    next = std::min(next, std::max(write.retry_at, opens_at));
     if (write.lost) break;  // Flush() goes no further
   }
   return next;
@@ -326,7 +322,7 @@ ForwardingStatus ForwardCore::counters() const {
 void ForwardCore::Flush(MonoTime now) {
   assert(deadlines_.size() == writes_.size());
   TakeSlots(now);
-  if (!route_ || in_flight_) return;
+  if (!route_ || now < window_.opens_at()) return;
   std::vector<Copy> copies;
   size_t bytes = 0;
   for (auto it = idle_.begin(); it != idle_.end();) {
@@ -340,21 +336,19 @@ void ForwardCore::Flush(MonoTime now) {
       TakeSlots(now);
       it = idle_.upper_bound(number);  // those that got its slot come next
     } else {
+      if (bytes + write.bytes > options_.batch_bytes_max && !copies.empty())
+        break;
       bytes += write.bytes;
-      if (bytes > options_.batch_bytes_max && !copies.empty()) break;
       it = idle_.erase(it);
       copies.push_back(MakeCopy(number, write, now));
     }
   }
   if (copies.empty()) return;
-  in_flight_ = InFlight{++batches_, now, now + options_.repeat_after};
-  const bool busy =
-      now - answered_at_ < round_trip_;  // it mostly waits for the master
-  actions_.push_back(
-      Send{.batch = batches_,
-           .route = *route_,
-           .copies = std::move(copies),
-           .round_trip = busy ? round_trip_ : absl::ZeroDuration()});
+  actions_.push_back(Send{.batch = window_.next_batch(),
+                          .route = *route_,
+                          .copies = std::move(copies),
+                          .round_trip = window_.RoundTripIfBusy(now)});
+  window_.OnSent(bytes, now, now + options_.repeat_after);
 }
 
 void ForwardCore::TakeSlots(MonoTime now) {
@@ -390,7 +384,7 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
   write.state = State::kUnderWay;
   write.lost = false;
   write.call = number << kCopyBits | ((write.call + 1) & kCopyMask);
-  write.batch = batches_ + 1;
+  write.batch = window_.next_batch();
   write.epoch = route_->epoch;
   return {.write = number,
           .call = write.call,

@@ -5,16 +5,16 @@
 //              │          ┌───────────────────────────────── waiting (bounded)
 //              ▼          ▼ a slot is free
 //          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
-//          │   │  a master is known, and has         │ not master, no reply: in doubt,
-//          │   ▼  answered the last batch            │ back-pressure, Ack not reached
+//          │   │  a master is known, and the         │ not master, no reply: in doubt,
+//          │   ▼  window has room for a batch        │ back-pressure, Ack not reached
 //          │ under way ──────────────── reply ───────┼─ uncommitted ─▶ committing ─┐
 //          │   │                                     └─ done ◀─────────────────────┘
 //          │   └─ another master: in doubt, idle at once  └─▶ this node has it ─▶ Finish
 //          └──── the deadline ─▶ Finish: nothing was applied, or: the outcome is unknown
 //
-// One batch is in flight at a time. So a lone write is sent at once, and writes that begin
-// meanwhile share the next message. The master answers each batch at once, so a write that waits
-// for its Ack holds up no other.
+// A lone write is sent at once, and writes that begin meanwhile share the next batch. BatchWindow
+// decides when that batch leaves: on a quick network after the previous answer, on a slow network
+// sooner. The master answers each batch at once, so a write that waits for its Ack holds up no other.
 //
 // A write is *in doubt* when a copy of it was sent and the answer is missing:
 // that copy may have been applied. So the refusal of another copy no longer
@@ -53,6 +53,7 @@
 #include "engine/base/random.h"
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/position.h"
+#include "vigil/internal/forward/batch_window.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/status.h"
@@ -150,6 +151,8 @@ class ForwardCore {
   // Gives `slot` to the next write that begins. False: a write has it already.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
+  // Whether several batches may be in flight (kProtocolWithBatchWindow). At first they may.
+  void set_pipelining(bool on) { window_.set_pipelining(on); }
   // As in ForwardTransport::Listener.
   void OnAnswer(ForwardAnswer answer, MonoTime now);
   void OnBroken(uint64_t batch, const absl::Status& why, MonoTime now);
@@ -172,15 +175,10 @@ class ForwardCore {
   // Of the writes that have begun and not yet ended.
   size_t bytes() const { return bytes_; }
   bool empty() const { return writes_.empty(); }
+  size_t batches_in_flight() const { return window_.size(); }
 
  private:
   enum class State { kWaiting, kIdle, kUnderWay, kCommitting, kCatchingUp };
-  // The batch that the master has not answered.
-  struct InFlight {
-    uint64_t batch = 0;
-    MonoTime sent_at;
-    MonoTime repeat_at;  // the infinite future once that was asked for
-  };
   struct Write {
     State state = State::kWaiting;
     MonoTime deadline;  // of the present state
@@ -249,10 +247,7 @@ class ForwardCore {
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
-  uint64_t batches_ = 0;
-  std::optional<InFlight> in_flight_;
-  MonoTime answered_at_;  // these two of the last batch that was answered
-  absl::Duration round_trip_;
+  BatchWindow window_;
   std::vector<Action> actions_;
   ForwardingStatus counters_;
 };

@@ -191,6 +191,7 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
 bool Forwarder::TakeActions() {
   std::vector<ForwardCore::Action> taken = core_.TakeActions();
   if (taken.empty() && !stopped_) {
+    core_.set_pipelining(options_.pipelining());
     core_.Flush(clock_.Mono());
     if (core_.next_time() < sleeps_until_) worker_.Wake();
     taken = core_.TakeActions();

@@ -55,6 +55,9 @@ struct ForwarderOptions {
   uint64_t seed = 0;
   // Asked for each write, on any thread.
   std::function<size_t()> command_bytes_max = [] { return size_t{32} << 20; };
+  // Whether several batches may be in flight (kProtocolWithBatchWindow). Asked before each batch,
+  // under a lock.
+  std::function<bool()> pipelining = [] { return true; };
   ForwardCoreOptions core;
   // Called once, if an allocation has failed. All writes then end as unknown. It must not throw.
   std::function<void()> on_out_of_memory = {};

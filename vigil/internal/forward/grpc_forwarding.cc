@@ -68,7 +68,7 @@ class ClientStream final
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
   // Returns false if nothing was sent: the stream has not begun, or is ending. The queue stays
-  // short, because the sender waits for the answer to a batch before it sends the next one.
+  // short, because the sender bounds its unanswered batches and their bytes (batch_window.h).
   bool Send(const ForwardBatch& batch) {
     if (!stream_.has_begun()) return false;
     {

@@ -53,6 +53,11 @@ CommandExecutor::Options MakeCommandOptions(const Options& options,
                     .seed = RandomFromSystem(),
                     .command_bytes_max =
                         [&engine] { return CommandBytesMax(engine.limits()); },
+                    .pipelining =
+                        [&engine] {
+                          return engine.limits().formats.Allows(
+                              kProtocolWithBatchWindow);
+                        },
                     .core = {.writes_max = forwarded_max,
                              .bytes_max = ForwardedBytesMax(options)}},
       .max_async_operations = options.max_async_operations,

@@ -1,0 +1,100 @@
+#include "vigil/internal/forward/batch_window.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "vigil/internal/forward/forward_transport.h"
+
+namespace vigil {
+namespace {
+
+// The round trip between two zones of a region. That of loopback is several times shorter.
+constexpr absl::Duration kSlowRoundTrip = absl::Milliseconds(1);
+
+// Writes gather at least this long between two batches, because each message costs processor time.
+constexpr absl::Duration kBatchGapMin = absl::Microseconds(250);
+
+// No further batch is sent while this many bytes are in flight. This bounds the transport's
+// queue for a master that does not read.
+constexpr size_t kWindowBytes = 512 << 10;
+
+// Long enough to contain a moment without queueing. BBR uses the same time.
+constexpr absl::Duration kRoundTripPeriod = absl::Seconds(10);
+
+}  // namespace
+
+void BatchWindow::MinRoundTrip::Add(absl::Duration sample, MonoTime now) {
+  if (now >= period_ends) {
+    value = in_period;
+    in_period = sample;
+    period_ends = now + kRoundTripPeriod;
+  }
+  in_period = std::min(in_period, sample);
+  value = std::min(value, sample);
+}
+
+MonoTime BatchWindow::opens_at() const {
+  if (in_flight_.empty()) return MonoTime{INT64_MIN};
+  if (!pipelining_ || !min_round_trip_ ||
+      min_round_trip_->value < kSlowRoundTrip)
+    return MonoTime::InfiniteFuture();
+  size_t bytes = 0;
+  for (const InFlight& each : in_flight_) bytes += each.bytes;
+  if (bytes >= kWindowBytes ||
+      next_batch() - in_flight_.front().batch >= kWindowBatches)
+    return MonoTime::InfiniteFuture();
+  // Without the gap, a burst of writes would fill the window with batches of one write each, and
+  // the rest of the burst would wait for a whole round trip.
+  return in_flight_.back().sent_at +
+         std::max(kBatchGapMin, min_round_trip_->value / kWindowBatches);
+}
+
+absl::Duration BatchWindow::RoundTripIfBusy(MonoTime now) const {
+  // A busy sender spends most of its time waiting for the master.
+  const bool busy = !in_flight_.empty() || now - answered_at_ < round_trip_;
+  return busy ? round_trip_ : absl::ZeroDuration();
+}
+
+void BatchWindow::OnSent(size_t bytes, MonoTime now, MonoTime repeat_at) {
+  assert(now >= opens_at());
+  in_flight_.push_back({++batches_, bytes, now, repeat_at});
+}
+
+void BatchWindow::OnAnswered(uint64_t batch, MonoTime now) {
+  // An answer that goes with the log and one that does not may overtake each other.
+  const auto it = std::ranges::find(in_flight_, batch, &InFlight::batch);
+  if (it == in_flight_.end()) return;
+  answered_at_ = now;
+  round_trip_ = now - it->sent_at;
+  in_flight_.erase(it);
+  if (!min_round_trip_) min_round_trip_ = {round_trip_, round_trip_, now};
+  min_round_trip_->Add(round_trip_, now);
+}
+
+void BatchWindow::OnLost(uint64_t first, uint64_t last) {
+  std::erase_if(in_flight_, [&](const InFlight& each) {
+    return each.batch >= first && each.batch <= last;
+  });
+}
+
+void BatchWindow::OnNewMaster() {
+  in_flight_.clear();
+  min_round_trip_.reset();
+}
+
+std::optional<uint64_t> BatchWindow::TakeOverdue(MonoTime now) {
+  for (InFlight& each : in_flight_) {
+    if (each.repeat_at > now) continue;
+    each.repeat_at = MonoTime::InfiniteFuture();
+    return each.batch;
+  }
+  return std::nullopt;
+}
+
+MonoTime BatchWindow::next_repeat() const {
+  MonoTime next = MonoTime::InfiniteFuture();
+  for (const InFlight& each : in_flight_) next = std::min(next, each.repeat_at);
+  return next;
+}
+
+}  // namespace vigil
