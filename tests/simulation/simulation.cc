@@ -86,6 +86,7 @@ Outcome Simulation::Run() {
       .grants = recipe_clients_.grants(),
       .transactions = world_.transactions,
       .transactions_repeated = world_.transactions_repeated,
+      .pipelined_batches = world_.pipelined_batches,
       .promotions = world_.checks.promotions,
       .dropped = world_.checks.writes.dropped(),
       .full_syncs = world_.full_syncs,

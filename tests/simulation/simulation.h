@@ -40,6 +40,7 @@ struct Outcome {
   uint64_t grants = 0;        // of the lock
   uint64_t transactions = 0;  // as in World
   uint64_t transactions_repeated = 0;
+  uint64_t pipelined_batches = 0;
   uint64_t acknowledged = 0;
   uint64_t promotions = 0;
   uint64_t dropped = 0;

@@ -48,9 +48,11 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t repeated = 0;
   uint64_t messages = 0;
   uint64_t checks = 0;
+  uint64_t pipelined = 0;
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
     checks += Count(outcome, "check");
     repeated += outcome.transactions_repeated;
+    pipelined += outcome.pipelined_batches;
     messages += outcome.messages;
     promotions += outcome.promotions;
     acknowledged += outcome.acknowledged;
@@ -68,6 +70,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(minorities, 0u);
   EXPECT_GT(checks, kSeeds);
   EXPECT_GT(repeated, kSeeds / 2);
+  EXPECT_GT(pipelined, 0u);
   EXPECT_GT(messages, 100 * kSeeds);
 }
 

@@ -86,6 +86,8 @@ void ForwardPath::Execute(ForwardCore::Send& send) {
     batch.requests.push_back(
         copy.Request(session_, send.route, pending.command));
   }
+  if (!send.repeat && core_.batches_in_flight() > 1)
+    ++with_.world.pipelined_batches;
   const auto answered =
       [this, number = send.batch](absl::StatusOr<ForwardAnswer> answer) {
         Step([this, number, answer = std::move(answer)](MonoTime now) {

@@ -25,7 +25,8 @@ void ForwardCalls::Call(int from, int to, const ForwardBatch& batch,
                         Answered answered) {
   const auto connection =
       std::make_shared<Connection>(Connection{from, to, std::move(answered)});
-  newest_[{to, from}] = connection;
+  // A repeat may be about an earlier batch than the newest.
+  if (!batch.repeat) newest_[{to, from}] = connection;
   absl::Duration delay = world_.network.Delay();
   if (world_.profile.broken_streams && world_.Bad(kBreaks)) {
     world_.Fault("broken_call", "*");

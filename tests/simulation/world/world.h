@@ -66,6 +66,7 @@ struct World {
   uint64_t full_syncs = 0;          // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
+  uint64_t pipelined_batches = 0;      // forwarded while another was in flight
   uint64_t transactions = 0;           // that succeeded
   uint64_t transactions_repeated = 0;  // of those, after a conflict
   // More members were without their data at once than the group can miss.
