@@ -157,5 +157,82 @@ TEST_F(GroupViewTest, AMasterBehindATunnelIsUsedThere) {
   EXPECT_EQ(view.route()->address, "localhost:9");
 }
 
+TEST_F(GroupViewTest, TheMasterSaysWhetherTheGroupRefusesQuorumAcks) {
+  EXPECT_FALSE(view_.refuses_quorum_acks());
+  admin::NodeReport replica = ReportOf("b", "a", 1);
+  replica.refuses_quorum_acks = true;
+  view_.OnReport("b:1", replica);
+  EXPECT_TRUE(view_.refuses_quorum_acks()) << "only b has answered";
+  Says("a", "a", 1);
+  EXPECT_FALSE(view_.refuses_quorum_acks());
+  Fails("a");
+  EXPECT_FALSE(view_.refuses_quorum_acks()) << "a's last report stays";
+  admin::NodeReport promoted = ReportOf("b", "b", 2);
+  promoted.refuses_quorum_acks = true;
+  view_.OnReport("b:1", promoted);
+  EXPECT_TRUE(view_.refuses_quorum_acks());
+}
+
+TEST_F(GroupViewTest, AQuorumIsNotLackingBeforeEveryAddressHasBeenTried) {
+  EXPECT_FALSE(view_.lacks_quorum());
+  view_.OnFailure("b:1", absl::UnavailableError("resolving"),
+                  /*tentative=*/true);
+  EXPECT_FALSE(view_.lacks_quorum());
+  Fails("b");
+  EXPECT_TRUE(view_.lacks_quorum());
+  Says("b", "a", 1);
+  Fails("a");
+  EXPECT_FALSE(view_.lacks_quorum()) << "c has not been tried";
+  Fails("c");
+  EXPECT_TRUE(view_.lacks_quorum());
+}
+
+TEST_F(GroupViewTest, AQuorumIsNotLackingWhileAMajorityCanElectAMaster) {
+  Says("b", "a", 1);
+  Says("c", "a", 1);
+  Fails("a");
+  EXPECT_FALSE(view_.lacks_quorum());
+  Fails("c");
+  EXPECT_TRUE(view_.lacks_quorum());
+}
+
+TEST_F(GroupViewTest, AReadReplicaDoesNotCountTowardsAQuorum) {
+  for (const char* name : {"b", "c"}) {
+    admin::NodeReport report = ReportOf(name, "a", 1);
+    report.members.back().kind = MemberKind::kReadReplica;
+    view_.OnReport(report.address, report);
+  }
+  Fails("a");
+  EXPECT_TRUE(view_.lacks_quorum());
+}
+
+TEST_F(GroupViewTest, AMasterThatAloneAnswersSaysWhetherItHasAQuorum) {
+  Says("b", "b", 1);
+  Fails("a");
+  Fails("c");
+  EXPECT_FALSE(view_.lacks_quorum());
+  admin::NodeReport report = ReportOf("b", "b", 1);
+  report.unavailable_reason = "no quorum";
+  view_.OnReport("b:1", report);
+  EXPECT_TRUE(view_.lacks_quorum());
+}
+
+TEST_F(GroupViewTest, AGroupWithoutQuorumAcksNeedsOnlyItsMaster) {
+  const auto answers = [&](const std::string& name) {
+    admin::NodeReport report = ReportOf(name, "a", 1);
+    report.refuses_quorum_acks = true;
+    report.unavailable_reason = "no quorum";
+    view_.OnReport(report.address, report);
+  };
+  answers("b");
+  answers("c");
+  Fails("a");
+  EXPECT_TRUE(view_.lacks_quorum());
+  answers("a");
+  Fails("b");
+  Fails("c");
+  EXPECT_FALSE(view_.lacks_quorum());
+}
+
 }  // namespace
 }  // namespace vigil

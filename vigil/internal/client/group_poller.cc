@@ -132,4 +132,14 @@ uint64_t GroupPoller::command_bytes_max() const {
   return view_.command_bytes_max();
 }
 
+bool GroupPoller::refuses_quorum_acks() const {
+  MutexLock lock(mu_);
+  return view_.refuses_quorum_acks();
+}
+
+bool GroupPoller::lacks_quorum() const {
+  MutexLock lock(mu_);
+  return view_.lacks_quorum();
+}
+
 }  // namespace vigil

@@ -46,6 +46,9 @@ class GroupPoller {
   bool HasFailed(const std::string& address) const;  // at its last poll
   Topology topology() const;
   uint64_t command_bytes_max() const;
+  // See GroupView for these two.
+  bool refuses_quorum_acks() const;
+  bool lacks_quorum() const;
 
  private:
   struct Poll {

@@ -162,6 +162,34 @@ uint64_t GroupView::command_bytes_max() const {
   return best_.command_bytes_max;
 }
 
+bool GroupView::refuses_quorum_acks() const {
+  for (const auto& [address, peer] : peers_) {
+    if (peer.report && peer.report->leads &&
+        peer.report->name == best_.master && peer.report->epoch == best_.epoch)
+      return peer.report->refuses_quorum_acks;
+  }
+  return best_.refuses_quorum_acks;
+}
+
+bool GroupView::lacks_quorum() const {
+  if (!asked_all()) return false;
+  const absl::StatusOr<std::string> master = Choose({}).address;
+  if (refuses_quorum_acks()) return !master.ok();
+  // The master may reach members that this client cannot reach, as through a tunnel.
+  if (master.ok() && peers_.at(*master).report->unavailable_reason.empty())
+    return false;
+  int voters = 0;
+  int answering = 0;
+  for (const MemberStatus& member : best_.members) {
+    if (member.kind == MemberKind::kReadReplica) continue;
+    ++voters;
+    answering += Choose({member.name}).address.ok();
+  }
+  // No node has answered yet, or only one that is joining and knows no members.
+  if (voters == 0) return !NobodyAnswers().ok();
+  return 2 * answering <= voters;
+}
+
 Topology GroupView::topology() const {
   Topology to{.group = group_,
               .master = best_.master,

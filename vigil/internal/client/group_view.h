@@ -59,6 +59,13 @@ class GroupView {
   // Whether every address has been tried.
   bool asked_all() const;
   uint64_t command_bytes_max() const;  // 0: not known
+  // Whether the group's mode has no quorum Acks. The master's last report decides, or another
+  // node's report until the master has answered. Returns false before any node has answered.
+  bool refuses_quorum_acks() const;
+  // Whether this client knows that its writes cannot reach a quorum, now or after a failover: it
+  // has tried every address, no majority of the voting members answers, and no master says that it
+  // has a quorum. In a group that refuses quorum Acks, it means that the master does not answer.
+  bool lacks_quorum() const;
 
  private:
   struct Peer {

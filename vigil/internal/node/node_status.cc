@@ -306,7 +306,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
           (from.settled_master || (from.view.caught_up && from.view.formed)),
       .command_bytes_max = CommandBytesMax(parts.engine->limits()),
       .leads = from.view.role == replication::Role::kMaster,
-      .protocol = replication::OwnProtocol()};
+      .protocol = replication::OwnProtocol(),
+      .refuses_quorum_acks = !from.strict};
   ReportStall(from, to.unavailable_reason);
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);

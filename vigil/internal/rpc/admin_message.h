@@ -65,6 +65,8 @@ struct NodeReport {
   uint64_t command_bytes_max = 0;
   bool leads = false;     // it is master, if only an interim one
   uint64_t protocol = 0;  // the newest that it knows
+  // The group lets one node take over, so it cannot keep a quorum Ack. Version 0.4 always says false.
+  bool refuses_quorum_acks = false;
 };
 
 struct PollReply {
