@@ -36,6 +36,7 @@ void SumShards(DataSet& data, int databases, EngineStatus& status) {
     data.Read(shard_id, [&](const Shard& shard) {
       status.bytes += shard.bytes();
       status.keys += shard.keys(kProtectedDatabase);
+      status.cache_entries += shard.keys(kCacheDatabase);
       for (KeyspaceStatus& sum : status.keyspaces) {
         const auto physical = static_cast<uint8_t>(map[sum.database]);
         if (physical >= shard.databases().size()) continue;
@@ -180,6 +181,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
 Engine::Engine(std::unique_ptr<Parts> parts)
     : parts_(std::move(parts)),
       reads_(parts_->data, parts_->stats, parts_->clock),
+      caches_(parts_->data),
       scanner_(parts_->data, parts_->stats, parts_->clock),
       writes_(parts_->writes) {
   parts_->data.OnTear([this] { parts_->log.FailForLackOfMemory(); });
@@ -207,6 +209,7 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 }
 
 bool Engine::evicts() const { return parts_->memory.evicts(); }
+size_t Engine::max_memory() const { return parts_->memory.max_memory(); }
 
 void Engine::SetLimits(int databases, size_t max_key_bytes,
                        size_t max_value_bytes, FormatGate formats) {

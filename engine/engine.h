@@ -50,6 +50,7 @@
 #include "engine/stats/shard_bytes.h"
 #include "engine/stats/task_registry.h"
 #include "engine/storage/storage.h"
+#include "engine/transaction/cache_reader.h"
 #include "engine/transaction/read_path.h"
 #include "engine/transaction/scanner.h"
 #include "engine/transaction/write_path.h"
@@ -67,6 +68,7 @@ struct EngineStatus : StoreStatus {
   // What `memory` was computed from.
   ShardBytes bytes;
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
+  uint64_t cache_entries = 0;
 };
 
 class Engine {
@@ -91,6 +93,7 @@ class Engine {
   void RelaxMemoryLimit(size_t max_memory, bool evicts);
   // Whether it has a memory limit, at which it would evict keys as a master.
   bool evicts() const;
+  size_t max_memory() const;  // the limit in force; 0: none
   // The limits in force; at first those of the options. The reference keeps its values.
   const WriteLimits& limits() const { return writes_.limits().get(); }
   // Most calls name database 0, which always exists.
@@ -136,6 +139,8 @@ class Engine {
                       absl::FunctionRef<bool(std::string records)> send) const {
     return reads_.LookUp(keys, bytes_max, send);
   }
+
+  const CacheReader& caches() const { return caches_; }
 
   // --- Reads of a whole database (transaction/scanner.h).
   ScanPage Scan(const ScanOptions& options) const {
@@ -320,6 +325,7 @@ class Engine {
 
   const std::unique_ptr<Parts> parts_;
   const ReadPath reads_;
+  const CacheReader caches_;
   const Scanner scanner_;
   WritePath& writes_;  // in parts_, where the housekeeper uses it, too
 };

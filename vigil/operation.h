@@ -18,6 +18,7 @@ struct Access;  // the library's way to what is private in the API
 struct AckAccess;
 struct Command;
 struct Outcome;
+inline constexpr int kCacheDatabase = 127;  // see engine/record/databases.h
 }  // namespace vigil::internal
 
 #pragma GCC visibility push(default)

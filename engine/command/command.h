@@ -125,11 +125,13 @@ struct Command {
     kCall = 2,
     kWait = 3,
     kTouch = 4,
+    // These three are of the leases of version 0.4's GetOrLoad.
     kLease = 5,
     kFill = 6,
     kRevokePrefix = 7,
+    kCacheFills = 8,
   };
-  static constexpr Kind kLastKind = Kind::kRevokePrefix;
+  static constexpr Kind kLastKind = Kind::kCacheFills;
 
   Kind kind = Kind::kWrite;
   RuleId rule = {};

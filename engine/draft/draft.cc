@@ -18,7 +18,7 @@ bool IsPlainString(const RecordView& effect) {
 
 // Deleting a collection must not need memory first, so orphans and timers do not count.
 bool CountsAsData(const RecordView& effect) {
-  return !IsHidden(effect.database) ||
+  return effect.database <= kCacheDatabase ||
          (effect.database != kOwnDatabase && IdOfPageZero(effect.key) == 0);
 }
 
@@ -234,7 +234,9 @@ void Draft::Flush(uint8_t database) {
   rare().flushed.set(database);
   const auto dropped = [&](const Change& change) {
     const uint8_t in = change.effect.database;
-    if (in != database && in != PageDatabaseOf(database)) return false;
+    if (in == kOwnDatabase ||
+        (in != database && in != PageDatabaseOf(database)))
+      return false;
     Count(change, kGoes);
     totals_.stored -= StoredSize(change.stored);
     return true;

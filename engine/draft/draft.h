@@ -132,7 +132,7 @@ class Draft {
   bool Rename(const KeyRef& from, const KeyRef& to);
   // REQUIRES: there is no savepoint.
   void Flush(uint8_t database);
-  // A key of kOwnDatabase that concerns whole databases (record/databases.h).
+  // A key of kOwnDatabase other than a dedup entry (record/databases.h).
   void PutOwn(std::string_view key, std::string_view value);
   void Publish(std::string_view channel, std::string_view message);
 

@@ -71,6 +71,23 @@ inline absl::Status CheckDatabase(int64_t database, int databases) {
                                          : NoSuchDatabase(database, databases);
 }
 
+// Whether a transaction may declare keys of this database.
+inline bool IsDeclarable(int64_t database, int databases) {
+  return IsDatabase(database, databases) || database == kCacheDatabase;
+}
+inline absl::Status CheckDeclared(const KeyName& key, int databases) {
+  return IsDeclarable(key.database, databases)
+             ? absl::OkStatus()
+             : NoSuchDatabase(key.database, databases);
+}
+
+// For a write of a cache while the format gate is closed.
+[[gnu::cold, gnu::noinline]] inline absl::Status CachesNotAllowedError() {
+  return absl::UnavailableError(
+      "the group cannot share caches while it may be rolled back to version "
+      "0.4; run `vigil-cli upgrade finish`");
+}
+
 [[gnu::cold, gnu::noinline]] inline absl::Status CheckTtl(absl::Duration ttl) {
   if (ttl > absl::ZeroDuration()) return absl::OkStatus();
   return absl::InvalidArgumentError(

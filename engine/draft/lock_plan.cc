@@ -2,10 +2,17 @@
 
 #include <algorithm>
 
+#include "engine/record/cache_marks.h"
+
 namespace vigil::engine {
 
 [[gnu::noinline]] void LockPlan::AddOwn(std::string_view key) {
   several().shards.Add(ShardOf(data_.Hash(kOwnDatabase, key), data_.shards()));
+}
+
+[[gnu::noinline]] size_t LockPlan::ShardOfMark(std::string_view key) const {
+  return ShardOf(data_.Hash(kOwnDatabase, BucketKey(MarkId::Of(key))),
+                 data_.shards());
 }
 
 [[gnu::noinline, gnu::flatten]] void LockPlan::LockSeveral(
@@ -43,11 +50,12 @@ bool LockPlan::FindSeveral() {
         {shard, hash, shard->FindStored(hash, key.database, key.name, likely)});
     swapped |= at_.Physical(name++->database) != key.database;
     // A pipeline often has one collection many times.
-    if (&key != keys_.data() && key.stored.cell == (&key - 1)->stored.cell)
+    if (&key != keys_.data() && key.stored.cell != nullptr &&
+        key.stored.cell == (&key - 1)->stored.cell)
       continue;
-    const std::optional<size_t> pages = ShardOfPages(key);
-    if (pages && !std::ranges::binary_search(locked_, *pages))
-      missing.push_back(*pages);
+    const std::optional<size_t> further = FurtherShardOf(key);
+    if (further && !std::ranges::binary_search(locked_, *further))
+      missing.push_back(*further);
   }
   if (!swapped && missing.empty()) return true;
   Unlock();

@@ -1,5 +1,5 @@
 // LockPlan: locks the shards of a transaction, and finds its keys in them, each once. The
-// shards are those of the keys, and those of their pages. The latter are known only under the
+// shards are those of the keys, and those of their pages or marks. The latter are known only under the
 // locks of the former. If one is missing, all are released and locked again, to keep the order.
 //
 // Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
@@ -42,7 +42,7 @@ class LockPlan {
                  shard.FindStored(key.stored.hash, key.database, key.name)});
       keys_ = {last_ = std::construct_at(&only_key_, key), 1};
       if (at_.Physical(names_[0].database) == key.database &&
-          ShardOfPages(key).value_or(shard_id) == shard_id)
+          FurtherShardOf(key).value_or(shard_id) == shard_id)
         return;
       Unlock();
     }
@@ -100,12 +100,15 @@ class LockPlan {
     return {database, key.name, {.hash = data_.Hash(database, key.name)}};
   }
   // Pages are in the shard of their head, until that is renamed, or copied to another node.
-  std::optional<size_t> ShardOfPages(const Key& head) const {
+  // A key of a cache needs the shard of its mark.
+  std::optional<size_t> FurtherShardOf(const Key& head) const {
+    if (head.database == kCacheDatabase) return ShardOfMark(head.name);
     const Cell* const cell = head.stored.cell;
     const uint64_t id = cell == nullptr ? 0 : CollectionIdOf(*cell);
     if (id == 0) return std::nullopt;
     return data_.ShardOfPages(head.database, id);
   }
+  size_t ShardOfMark(std::string_view key) const;
   Several& several() { return several_ ? *several_ : several_.emplace(); }
   void LockSeveral(absl::FunctionRef<void()> on_wait);
   // False: the databases were swapped since the keys were hashed, or shards were missing.

@@ -70,7 +70,7 @@ class Workspace {
 
   // --- Keys.
   uint8_t Physical(int database) const {
-    return rare_ == nullptr || rare_->map.empty()
+    return rare_ == nullptr || database >= std::ssize(rare_->map)
                ? locks().at().Physical(database)
                : static_cast<uint8_t>(
                      rare_->map[static_cast<size_t>(database)]);

@@ -74,6 +74,7 @@ bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
 
 [[gnu::noinline, gnu::cold]] void DataSet::Commit::ApplyToDatabases(
     const RecordView& own) {
+  NoteClear(own);
   if (own.key == kMapKey) at_.array_->map.Set(own.value);
   if (own.key == kExternalReplicaKey)
     data_.external_replica_phase_ = ExternalReplicaPhaseOf(own.value);
@@ -82,7 +83,13 @@ bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
     tally_.Around(at_(i), [&] { at_(i).Flush(*flushed, own.index); });
 }
 
+void DataSet::Commit::NoteClear(const RecordView& own) {
+  if (const std::optional<size_t> bucket = ClearBucketOf(own.key))
+    data_.RaiseClearBound(*bucket, own.index);
+}
+
 void DataSet::Commit::Restore(const RecordView& entry) {
+  if (entry.database == kOwnDatabase) NoteClear(entry);
   const uint64_t hash = data_.Hash(entry.database, entry.key);
   Shard& shard = at_(ShardOf(hash, data_.shards_));
   tally_.Around(shard, [&] {
@@ -151,12 +158,24 @@ uint64_t DataSet::MapVersion() const {
   });
 }
 
-std::string DataSet::OwnValueIn(ShardSet& shard_set, std::string_view key) {
+const Cell* DataSet::OwnCellIn(ShardSet& shard_set, std::string_view key) {
   const uint64_t hash = HashKey(kOwnDatabase, key, shard_set.seed());
-  const Cell* const cell =
-      shard_set[ShardOf(hash, shard_set.size())].FindStored(hash, kOwnDatabase,
-                                                            key);
-  return cell == nullptr ? std::string() : std::string(cell->value());
+  return shard_set[ShardOf(hash, shard_set.size())].FindStored(
+      hash, kOwnDatabase, key);
+}
+
+std::string DataSet::OwnValueIn(ShardSet& shard_set, std::string_view key) {
+  return std::string(StateOf(OwnCellIn(shard_set, key)).value);
+}
+
+std::array<uint64_t, kClearBuckets> DataSet::ClearVersionsIn(
+    ShardSet& shard_set) {
+  std::array<uint64_t, kClearBuckets> versions;
+  for (size_t i = 0; i < kClearBuckets; ++i)
+    versions[i] =
+        StateOf(OwnCellIn(shard_set, BucketKey({CacheScope::kCache, i})))
+            .version;
+  return versions;
 }
 
 }  // namespace vigil::engine

@@ -16,6 +16,7 @@
 #define VIGIL_ENGINE_KEYSPACE_DATA_SET_H_
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -37,6 +38,7 @@
 #include "engine/keyspace/shard.h"
 #include "engine/keyspace/shard_list.h"
 #include "engine/keyspace/shard_set.h"
+#include "engine/record/cache_marks.h"
 #include "engine/record/hash.h"
 
 namespace vigil::engine {
@@ -214,6 +216,12 @@ class DataSet {
   // The index of the last swap; 0: there was none.
   uint64_t MapVersion() const;
 
+  // Returns an index that is not below the last Clear of the cache with this MarkId::hash. It
+  // spares most reads of an entry the lookup of that mark. REQUIRES: the entry's shard is locked.
+  uint64_t LastClearBound(uint64_t cache) const {
+    return clear_bounds_[cache % kClearBuckets];
+  }
+
   // A record changes it only while all shards are locked.
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const {
     return external_replica_phase_;
@@ -252,6 +260,10 @@ class DataSet {
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
     if (phase == ExternalReplicaPhase::kLoading)
       external_replica_phase_ = phase;
+    // The bounds must hold for both data sets while readers may find either.
+    const std::array<uint64_t, kClearBuckets> cleared =
+        ClearVersionsIn(shard_set);
+    for (size_t i = 0; i < kClearBuckets; ++i) RaiseClearBound(i, cleared[i]);
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
     next.map.Set(map);
@@ -277,6 +289,7 @@ class DataSet {
       previous.push_back(std::move(*guarded.shard));
       guarded.shard.reset();
     }
+    std::ranges::copy(cleared, clear_bounds_.begin());
     if (metered_) used_ += used;
     flushed_ += flushed;
     external_replica_phase_ = phase;
@@ -342,6 +355,14 @@ class DataSet {
     DataSet& data_;
     size_t bytes_ = 0;  // modulo 2^64, as are the other differences
   };
+
+  static const Cell* OwnCellIn(ShardSet& shard_set, std::string_view key);
+  static std::array<uint64_t, kClearBuckets> ClearVersionsIn(
+      ShardSet& shard_set);
+  // One caller at a time for each bucket.
+  void RaiseClearBound(size_t bucket, uint64_t index) {
+    if (index > clear_bounds_[bucket]) clear_bounds_[bucket] = index;
+  }
 
   static size_t AtLeastZero(const std::atomic<int64_t>& sum) {
     return static_cast<size_t>(
@@ -465,6 +486,7 @@ class DataSet {
 
    private:
     void ApplyToDatabases(const RecordView& own);
+    void NoteClear(const RecordView& own);
 
     DataSet& data_;
     const At at_;
@@ -489,6 +511,7 @@ class DataSet {
   std::atomic<int> absent_{0};
   std::atomic<ExternalReplicaPhase> external_replica_phase_{
       ExternalReplicaPhase::kOff};
+  std::array<std::atomic<uint64_t>, kClearBuckets> clear_bounds_{};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
   mutable std::atomic<int> waiting_{0};
 };

@@ -28,18 +28,20 @@ class DatabaseMap {
   }
   // Numbers that `bytes` does not cover map to themselves.
   void Set(std::string_view bytes) {
+    bytes = bytes.substr(0, kDatabasesMax);
     for (size_t i = 0; i < physical_.size(); ++i)
       physical_[i] = static_cast<uint8_t>(i < bytes.size() ? bytes[i] : i);
   }
   std::string Bytes() const {
     std::string bytes;
-    for (const auto& each : physical_)
-      bytes.push_back(static_cast<char>(each.load()));
+    for (int i = 0; i < kDatabasesMax; ++i)
+      bytes.push_back(static_cast<char>(Get(i)));
     return bytes;
   }
 
  private:
-  std::array<std::atomic<uint8_t>, kDatabasesMax> physical_;
+  // The last one is kCacheDatabase, which always maps to itself.
+  std::array<std::atomic<uint8_t>, kDatabasesMax + 1> physical_;
 };
 
 }  // namespace vigil::engine

@@ -23,7 +23,7 @@ ChangeKind KindOfDelete(Cause cause) {
 std::optional<ChangeView> FlushOf(const RecordView& effect) {
   if (effect.type != RecordType::kSet) return std::nullopt;
   const std::optional<uint8_t> database = FlushedBy(effect.key);
-  if (!database) return std::nullopt;
+  if (!database || *database == kCacheDatabase) return std::nullopt;
   return ChangeView{.index = effect.index,
                     .kind = ChangeKind::kFlushed,
                     .database = *database};
@@ -32,7 +32,8 @@ std::optional<ChangeView> FlushOf(const RecordView& effect) {
 // nullopt when the effect changes no key of the application.
 std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   if (effect.database == kOwnDatabase) return FlushOf(effect);
-  if (IsOfATree(effect)) return std::nullopt;
+  if (IsOfATree(effect) || effect.database == kCacheDatabase)
+    return std::nullopt;
   ChangeView change{
       .index = effect.index, .database = effect.database, .key = effect.key};
   switch (effect.type) {

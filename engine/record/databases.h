@@ -15,6 +15,8 @@
 //   "mirror"                                    an ExternalReplicaPhase, one byte
 //   "mirror/position"                           how far the source is copied
 //
+//   "mark/..."                                  invalidations of caches (cache_marks.h)
+//
 // All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no
 // database, and expire.
 //
@@ -43,9 +45,14 @@ static_assert(kProtectedDatabase == kDatabasesMax - 1);
 inline bool IsDatabase(int64_t number, int databases) {
   return (number >= 0 && number < databases) || number == kProtectedDatabase;
 }
+// The entries of all caches (cache_entry.h). Only the rules of caches can name this database. It
+// is never swapped, and it has no pages.
+using internal::kCacheDatabase;
+static_assert(kCacheDatabase == kDatabasesMax);
+
 // Whether a policy may choose its cells. Pages go with their head.
 inline bool IsEvictable(uint8_t physical) {
-  return physical < kProtectedDatabase;
+  return physical < kProtectedDatabase || physical == kCacheDatabase;
 }
 
 // The pages of a database's collections (record/head.h) are in a hidden one, which is
@@ -58,9 +65,9 @@ inline uint8_t HeadDatabaseOf(uint8_t pages) {
   return pages ^ kPageDatabaseBit;
 }
 // Whether its cells are not keys of the application.
-inline bool IsHidden(uint8_t physical) { return physical >= kPageDatabaseBit; }
+inline bool IsHidden(uint8_t physical) { return physical >= kCacheDatabase; }
 inline bool IsPageDatabase(uint8_t physical) {
-  return IsHidden(physical) && physical != kOwnDatabase;
+  return physical >= kPageDatabaseBit && physical != kOwnDatabase;
 }
 // The key of a page begins with the id of its collection.
 inline constexpr size_t kCollectionIdBytes = 8;
@@ -96,7 +103,7 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
     return std::nullopt;
   const auto physical = static_cast<uint8_t>(own_key.back());
   // Other databases, above all the engine's own, are never flushed.
-  if (physical >= kDatabasesMax) return std::nullopt;
+  if (physical > kCacheDatabase) return std::nullopt;
   return physical;
 }
 

@@ -65,12 +65,22 @@ bool MayEmpty(Invocation& op, int64_t database) {
   return op.ok() && op.workspace().RequireAllKeys();
 }
 
+// REQUIRES: all shards are locked.
+bool HasCacheEntries(const LockPlan& locks) {
+  return std::ranges::any_of(locks.shards(), [&](size_t shard) {
+    return locks.at()(shard).keys(kCacheDatabase) > 0;
+  });
+}
+
 // whether all, and not only that of the key ─▶
 void FlushDatabases(Invocation& op) {
   const bool all = op.in.Bool();
   const int first = all ? 0 : op.command().key.database;
   const int end = all ? op.limits().databases : first + 1;
   for (int i = first; i < end && MayEmpty(op, i); ++i) op.workspace().Flush(i);
+  // Without entries the format gate may be closed.
+  if (all && op.ok() && HasCacheEntries(op.workspace().locks()))
+    op.workspace().Flush(kCacheDatabase);
 }
 
 // two databases ─▶

@@ -34,7 +34,7 @@ class RuleTable {
           HyperLogLogRules(), SortRules(), HashRules(), SetRules(),
           SortedSetRules(), SortedSetAlgebraRules(), GeoRules(), ListRules(),
           StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules(),
-          RateLimiterRules()})
+          RateLimiterRules(), CacheRules()})
       all_.insert(all_.end(), rules.begin(), rules.end());
     assert(8 * all_.size() < slots_.size());
     for (const Rule& rule : all_) {

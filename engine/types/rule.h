@@ -48,6 +48,7 @@ struct Rule {
     // A read that has a result for one caller at a time. Without arguments, its result is the
     // arguments of that caller. So a change need not wake all who wait.
     kTakesTurns = 1024 | kAwaitsFirstKey,
+    kOfCaches = 2048,  // its keys may be of kCacheDatabase
   };
 
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }
@@ -112,9 +113,9 @@ class RuleCall {
 
  private:
   bool IsValid(const KeyName& key, const WriteLimits& limits) const {
-    return IsDatabase(key.database, limits.databases) &&
-           (key.name.size() <= limits.max_key_bytes ||
-            !rule->has(Rule::kWrites));
+    if (!IsDatabase(key.database, limits.databases)) [[unlikely]]
+      return key.database == kCacheDatabase && rule->has(Rule::kOfCaches);
+    return key.name.size() <= limits.max_key_bytes || !rule->has(Rule::kWrites);
   }
   static absl::Status ErrorOf(const KeyName& key, const WriteLimits& limits);
   static absl::Status UnknownRuleError();
@@ -141,6 +142,7 @@ absl::Span<const Rule> ConsumerGroupRules();
 absl::Span<const Rule> QueueRules();
 absl::Span<const Rule> LockRules();
 absl::Span<const Rule> RateLimiterRules();
+absl::Span<const Rule> CacheRules();
 // kTimerRule, for a hash that is a queue.
 void RunQueueTimer(Invocation& op);
 

@@ -102,6 +102,8 @@ bool FitsKind(const internal::Command& command) {
       return fits("i");
     case kFill:
       return fits("ibi");
+    case kCacheFills:
+      return fits("iii");
     case kWait:
     case kTouch:
     case kRevokePrefix:

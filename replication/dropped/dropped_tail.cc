@@ -56,9 +56,12 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
 
 bool IsWrite(const engine::RecordView& effect) {
   if (effect.type == engine::RecordType::kElement) return true;
-  return engine::ChangesKey(effect) && !engine::IsOfATree(effect) &&
-         (effect.database != engine::kOwnDatabase ||
-          effect.key == engine::kMapKey || engine::FlushedBy(effect.key));
+  if (!engine::ChangesKey(effect) || engine::IsOfATree(effect)) return false;
+  if (effect.database != engine::kOwnDatabase)
+    return effect.database != engine::kCacheDatabase;
+  const std::optional<uint8_t> flushed = engine::FlushedBy(effect.key);
+  return effect.key == engine::kMapKey ||
+         (flushed && *flushed != engine::kCacheDatabase);
 }
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/concurrency/limit.h"
+#include "engine/record/cache_marks.h"
 #include "engine/record/databases.h"
 #include "engine/record/patch.h"
 #include "engine/record/record.h"
@@ -83,7 +84,8 @@ size_t SizeOf(const DroppedWrite& write) {
 bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase &&
          effect.type == engine::RecordType::kSet &&
-         !replication::IsWrite(effect) &&
+         !engine::ConcernsDatabases(effect.key) &&
+         !effect.key.starts_with(engine::kMarkPrefix) &&
          !effect.key.starts_with(engine::kExternalReplicaKey);
 }
 

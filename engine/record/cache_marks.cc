@@ -1,0 +1,107 @@
+#include "engine/record/cache_marks.h"
+
+#include <algorithm>
+
+#include "engine/base/coding.h"
+#include "engine/record/cache_entry.h"
+#include "engine/record/databases.h"
+#include "engine/record/hash.h"
+
+namespace vigil::engine {
+namespace {
+
+constexpr size_t kFloorBytes = 8;
+constexpr size_t kMarkBytes = 16;
+
+struct MarkTable {
+  size_t buckets;
+  size_t marks;  // in each bucket
+};
+
+// The mark of a key only has to outlast the loads that are running. The other marks are compared
+// with stored entries, so they should last longer. All tables together take less than 500 KB.
+MarkTable TableOf(CacheScope scope) {
+  if (scope == CacheScope::kTag) return {1024, 16};
+  if (scope == CacheScope::kCache) return {kClearBuckets, 16};
+  return {1024, 4};
+}
+
+// Calls visit(hash, index) for each listed mark, and returns the floor. A bucket of another format
+// counts as a floor at its version, which no mark in it can exceed.
+template <typename Visit>
+uint64_t VisitBucket(const KeyState& bucket, Visit visit) {
+  const std::string_view bytes = bucket.value;
+  if (bytes.size() % kMarkBytes != kFloorBytes) return bucket.version;
+  const auto index_at = [&](size_t at) {
+    const uint64_t index = LoadLittleEndian<8>(bytes.data() + at);
+    return index == kOwnIndex ? bucket.version : index;
+  };
+  for (size_t at = kFloorBytes; at < bytes.size(); at += kMarkBytes)
+    visit(LoadLittleEndian<8>(bytes.data() + at), index_at(at + 8));
+  return index_at(0);
+}
+
+}  // namespace
+
+std::string CacheKeyOf(std::string_view cache, CacheScope scope,
+                       std::string_view rest) {
+  std::string key;
+  key.reserve(cache.size() + 1 + rest.size());
+  key.append(cache).append(1, static_cast<char>(scope)).append(rest);
+  return key;
+}
+
+std::string_view CacheNameIn(std::string_view key) {
+  const auto scope = std::ranges::find_if(key, [](char c) {
+    return static_cast<uint8_t>(c) <= static_cast<uint8_t>(CacheScope::kClaim);
+  });
+  return {key.begin(), scope};
+}
+
+MarkId MarkId::Of(std::string_view key) {
+  const size_t at = CacheNameIn(key).size();
+  return {
+      at < key.size() ? static_cast<CacheScope>(key[at]) : CacheScope::kEntry,
+      HashKey(kCacheDatabase, key, /*seed=*/0)};
+}
+
+BucketKey::BucketKey(const MarkId& mark) {
+  std::ranges::copy(kMarkPrefix, bytes_.begin());
+  bytes_[5] = static_cast<char>(mark.scope);
+  StoreLittleEndian<2>(mark.hash % TableOf(mark.scope).buckets, &bytes_[6]);
+}
+
+std::optional<size_t> ClearBucketOf(std::string_view own_key) {
+  if (own_key.size() != 8 || !own_key.starts_with(kMarkPrefix) ||
+      own_key[5] != static_cast<char>(CacheScope::kCache))
+    return std::nullopt;
+  return LoadLittleEndian<2>(&own_key[6]) % kClearBuckets;
+}
+
+uint64_t FindMark(const KeyState& bucket, uint64_t hash) {
+  uint64_t listed = 0;
+  const uint64_t floor = VisitBucket(bucket, [&](uint64_t of, uint64_t index) {
+    if (of == hash) listed = index;
+  });
+  return std::max(listed, floor);
+}
+
+// If the same write has changed the bucket already, its version is kOwnIndex, too.
+std::string WithMark(const KeyState& bucket, const MarkId& mark) {
+  std::string bytes(kFloorBytes, '\0');
+  uint64_t floor = VisitBucket(bucket, [&](uint64_t hash, uint64_t index) {
+    if (hash == mark.hash) return;
+    AppendFixed64(hash, bytes);
+    AppendFixed64(index, bytes);
+  });
+  while (bytes.size() >= kFloorBytes + kMarkBytes * TableOf(mark.scope).marks) {
+    floor = std::max(floor, LoadLittleEndian<8>(&bytes[kFloorBytes + 8]));
+    bytes.erase(kFloorBytes, kMarkBytes);
+  }
+  StoreLittleEndian<8>(floor, bytes.data());
+  AppendFixed64(mark.hash, bytes);
+  AppendFixed64(kOwnIndex, bytes);
+  return bytes;
+}
+
+}  // namespace vigil::engine

@@ -1,0 +1,60 @@
+#include "engine/transaction/cache_reader.h"
+
+#include <algorithm>
+
+#include "engine/keyspace/data_set.h"
+
+namespace vigil::engine {
+
+std::optional<CacheEntry> CacheReader::Find(std::string_view key,
+                                            uint64_t cache,
+                                            WallTime now) const {
+  std::optional<CacheEntry> entry;
+  CellPin large;
+  std::string_view large_value;  // copied after the lock is released
+  bool may_be_cleared = false;
+  const uint64_t hash = data_.Hash(kCacheDatabase, key);
+  const bool found = data_.ReadHash(hash, [&](Shard& shard) {
+    Cell* const cell = shard.Find(hash, kCacheDatabase, key, now);
+    if (cell == nullptr) return false;
+    const auto value = entry.emplace().DecodeHeader(StateOf(cell));
+    if (!value) return false;
+    shard.Touch(*cell);
+    may_be_cleared = data_.LastClearBound(cache) > entry->position;
+    if (value->size() <= kCopiedLockedMax) {
+      entry->value = *value;
+    } else {
+      large = CellPin(*cell);
+      large_value = *value;
+    }
+    return true;
+  });
+  if (!found ||
+      (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->position) ||
+      MarkOfTags(entry->tags) > entry->position) {
+    entry.reset();
+  } else if (large.get() != nullptr) {
+    entry->value = large_value;
+  }
+  return entry;
+}
+
+uint64_t CacheReader::Mark(const MarkId& mark) const {
+  const BucketKey key(mark);
+  const uint64_t hash = data_.Hash(kOwnDatabase, key);
+  return data_.ReadHash(hash, [&](const Shard& shard) {
+    // Asked under the lock, so that the answer is about this very shard.
+    if (data_.unloaded()) return kUnknownMark;
+    return FindMark(StateOf(shard.FindStored(hash, kOwnDatabase, key)),
+                    mark.hash);
+  });
+}
+
+uint64_t CacheReader::MarkOfTags(absl::Span<const uint64_t> tags) const {
+  uint64_t last = 0;
+  for (const uint64_t tag : tags)
+    last = std::max(last, Mark({CacheScope::kTag, tag}));
+  return last;
+}
+
+}  // namespace vigil::engine

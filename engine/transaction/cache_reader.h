@@ -1,0 +1,45 @@
+// CacheReader: reads the entries and marks of caches (record/cache_entry.h, record/cache_marks.h).
+//
+// A read of an entry without tags usually locks one shard, as a Get does. It counts as a use for
+// the eviction policy, but not in the engine's statistics: caches have their own.
+//
+// Thread-safety: thread-safe. Lifetime: `data` outlives it.
+#ifndef VIGIL_ENGINE_TRANSACTION_CACHE_READER_H_
+#define VIGIL_ENGINE_TRANSACTION_CACHE_READER_H_
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "absl/types/span.h"
+#include "engine/concurrency/clock.h"
+#include "engine/record/cache_entry.h"
+#include "engine/record/cache_marks.h"
+
+namespace vigil::engine {
+
+class DataSet;
+
+class CacheReader {
+ public:
+  // What Mark() returns while the data are unloaded. It is later than any position.
+  static constexpr uint64_t kUnknownMark = UINT64_MAX;
+
+  explicit CacheReader(const DataSet& data) : data_(data) {}
+
+  // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
+  // invalidated after its load began. `cache` is the MarkId::hash of that cache.
+  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache,
+                                 WallTime now) const;
+  // Returns the index of the last invalidation; 0: there was none.
+  uint64_t Mark(const MarkId& mark) const;
+  // Likewise, for the last invalidation of any of these tags.
+  uint64_t MarkOfTags(absl::Span<const uint64_t> tags) const;
+
+ private:
+  const DataSet& data_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_ENGINE_TRANSACTION_CACHE_READER_H_

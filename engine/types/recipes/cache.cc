@@ -1,0 +1,137 @@
+// The rules of caches (vigil/cache.h). Their keys are those of kCacheDatabase. With each such key,
+// LockPlan also locks the bucket of its mark (record/cache_marks.h).
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "engine/record/cache_entry.h"
+#include "engine/record/cache_marks.h"
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+namespace {
+
+static_assert(kOwnIndex == Draft::kVersionNotKnownYet);
+
+bool MayUseCaches(Invocation& op) {
+  if (!op.limits().formats.Allows(kProtocolWithCaches))
+    op.Fail(CachesNotAllowedError());
+  for (size_t i = 0; i < op.key_count(); ++i) {
+    if (op.key(i).database != kCacheDatabase)
+      op.Fail(absl::InvalidArgumentError("the key is not one of a cache"));
+  }
+  return op.ok();
+}
+
+KeyState BucketOf(Invocation& op, const MarkId& mark) {
+  return op.draft().Read(
+      op.workspace().locks().Find(kOwnDatabase, BucketKey(mark)));
+}
+
+uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
+  const MarkId mark = MarkId::Of(key.key);
+  return FindMark(BucketOf(op, mark), mark.hash);
+}
+
+// A mark does not count as growth, so no memory limit refuses it.
+void LeaveMark(Invocation& op, const KeyRef& key) {
+  if (!op.MayWrite()) return;
+  const MarkId mark = MarkId::Of(key.key);
+  op.draft().PutOwn(BucketKey(mark), WithMark(BucketOf(op, mark), mark));
+}
+
+// Returns the header of the command's value; nullopt: the rule has failed.
+std::optional<CacheEntry> EntryToStore(Invocation& op) {
+  CacheEntry entry;
+  op.Fail(op.limits().CheckKey(op.key(0).name));
+  if (!entry.DecodeHeader({.value = op.value(), .version = kOwnIndex}))
+    op.Fail(absl::InvalidArgumentError("the value is not an entry of a cache"));
+  if (!op.ok()) return std::nullopt;
+  return entry;
+}
+
+// The keys name entries, tags or whole caches. ─▶
+void CacheInvalidate(Invocation& op) {
+  if (!MayUseCaches(op)) return;
+  op.draft().SetSavepoint();
+  for (size_t i = 0; i < op.key_count() && op.ok(); ++i) {
+    const KeyRef key = op.Locate(i);
+    if (!op.ok()) return;
+    if (op.draft().Read(key).exists) op.Delete(key);
+    LeaveMark(op, key);
+  }
+}
+
+// The value is a CacheEntry.
+// when it expires ─▶
+void CacheSet(Invocation& op) {
+  const WallTime expires_at{op.in.Integer()};
+  const KeyRef key = op.Locate();
+  if (!MayUseCaches(op) || !EntryToStore(op)) return;
+  op.Set(key, op.value(), expires_at);
+  LeaveMark(op, key);
+}
+
+// Stores a loaded value, unless the key was invalidated since the load began, or has a value of a
+// later load. The caller has checked the load's epoch. The marks of tags and of the cache are
+// left to the readers, which must compare them in any case. A second key is a claim, which ends.
+// when it expires ─▶ whether it was stored
+void CacheFill(Invocation& op) {
+  const WallTime expires_at{op.in.Integer()};
+  const KeyRef key = op.Locate();
+  const KeyRef claim = op.Locate(1);
+  if (!MayUseCaches(op)) return;
+  const std::optional<CacheEntry> fill = EntryToStore(op);
+  if (!fill) return;
+  CacheEntry present;
+  const bool invalidated = MarkOfKey(op, key) > fill->position;
+  const bool superseded =
+      present.DecodeHeader(op.Peek(key)) && present.position > fill->position;
+  op.out.Add(!invalidated && !superseded);
+  if (!invalidated && !superseded) op.Set(key, op.value(), expires_at);
+  if (op.key_count() > 1 && op.Peek(claim).exists) op.Delete(claim);
+}
+
+// For CacheOptions::once_per_group. The keys are the claim and its entry. A claim is refused while
+// another owner has one, and if the entry has changed since the caller looked. An invalidation of
+// the key voids older claims.
+// owner, the caller's log index, how long it lasts (0: it ends), whether the owner must have it
+// already ─▶ whether the owner has it
+void CacheClaim(Invocation& op) {
+  const uint64_t owner = op.in.Unsigned(), seen = op.in.Unsigned();
+  const int64_t length_ms = std::min(op.in.Integer(), kDurationMsMax);
+  const bool renews = op.in.Bool();
+  const KeyRef key = op.Locate();
+  const KeyRef entry = op.Locate(1);
+  if (!MayUseCaches(op)) return;
+  const KeyState claim = op.Peek(key);
+  TupleReader stored(claim.value);
+  const uint64_t holder = stored.Unsigned(), held_since = stored.Unsigned();
+  const uint64_t mark = MarkOfKey(op, entry);
+  const bool is_own = claim.exists && holder == owner;
+  const bool is_free = !claim.exists || held_since < mark;
+  const bool is_current = std::max(mark, op.Peek(entry).version) <= seen;
+  const bool granted =
+      length_ms > 0 && (is_own || (!renews && is_free && is_current));
+  op.out.Add(granted);
+  if (granted) {
+    op.Set(key, TupleOf(owner, seen), {op.now().ms + length_ms});
+  } else if (is_own) {
+    op.Delete(key);
+  }
+}
+
+constexpr int kCacheWrite = Rule::kWrites | Rule::kOfCaches;
+constexpr Rule kCacheRules[] = {
+    {"cache.invalidate", "", kCacheWrite | Rule::kOnMaster, CacheInvalidate,
+     OperationKind::kDelete},
+    {"cache.set", "i", kCacheWrite, CacheSet, OperationKind::kSet},
+    {"cache.fill", "i", kCacheWrite, CacheFill, OperationKind::kSet},
+    {"cache.claim", "iiib", kCacheWrite, CacheClaim, OperationKind::kSet},
+};
+
+}  // namespace
+
+absl::Span<const Rule> CacheRules() { return kCacheRules; }
+
+}  // namespace vigil::engine
