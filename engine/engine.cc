@@ -211,6 +211,8 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 bool Engine::evicts() const { return parts_->memory.evicts(); }
 size_t Engine::max_memory() const { return parts_->memory.max_memory(); }
 
+Eviction Engine::eviction() const { return parts_->memory.policy(); }
+
 void Engine::SetLimits(int databases, size_t max_key_bytes,
                        size_t max_value_bytes, FormatGate formats) {
   writes_.limits().Set({.max_key_bytes = max_key_bytes,

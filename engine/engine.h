@@ -94,6 +94,8 @@ class Engine {
   // Whether it has a memory limit, at which it would evict keys as a master.
   bool evicts() const;
   size_t max_memory() const;  // the limit in force; 0: none
+  // The policy of the newest options.
+  Eviction eviction() const;
   // The limits in force; at first those of the options. The reference keeps its values.
   const WriteLimits& limits() const { return writes_.limits().get(); }
   // Most calls name database 0, which always exists.

@@ -1,9 +1,19 @@
 # Programs to copy, one file each. tests/install runs them.
-foreach(name IN ITEMS hello cache counter change_stream leaderboard job_queue
+foreach(name IN ITEMS hello counter change_stream leaderboard job_queue
     lock leader rate_limiter sessions pod)
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE vigil::vigil vigil_warnings)
 endforeach()
+
+find_package(SQLite3 QUIET)
+if(SQLite3_FOUND)
+  add_executable(cache cache.cc)
+  target_include_directories(cache SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS})
+  target_link_libraries(cache PRIVATE vigil::vigil vigil_warnings ${SQLite3_LIBRARIES})
+  if(TARGET install_tests)
+    add_dependencies(install_tests cache)
+  endif()
+endif()
 
 # Debian's asio has coroutines with g++, but not with every clang.
 find_path(VIGIL_ASIO_INCLUDE asio.hpp)

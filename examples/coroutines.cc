@@ -23,11 +23,11 @@ asio::awaitable<std::string> Serve(vigil::Store& store) {
   if (!visit.ok()) co_return visit.status().ToString();
   if (!visit->allowed) co_return "too many visits";
 
+  const vigil::Cache<std::string> pages(store, "pages", {.ttl = 10min});
   // A real loader would start a request, and call `loaded` with its answer.
   const auto load = [](auto loaded) { loaded("welcome"); };
-  const auto page = co_await vigil::Await(
-      store.async().GetOrLoad("page", load, {.ttl = 10min}),
-      asio::use_awaitable);
+  const auto page = co_await vigil::Await(pages.async().Get("home", load),
+                                          asio::use_awaitable);
   co_return page.ok() ? *page : page.status().ToString();
 }
 

@@ -176,6 +176,13 @@ void Replicator::OnClosed(LinkId link, std::string why) {
 // While the thread hangs, nothing new is published. A busy machine delays it,
 // too, so this waits for link_timeout at least. Nothing is at risk until then:
 // without the thread no quorum write is acknowledged.
+LogEnd Replicator::log_end() const {
+  const uint64_t before = switches();
+  const LogEnd end = snapshot().EndAt(engine_.last_index());
+  if (before % 2 == 0 && switches() == before) return end;
+  return {.index = (before + 1) << 40 ^ end.index};
+}
+
 bool Replicator::isolated() const {
   if (snapshot().isolated()) return true;
   return loop_.watchdog().Silence(clock_.Mono()) >

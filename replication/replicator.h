@@ -165,6 +165,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Odd while a full sync or a rewind switches to its data. If it is even, and
   // the same before and after a read of data and log_facts(), they match.
   uint64_t switches() const { return snapshot().switches(); }
+  // The last record that this node has applied. During a switch it has no epoch, and its index is a
+  // number that changes with the log and with each switch. Never blocks.
+  LogEnd log_end() const;
   // Each answer to the questions below comes once, at the deadline at the
   // latest (to within a tick), in a turn or from Stop(). None comes after
   // GiveUpRead(), unless it is under way. Answers must not block or call back

@@ -32,6 +32,11 @@ MemberView StatusSnapshot::ViewAt(uint64_t last_index) const {
   return view;
 }
 
+LogEnd StatusSnapshot::EndAt(uint64_t last_index) const {
+  MutexLock lock(mu_);
+  return {status_.view.lineage, history_.EpochAt(last_index), last_index};
+}
+
 ReplicatorStatus StatusSnapshot::status() const {
   MutexLock lock(mu_);
   ReplicatorStatus status = status_;

@@ -73,6 +73,7 @@ class StatusSnapshot {
   // As of the last step, but with the position of a log that ends at
   // `last_index`.
   MemberView ViewAt(uint64_t last_index) const;
+  LogEnd EndAt(uint64_t last_index) const;
   ReplicatorStatus status() const;
   History history() const;
   LogFacts log_facts() const;

@@ -1,5 +1,5 @@
 set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
-string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_parts|client_runtime|witness)\\.cc$")
+string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_cache_backend|client_parts|client_runtime|witness)\\.cc$")
 string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
 
 # What stands around the node: no gRPC, no RocksDB.

@@ -37,7 +37,7 @@
 //
 // A client is like a replica, but its writes wait out the master's back-pressure. Its reads
 // and Update take turns on up to eight threads, and go on after Cancel() once they have begun.
-// It refuses GetOrLoad and Read (kUnimplemented). Its destructor gives writes a second to end.
+// It refuses Read (kUnimplemented). Its destructor gives writes a second to end.
 //
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks.
@@ -130,8 +130,6 @@ class Async : public Collections<Async> {
   template <typename T>
   using Done = vigil::Done<T>;
   using Body = absl::AnyInvocable<absl::Status(Transaction&)>;
-  // Begins to fetch a value, and returns. Call `loaded` once, on any thread.
-  using Loader = absl::AnyInvocable<void(Done<std::string> loaded)>;
 
   Async(const Async&) = delete;
   Async& operator=(const Async&) = delete;
@@ -182,13 +180,6 @@ class Async : public Collections<Async> {
   // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.
   Deferred<Receipt> Update(Items<KeyName> keys, Body body,
                            const TransactOptions& options = {});
-
-  // `loader` is called on the callback thread. Asynchronous calls share their loads with
-  // each other; with blocking ones only by once_per_group. Cancel() and the time-out, which
-  // may be half a second late, also end the wait for the call's own loader. `loaded` may
-  // outlive the node. kAborted: it was destroyed without being called.
-  Deferred<std::string> GetOrLoad(std::string_view key, Loader loader,
-                                  const LoadOptions& options = {});
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
   // may be reported 100 ms late, or a second late while the disk of this

@@ -252,20 +252,6 @@ struct SetManyOptions {
   int database = 0;
 };
 
-// Of Store::GetOrLoad.
-struct LoadOptions {
-  Duration ttl = absl::InfiniteDuration();  // of the loaded value
-  // Calls with this option on other nodes wait for this call's loader, too, and read what
-  // it stores. If it fails, the next of them loads. If its node dies, or it takes more
-  // than half of `timeout` (a minute at most), the next one loads after that time.
-  bool once_per_group = false;
-  // How long the call may wait for another thread's loader, and each time for
-  // the master. A loader is never interrupted, but after this time later calls no
-  // longer wait for it.
-  Duration timeout = absl::Seconds(5);
-  int database = 0;
-};
-
 struct Value {
   std::string data;
   uint64_t version = 0;  // index of the write that set it

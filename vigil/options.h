@@ -249,7 +249,7 @@ struct Options {
   bool forward_writes = true;
 
   // The Ack of the writes that are called on this node and name none. It does not apply to
-  // the values that GetOrLoad stores, or to a Redis port, which has its own. A write fails
+  // the values that a Cache has loaded, or to a Redis port, which has its own. A write fails
   // if the master cannot give this Ack, as if the write had named it.
   Ack default_ack = Ack::kMemory;
 

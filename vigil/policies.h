@@ -36,6 +36,8 @@ enum class Eviction {
   // The default, and the best choice for a cache: a scan over many keys does
   // not push out the others.
   kS3Fifo = 8,
+  // Only entries of a Cache (cache.h), in the order of kS3Fifo. No key is ever evicted.
+  kCacheEntries = 9,
 };
 
 // What writes do after the disk has failed (an I/O error, a failed fsync). Reads

@@ -379,6 +379,26 @@ struct LockStatus {
   std::string name = {};
 };
 
+// What one Cache (vigil/cache.h) has done on one node or client, since that has started. Each key
+// that a call asks for counts once: as a hit, a stale hit or a miss.
+struct CacheStatus {
+  std::string name = {};
+  uint64_t hits = 0;
+  uint64_t stale_hits = 0;  // by stale_while_revalidate or stale_if_error
+  uint64_t misses = 0;
+  uint64_t loads = 0;             // keys for which a loader has ended
+  uint64_t load_errors = 0;       // those of them that failed; kNotFound is no failure
+  absl::Duration load_time = {};  // the sum over `loads`
+  // Loaded values that the group has not stored, because an invalidation or a failover came
+  // first, or because there was no room.
+  uint64_t dropped_fills = 0;
+  // Loaded values that only this process has at the moment, and their memory.
+  uint64_t pending_fills = 0;
+  uint64_t pending_bytes = 0;
+  // Invalidations that the group could not take. They are sent again until it does.
+  uint64_t undelivered_invalidations = 0;
+};
+
 // One of the largest entries found by the last walk over the keys.
 struct BigKey {
   int database = 0;
@@ -549,6 +569,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // A state that needs an operator although this node takes writes, and what to do about it. Only
   // vigil-server raises one. Empty: there is none.
   std::string alarm = {};
+  // The caches that this process has used, by name.
+  std::vector<CacheStatus> caches = {};
+  // The stored entries of all caches. They do not count as `keys`.
+  uint64_t cache_entries = 0;
 };
 
 }  // namespace vigil

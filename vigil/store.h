@@ -46,9 +46,6 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Fetches the value of a key that the store does not have (Store::GetOrLoad).
-using Loader = std::function<absl::StatusOr<std::string>()>;
-
 class Store : public WriteCommands {
  public:
   // --- Reads. A client asks the master. A node answers from its own memory, without
@@ -102,36 +99,6 @@ class Store : public WriteCommands {
   // call it in a tight loop.
   virtual absl::StatusOr<uint64_t> KeyCount(
       const ReadOptions& options = {}) const = 0;
-
-  // Read-through: returns the value of the key; if there is none, calls `loader`
-  // and stores what it returns. Threads that miss the same key on this node
-  // meanwhile wait for that one call, and share its value or its error. An
-  // error is not stored. The loader runs on the caller's thread, under no lock,
-  // and may call the node. If it throws, the exception passes to the caller.
-  //
-  // Any write that names the key while the loader runs wins, on whichever node or
-  // client it is made: a value that it wrote is kept, and the master returns it; after a
-  // delete, even of the missing key, the loaded value is returned but not kept. So it is
-  // after a flush or a change of master. Calls that begin after such a write do not
-  // wait for the older load. For this a miss asks the master for a lease first. That is the
-  // only round trip for which a replica waits: it returns the loaded value while that is being
-  // stored. A Get may miss it for that moment; a GetOrLoad does not. It is no error if the
-  // value cannot be stored, because there is no master or no room for it.
-  //
-  // Once a loader has outlasted the time-out of its own call, or of one that waited
-  // for it, the next call runs its own loader. The first value to arrive is kept.
-  //
-  // On a client each call that misses runs its own loader, and once_per_group is refused.
-  //   kInvalidArgument     the key is too long, or an option is out of
-  //                        range; the loader was not called
-  //   kDeadlineExceeded    another thread's loader did not return in time
-  //   kAborted             another thread's loader threw; try again
-  //   kFailedPrecondition  the caller is the loader of this key
-  //   kCancelled           the node is being destroyed
-  //   others               the loader's
-  virtual absl::StatusOr<std::string> GetOrLoad(
-      std::string_view key, const Loader& loader,
-      const LoadOptions& options = {}) = 0;
 
   // Writes and reads that do not wait: see async.h. Lifetime: the store's.
   virtual Async& async() = 0;

@@ -138,7 +138,8 @@ std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
     case Eviction::kNoEviction:
       return nullptr;
     case Eviction::kS3Fifo:
-      return MakeS3Fifo(pool);
+    case Eviction::kCacheEntries:
+      return MakeS3Fifo(policy, pool);
     case Eviction::kAllkeysLru:
     case Eviction::kAllkeysLfu:
     case Eviction::kAllkeysRandom:

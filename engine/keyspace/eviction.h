@@ -1,7 +1,7 @@
 // Evictor: chooses the key of a shard that is evicted when memory is full.
 //
-// It is notified when a key is inserted, read or erased, except for the
-// engine's own keys. It keeps what it needs to know in the 24 access bits of
+// It is notified when a cell of a database that its policy Covers() is inserted or
+// erased, and when any key is read. It keeps what it needs to know in the 24 access bits of
 // each cell, and S3-FIFO also in queues beside the table. The other
 // policies have the names and the meaning that they have in Redis.
 //
@@ -21,6 +21,7 @@
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/hash_table.h"
 #include "engine/memory/page_source.h"
+#include "engine/record/databases.h"
 #include "vigil/policies.h"
 
 namespace vigil::engine {
@@ -30,6 +31,12 @@ constexpr bool IsVolatile(Eviction policy) {
   return policy == Eviction::kVolatileLru || policy == Eviction::kVolatileLfu ||
          policy == Eviction::kVolatileRandom ||
          policy == Eviction::kVolatileTtl;
+}
+
+// Whether the policy chooses among the cells of a physical database.
+inline bool Covers(Eviction policy, uint8_t database) {
+  return policy == Eviction::kCacheEntries ? database == kCacheDatabase
+                                           : IsEvictable(database);
 }
 
 // What a policy knows of the use of a key: LRU the one, LFU the other.
@@ -57,6 +64,11 @@ class Evictor {
   // Compares keys of different shards: the one with the higher rank should be
   // evicted first. Changes nothing.
   virtual double Rank(const Cell& cell) const = 0;
+  // Returns the highest Rank() among the next `count` candidates of a policy that keeps its
+  // cells in order. Changes nothing.
+  virtual double RankNext(const HashTable&, size_t /*count*/) const {
+    return kRankMin;
+  }
   virtual Usage UsageOf(const Cell&) const { return {}; }
   // After Victim() returned nullptr: whether to call it again. The search met
   // so many queue positions of deleted keys that it stopped, to let others lock

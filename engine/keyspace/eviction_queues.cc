@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "engine/memory/slab_allocator.h"
-#include "engine/record/databases.h"
 
 namespace vigil::engine {
 namespace {
@@ -49,8 +48,10 @@ constexpr size_t kPurgeAhead = 8;  // positions whose buckets are prefetched
 class HashQueue {
  public:
   // `blocks` outlives it.
-  HashQueue(bool main, DequeBlocks& blocks)
-      : main_(main), hashes_(SlabAllocator<uint64_t>(blocks)) {}
+  HashQueue(Eviction policy, bool main, DequeBlocks& blocks)
+      : policy_(policy),
+        main_(main),
+        hashes_(SlabAllocator<uint64_t>(blocks)) {}
 
   // Adds `cell` as the youngest key, with `reads` as its count of reads.
   void Push(uint64_t hash, Cell& cell, uint32_t reads) {
@@ -68,7 +69,8 @@ class HashQueue {
     const auto position =
         static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
     return table.FindByHash(hashes_[i], [&](const Cell& cell) {
-      if (!IsEvictable(cell.database())) return false;  // has no mark
+      // The access bits of other cells mean nothing, and may look like this mark.
+      if (!Covers(policy_, cell.database())) return false;
       const QueueMark mark = QueueMark::Of(cell);
       return mark.main == main_ && mark.position == position;
     });
@@ -119,6 +121,7 @@ class HashQueue {
   void Left() { --live_; }
 
  private:
+  const Eviction policy_;
   const bool main_;
   std::deque<uint64_t, SlabAllocator<uint64_t>> hashes_;
   uint64_t first_position_ = 0;
@@ -160,7 +163,10 @@ class Ghost {
 
 class S3Fifo final : public Evictor {
  public:
-  explicit S3Fifo(PageSource& pool) : blocks_(pool) {}
+  S3Fifo(Eviction policy, PageSource& pool)
+      : blocks_(pool),
+        small_(policy, false, blocks_),
+        main_(policy, true, blocks_) {}
 
   // Keys that were never read go first, the oldest first. The others are equal:
   // their reads count only against the keys of their own shard, where they fade.
@@ -168,6 +174,15 @@ class S3Fifo final : public Evictor {
     const QueueMark mark = QueueMark::Of(cell);
     return mark.main || mark.reads != 0 ? kRankMin
                                         : -static_cast<double>(cell.version());
+  }
+
+  // Only cells of the small queue rank above kRankMin.
+  double RankNext(const HashTable& table, size_t count) const override {
+    for (size_t i = 0; i < std::min(count, small_.size()); ++i) {
+      const Cell* const cell = small_.At(i, table);
+      if (cell != nullptr && Rank(*cell) != kRankMin) return Rank(*cell);
+    }
+    return kRankMin;
   }
 
   bool searching() const override { return skipped_ >= kSkippedMax; }
@@ -272,16 +287,16 @@ class S3Fifo final : public Evictor {
 
   DequeBlocks blocks_;
   size_t skipped_ = 0;  // positions of deleted keys, in this search
-  HashQueue small_{false, blocks_};
-  HashQueue main_{true, blocks_};
+  HashQueue small_;
+  HashQueue main_;
   Ghost ghost_;
   size_t evictions_ = 0;  // from small_
 };
 
 }  // namespace
 
-std::unique_ptr<Evictor> MakeS3Fifo(PageSource& pool) {
-  return std::make_unique<S3Fifo>(pool);
+std::unique_ptr<Evictor> MakeS3Fifo(Eviction policy, PageSource& pool) {
+  return std::make_unique<S3Fifo>(policy, pool);
 }
 
 }  // namespace vigil::engine

@@ -26,8 +26,8 @@ namespace vigil::engine {
 // may be in a row.
 inline constexpr size_t kSkippedMax = 256;
 
-// `pool` outlives the result.
-std::unique_ptr<Evictor> MakeS3Fifo(PageSource& pool);
+// The queues hold the cells that `policy` Covers(). `pool` outlives the result.
+std::unique_ptr<Evictor> MakeS3Fifo(Eviction policy, PageSource& pool);
 
 }  // namespace vigil::engine
 

@@ -332,6 +332,9 @@ const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {
 Shard::Ranking Shard::RankVictims(size_t keys_max) const {
   Ranking ranking;
   if (evictable_bytes_ == 0) return ranking;
+  // The table may have any number of keys between a few entries of caches.
+  if (options_.eviction == Eviction::kCacheEntries)
+    return {evictor_->RankNext(table_, keys_max), evictable_cells()};
   size_t seen = 0;
   for (uint64_t at = 0; at < HashTable::kPositionEnd && seen < keys_max;) {
     VisitSome(at, [&](const Cell& cell) {

@@ -219,8 +219,12 @@ class Shard {
     size_t keys = 0;
   };
   Ranking RankVictims(size_t keys_max) const;
-  // The cells that some policy could evict.
-  size_t evictable_cells() const { return cells() - unevictable_; }
+  // The number of cells that the policy Covers().
+  size_t evictable_cells() const {
+    return options_.eviction == Eviction::kCacheEntries
+               ? keys(kCacheDatabase)
+               : cells() - unevictable_;
+  }
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
   bool searching_victim() const {
@@ -291,7 +295,7 @@ class Shard {
   void Count(const Cell& cell, bool comes);
   const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
   bool PolicyKnows(const Cell& cell) const {
-    return evictor_ != nullptr && IsEvictable(cell.database());
+    return evictor_ != nullptr && Covers(options_.eviction, cell.database());
   }
   bool MayEvict(const Cell& cell) const {
     return PolicyKnows(cell) &&

@@ -80,7 +80,11 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
       absl::ResourceExhaustedError(absl::StrCat(
           "memory is full: the write needs ", need.growth(), " bytes, ",
           data_.used_bytes(), " are in use, max_memory is ", max_memory(),
-          ", and not enough can be evicted")));
+          ", and not enough can be evicted",
+          policy_ == Eviction::kCacheEntries
+              ? ". Only entries of caches are evicted; to evict keys, too, set "
+                "the option eviction to another policy, such as s3-fifo"
+              : "")));
 }
 
 // In this order no write meets a limit that neither the old nor the new options

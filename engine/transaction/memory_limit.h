@@ -88,7 +88,8 @@ class MemoryLimit {
            data_.used_bytes() + need.growth() <= limit() ||
            data_.is_external_replica();
   }
-  // Whether this node takes writes, is above its limit, and can free nothing.
+  // Whether this node takes writes, is above its limit, and has no policy that may free
+  // memory. Under any other policy, only EvictFor() finds out whether a write fits.
   bool Exceeded() const {
     return max_memory_ != kNoLimit &&
            (policy_ == Eviction::kNoEviction || !evicts_) &&
@@ -126,6 +127,7 @@ class MemoryLimit {
   bool evicts() const {
     return max_memory_ != kNoLimit && policy_ != Eviction::kNoEviction;
   }
+  Eviction policy() const { return policy_; }
   uint64_t evicted_keys() const { return evicted_; }
   uint64_t refused_writes() const { return refused_; }
 

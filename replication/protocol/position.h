@@ -50,6 +50,18 @@ struct Position {
   friend constexpr auto operator<=>(const Position&, const Position&) = default;
 };
 
+// Where a node's log ends, with the lineage that gives the position its meaning.
+struct LogEnd {
+  bool SameEpochAs(const LogEnd& other) const {
+    return lineage == other.lineage && epoch == other.epoch;
+  }
+  friend constexpr bool operator==(const LogEnd&, const LogEnd&) = default;
+
+  Lineage lineage = {};
+  Epoch epoch = {};
+  uint64_t index = 0;
+};
+
 std::string ToString(NodeId id);           // 16 hex digits
 std::string ToString(Lineage lineage);     // 16 hex digits
 std::string ToString(const Epoch& epoch);  // "3.00f1..." number and leader

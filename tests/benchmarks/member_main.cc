@@ -94,14 +94,26 @@ void Fill(Node& node, const FillKeys& fill) {
   }
 }
 
+Worked ReadThroughCache(Node& node, const Work& work) {
+  const Cache<std::string> cache(node, kCacheName,
+                                 {.ttl = absl::Seconds(kCacheTtlSeconds)});
+  return RunCacheWork(work, [&](int, const std::string& key) {
+    bool loaded = false;
+    Must(cache.Get(key, [&] {
+      loaded = true;
+      return CacheValue();
+    }));
+    return loaded;
+  });
+}
+
 Worked DoWork(Node& node, const Work& work) {
+  if (work.cache) return ReadThroughCache(node, work);
   const std::string value = ApplicationValue();
   const SetOptions options{.ack = work.quorum ? Ack::kQuorum : Ack::kMemory};
   const auto read = [&](int, const std::string& key) { Must(node.Get(key)); };
   return RunWork(work, read, [&](int, const std::string& key) {
-    if (work.misses) {
-      Must(node.GetOrLoad(key, [&] { return value; }));
-    } else if (work.in_flight == 0) {
+    if (work.in_flight == 0) {
       Must(node.Set(key, value, options));
     } else {
       const auto left = std::make_shared<std::latch>(work.in_flight);

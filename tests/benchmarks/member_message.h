@@ -27,11 +27,13 @@ struct MemberOptions : process::NodeConfig {
   bool forwards_writes = true;
   // If set, the node is no member: it listens here, and joins at `addresses`.
   std::string own_address;
+  // If set, the node listens here, and a proxy listens at its address.
+  std::string listen;
   auto Fields() {
     return std::tuple_cat(
         NodeConfig::Fields(),
         std::tie(priority, unreplicated_mib, max_memory_mib,
-                 refuses_when_isolated, forwards_writes, own_address));
+                 refuses_when_isolated, forwards_writes, own_address, listen));
   }
 
   std::string name() const {
@@ -43,6 +45,7 @@ struct MemberOptions : process::NodeConfig {
 inline Options ToOptions(const MemberOptions& o) {
   Options options = process::ToOptions(o, "benchmark");
   options.priority = o.priority;
+  options.listen = o.listen;
   if (o.unreplicated_mib > 0)
     options.max_unreplicated_bytes = o.unreplicated_mib << 20;
   if (o.max_memory_mib > 0)

@@ -3,9 +3,11 @@
 #include <iostream>
 #include <string_view>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/ours.h"
+#include "tests/support/process/free_port.h"
 
 namespace vigil::bench {
 
@@ -28,10 +30,20 @@ std::vector<member::MemberOptions> GroupOptions(int members,
 }
 
 Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
-                       const Change& change)
+                       const Change& change, absl::Duration round_trip)
     : dir_(parent) {
+  // The ports of the members' addresses, and then the ports behind their proxies.
+  const int members = 1 + replicas;
+  const std::vector<int> ports = Must(process::FreePorts(2 * members));
+  const auto address = [&](int i) {
+    return absl::StrCat("127.0.0.1:", ports[i]);
+  };
+  std::vector<std::string> addresses;
+  for (int i = 0; i < members; ++i) addresses.push_back(address(i));
   std::vector<member::MemberOptions> all =
-      GroupOptions(1 + replicas, on_disk ? dir_.path() : "");
+      GroupOptions(process::Network(addresses), on_disk ? dir_.path() : "");
+  const int proxies = round_trip > absl::ZeroDuration() ? members : 0;
+  for (int i = 0; i < proxies; ++i) all[i].listen = address(members + i);
   if (change) {
     for (member::MemberOptions& each : all) change(each);
   }
@@ -39,6 +51,8 @@ Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
   for (size_t i = 1; i < all.size(); ++i) {
     replicas_.push_back(std::make_unique<MemberProcess>(all[i], dir_.path()));
   }
+  for (int i = 0; i < proxies; ++i)
+    proxies_.emplace_back(ports[i], ports[members + i], round_trip);
   Options options = member::ToOptions(all[0]);
   options.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;

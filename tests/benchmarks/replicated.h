@@ -8,10 +8,13 @@
 #define VIGIL_TESTS_BENCHMARKS_REPLICATED_H_
 
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
+#include "tests/benchmarks/harness/delaying_proxy.h"
 #include "tests/benchmarks/member_process.h"
 #include "tests/support/process/network.h"
 #include "tests/support/temp_dir.h"
@@ -33,9 +36,10 @@ class Replicated {
 
   // Returns when all replicas follow. Data and logs go to a directory in
   // `parent`. With `on_disk` every member has a data directory. `change` may
-  // change the options of each member.
+  // change the options of each member. With a `round_trip`, the members reach each
+  // other through proxies that delay all bytes.
   Replicated(int replicas, const std::string& parent, bool on_disk,
-             const Change& change = {});
+             const Change& change = {}, absl::Duration round_trip = {});
 
   Node& master() { return *master_; }
   MemberProcess& replica(size_t i) { return *replicas_[i]; }
@@ -45,6 +49,7 @@ class Replicated {
 
  private:
   const TempDir dir_;
+  std::list<DelayingProxy> proxies_;
   std::vector<std::unique_ptr<MemberProcess>> replicas_;
   std::unique_ptr<Node> master_;
 };

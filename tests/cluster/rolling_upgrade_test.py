@@ -376,8 +376,10 @@ class Application(Test):
         self.deploy(OLD_APPLICATION)
         self.kill_master()
         self.deploy(NEW_APPLICATION)
+        self.assertEqual(self.lines("stored"), [], "a cache has stored entries too early")
         self.assertEqual(cli(self.nodes[0], "upgrade", "finish").returncode, 0)
         self.stage("the upgrade is finished")
+        until(lambda: all(self.lines("stored", [node]) for node in self.nodes))
 
         last = self.nodes[-1]
         last.stop(signal.SIGTERM)
@@ -428,7 +430,8 @@ class Application(Test):
         print(f"stage: {name}")
         self.await_group()
         before = {(kind, node): len(self.lines(kind, [node]))
-                  for kind in ("pushed", "handled", "counted", "wrote") for node in self.nodes}
+                  for kind in ("pushed", "handled", "counted", "wrote", "cached")
+                  for node in self.nodes}
         for (kind, node), count in before.items():
             until(lambda: len(self.lines(kind, [node])) >= count + 5)
         self.copies.check()

@@ -75,6 +75,6 @@ if(VIGIL_BUILD_EXAMPLES)
     add_dependencies(slow_tests pod vigil-cli)
   endif()
   install_test(examples install examples_test.py $<TARGET_FILE_DIR:hello> ${cli})
-  add_dependencies(install_tests hello cache counter change_stream leaderboard job_queue
+  add_dependencies(install_tests hello counter change_stream leaderboard job_queue
     lock leader rate_limiter sessions pod)
 endif()

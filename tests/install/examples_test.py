@@ -28,10 +28,15 @@ class Examples(programs.ProgramTest):
             self.skipTest("it needs asio and g++")
         self.assertEqual(self.output_of("coroutines"), "welcome\nwelcome\ntoo many visits\n")
 
-    def test_cache_evicts_and_mostly_hits(self):
-        hits, misses, evicted = map(int, re.findall(r"\d+", self.output_of("cache")))
-        self.assertGreater(hits, misses)
-        self.assertGreater(evicted, 0)
+    def test_cache_serves_while_its_processes_die(self):
+        if not (EXAMPLES / "cache").exists():
+            self.skipTest("it needs SQLite")
+        phases = self.output_of("cache").splitlines()[1:]
+        self.assertEqual(len(phases), 3)
+        for phase in phases:
+            requests, failed, _, stale_own, queries, _ = map(int, re.findall(r"\d+", phase))
+            self.assertEqual((failed, stale_own), (0, 0), phase)
+            self.assertLess(queries, requests, phase)
 
     def test_change_stream_reports_the_watched_keys(self):
         self.assertCountEqual(

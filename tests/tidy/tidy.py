@@ -52,7 +52,7 @@ FOLDERS = {
     "replication": ["protocol", "auth", "dns", "net", "core", "dropped", "stream", "rpc", ""],
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
-              "internal/read", "internal/api", "internal/watch", "internal/metrics", "internal/control",
+              "internal/read", "internal/api", "internal/cache", "internal/watch", "internal/metrics", "internal/control",
               "internal/rpc", "internal/client", "internal/node", "internal/recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",

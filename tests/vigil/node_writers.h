@@ -44,10 +44,7 @@ class NodeWriters final : public WriteCommands {
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
                                              executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_, presence}),
-        loads(std::make_shared<ReadThrough>(
-            ReadThrough::Ports{*node.engine, commands.recent_reads(), executor_,
-                               [] { return false; }, nullptr, nullptr})),
-        async(commands, reader, transactions, loads) {
+        async(commands, reader, transactions, /*caches=*/nullptr) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
     if (forwarding == nullptr) return;
@@ -61,7 +58,6 @@ class NodeWriters final : public WriteCommands {
     node_.on_role = nullptr;
     node_.on_attachment = nullptr;
     forwarder().Stop();
-    loads->Stop();
     reader->Stop();
     commands.acks()->Stop();
     network_.Unlisten(node_.address);
@@ -112,7 +108,6 @@ class NodeWriters final : public WriteCommands {
   CommandExecutor commands;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;
-  const std::shared_ptr<ReadThrough> loads;
   AsyncImpl async;
 };
 

@@ -24,6 +24,8 @@
 
 namespace vigil {
 
+class CacheService;
+
 // A command that owns its bytes.
 using SharedCommand = std::shared_ptr<const internal::Command>;
 SharedCommand CopyCommand(const internal::Command& command);
@@ -101,19 +103,23 @@ class HookedAsync : public Async {
   AsyncOperation Call(const internal::Command& command,
                       Done<internal::Outcome> done);
 
-  // These begin the calls Update, GetOrLoad and Read.
+  // These begin the calls Update and Read.
   virtual AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
                                      const TransactOptions& options,
                                      Done<Receipt> done) = 0;
-  virtual AsyncOperation BeginLoad(std::string_view key, Loader loader,
-                                   const LoadOptions& options,
-                                   Done<std::string> done) = 0;
   virtual AsyncOperation BeginRead(const Freshness& freshness,
                                    std::function<void()> read, Duration timeout,
                                    Done<ReadPoint> done) = 0;
 
   // For a kAwait or a kPause. kUnavailable: no node could be asked until the end.
   AsyncOperation Await(CallStep step, Done<bool> done, AckDelivery delivery);
+  // Takes a permit for an operation that is answered by a call of the result, from any thread.
+  // That call has `done` run on the callback thread. Errors: those of AsyncOperation::status.
+  using Answer = std::function<void(absl::Status)>;
+  virtual absl::StatusOr<Answer> Accept(
+      absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // The state of the store's caches.
+  virtual std::shared_ptr<CacheService> caches() const = 0;
   // Of the node; empty: it has none.
   virtual std::string name() const { return {}; }
 

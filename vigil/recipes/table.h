@@ -5,7 +5,7 @@
 //   sessions.Modify(id, [](Session& s) { s.set_visits(s.visits() + 1); });
 //   absl::StatusOr<Session> found = sessions.Get(id);
 //
-// T is a Protocol Buffers message, a number or a std::string. For another type, give a codec like MessageCodec.
+// T is a Protocol Buffers message, a number or a std::string. For another type, give a codec (codec.h).
 //
 // target.h says what all recipes share.
 //
@@ -14,7 +14,6 @@
 #ifndef VIGIL_RECIPES_TABLE_H_
 #define VIGIL_RECIPES_TABLE_H_
 
-#include <charconv>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/codec.h"
 #include "vigil/duration.h"
 #include "vigil/freshness.h"
 #include "vigil/reason.h"
@@ -36,8 +36,10 @@ namespace vigil {
 struct TableOptions {
   // A value expires this long after its last Set or Modify. Range: positive.
   Duration ttl = absl::InfiniteDuration();
-  // Get begins the ttl anew, too. It sends the master the key for that, and does not wait for the
-  // answer. So a node that is cut off still returns its value, but renews nothing.
+  // Get begins the ttl anew, too, once a tenth of the ttl has passed. So a value lives for at least
+  // nine tenths of the ttl after a Get, and most reads write nothing. Get sends the renewal to the
+  // master and does not wait for the answer. So a node that is cut off still returns its value, but
+  // renews nothing. While 4,096 renewals of a store are in flight, Get leaves a key to its next Get.
   bool sliding = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -45,65 +47,10 @@ struct TableOptions {
 };
 
 namespace internal {
-void RenewTtl(Store& store, std::string_view name, const TableOptions& options);
-}
-
-template <typename T>
-struct MessageCodec {
-  static_assert(
-      requires(const T& message, std::string* bytes) {
-        message.SerializeToString(bytes);
-      },
-      "vigil::Table<T> needs a codec unless T is a Protocol Buffers message, "
-      "a number or a std::string. Write Table<T, MyCodec>, with: struct "
-      "MyCodec { static std::string "
-      "Encode(const T&); "
-      "static std::optional<T> Decode(std::string_view); };");
-
-  // A codec that cannot fail may return std::string.
-  static absl::StatusOr<std::string> Encode(const T& message) {
-    std::string bytes;
-    if (message.IsInitialized() && message.SerializeToString(&bytes))
-      return bytes;
-    return absl::InvalidArgumentError(
-        "the message lacks a required field, or is too large");
-  }
-  // nullopt: the bytes do not parse.
-  static std::optional<T> Decode(std::string_view bytes) {
-    T message;
-    if (!message.ParseFromString(std::string(bytes))) return std::nullopt;
-    return message;
-  }
-};
-
-// As decimal text, so that Increment and Redis' clients understand it.
-template <typename T>
-struct NumberCodec {
-  static std::string Encode(T number) {
-    char text[64];
-    return {text, std::to_chars(text, text + sizeof text, number).ptr};
-  }
-  static std::optional<T> Decode(std::string_view text) {
-    T number;
-    const char* const end = text.data() + text.size();
-    const auto [parsed, error] = std::from_chars(text.data(), end, number);
-    if (error != std::errc() || parsed != end) return std::nullopt;
-    return number;
-  }
-};
-
-struct StringCodec {
-  static std::string Encode(const std::string& text) { return text; }
-  static std::optional<std::string> Decode(std::string_view text) {
-    return std::string(text);
-  }
-};
-
-template <typename T>
-using DefaultCodec = std::conditional_t<
-    std::is_same_v<T, std::string>, StringCodec,
-    std::conditional_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>,
-                       NumberCodec<T>, MessageCodec<T>>>;
+// Renews a key that was just read with the expiry `expires_at`, if a renewal is due.
+void RenewTtl(const StoreOrTransaction& target, std::string_view name,
+              absl::Time expires_at, const TableOptions& options);
+}  // namespace internal
 
 template <typename T, typename Codec = DefaultCodec<T>>
 class Table {
@@ -133,7 +80,7 @@ class Table {
 
   // kNotFound: no such key.
   absl::StatusOr<T> Get(std::string_view key) const {
-    return Slide(NameOf(key), Read(NameOf(key)));
+    return Read(NameOf(key), options_.sliding);
   }
   // As fresh as `freshness` asks for. It renews no ttl.
   absl::StatusOr<T> Get(std::string_view key,
@@ -144,24 +91,6 @@ class Table {
                                           options_.timeout);
     if (!value.ok()) return value.status();
     return Decode(name, value->data);
-  }
-  // Get; but if there is no such key, what `loader` returns is stored, as by Store::GetOrLoad.
-  absl::StatusOr<T> GetOrLoad(
-      std::string_view key,
-      absl::FunctionRef<absl::StatusOr<T>()> loader) const {
-    if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
-    const std::string name = NameOf(key);
-    const auto load = [&]() -> absl::StatusOr<std::string> {
-      const absl::StatusOr<T> loaded = loader();
-      return loaded.ok() ? Encode(name, *loaded) : loaded.status();
-    };
-    const auto bytes =
-        target_.store->GetOrLoad(name, load,
-                                 {.ttl = options_.ttl,
-                                  .timeout = options_.timeout,
-                                  .database = options_.database});
-    if (!bytes.ok()) return bytes.status();
-    return Slide(name, Decode(name, *bytes));
   }
 
   absl::StatusOr<Receipt> Set(std::string_view key, const T& value) const {
@@ -253,30 +182,22 @@ class Table {
         " would not parse again; is a string not UTF-8?");
   }
 
-  absl::StatusOr<T> Read(const std::string& name) const {
+  absl::StatusOr<T> Read(const std::string& name, bool slides = false) const {
+    const auto use = [&](const auto& stored) -> absl::StatusOr<T> {
+      absl::StatusOr<T> value = Decode(name, stored.data);
+      if (!slides || !value.ok()) return value;
+      if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
+        return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
+      internal::RenewTtl(target_, name, stored.expires_at, options_);
+      return value;
+    };
     const ReadOptions in{options_.database};
     if (target_.transaction != nullptr) {
       const auto view = target_.transaction->Get(name, in);
-      return view ? Decode(name, view->data) : NoSuchKey();
+      return view ? use(*view) : NoSuchKey();
     }
     const auto value = target_.store->Get(name, in);
-    return value.ok() ? Decode(name, value->data) : value.status();
-  }
-
-  // Returns `found`.
-  absl::StatusOr<T> Slide(const std::string& name,
-                          absl::StatusOr<T> found) const {
-    if (!options_.sliding || !found.ok()) return found;
-    if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
-      return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
-    if (target_.store != nullptr) {
-      internal::RenewTtl(*target_.store, name, options_);
-    } else {
-      target_.transaction
-          ->Expire(name, options_.ttl, {.database = options_.database})
-          .IgnoreError();
-    }
-    return found;
+    return value.ok() ? use(*value) : value.status();
   }
 
   absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name,

@@ -6,10 +6,13 @@
 #define VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_GROUP_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "tests/benchmarks/harness/delaying_proxy.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/peers/redis.h"
 #include "tests/support/process/free_port.h"
@@ -19,8 +22,15 @@ namespace vigil::bench {
 
 class RedisGroup {
  public:
-  RedisGroup(const std::string& parent, int users) {
-    const std::string port = absl::StrCat(Must(process::FreePorts(1))[0]);
+  // With a `round_trip`, users and replicas reach the master through a proxy that delays all
+  // bytes. `configuration` has more arguments for each server.
+  RedisGroup(const std::string& parent, int users,
+             absl::Duration round_trip = {},
+             const std::vector<std::string>& configuration = {}) {
+    const std::vector<int> ports = Must(process::FreePorts(2));
+    if (round_trip > absl::ZeroDuration())
+      proxy_.emplace(ports[1], ports[0], round_trip);
+    const int port = ports[proxy_ ? 1 : 0];
     for (int i = 0; i < 3; ++i) {
       const std::string dir =
           dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
@@ -28,15 +38,19 @@ class RedisGroup {
           "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay",
           "0"};
       words.insert(words.end(), {i == 0 ? "--port" : "--replicaof",
-                                 i == 0 ? port : "127.0.0.1 " + port});
+                                 i == 0 ? absl::StrCat(ports[0])
+                                        : absl::StrCat("127.0.0.1 ", port)});
+      words.insert(words.end(), configuration.begin(), configuration.end());
       servers_.push_back(Must(Redis::Start(dir, words)));
       if (i > 0) servers_.back()->AwaitLink();
     }
     for (int user = 0; user < users; ++user)
-      users_.push_back(servers_[0]->Connect(std::stoi(port)));
+      users_.push_back(servers_[0]->Connect(port));
   }
 
   Redis& connection(int user) { return *users_[user]; }
+  // A connection to the master that is never delayed.
+  Redis& master() { return *servers_[0]; }
 
   std::string Load(const std::string& script) {
     return servers_[0]->Command({"SCRIPT", "LOAD", script});
@@ -48,6 +62,7 @@ class RedisGroup {
   }
 
  private:
+  std::optional<DelayingProxy> proxy_;
   std::vector<std::unique_ptr<TempDir>> dirs_;
   std::vector<std::unique_ptr<Redis>> servers_;
   std::vector<std::unique_ptr<Redis>> users_;

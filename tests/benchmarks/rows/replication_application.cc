@@ -1,8 +1,13 @@
 // Rows about the two processes of a group of three that are not its master.
+#include <functional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/time/time.h"
 #include "tests/benchmarks/application.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
@@ -44,69 +49,165 @@ constexpr ApplicationRow kApplicationRows[] = {
     {"application_async",
      "64 asynchronous writes at a time (a pipeline)",
      {.in_flight = 64}},
-    {"application_miss",
-     "1 thread misses in GetOrLoad (GET, then SET)",
-     {.misses = true}},
+};
+constexpr ApplicationRow kDistantRows[] = {
+    {"application_8_writers_4ms", "8 threads write", {.threads = 8}, 0.8},
+    {"application_8_quorum_writers_4ms",
+     "8 threads write with kQuorum (WAIT 1)",
+     {.threads = 8, .quorum = true},
+     1.5},
+};
+constexpr char kOneReader[] =
+    "1 thread reads through a Cache (GET; after a miss SET)";
+constexpr char kEightReaders[] =
+    "8 threads read through a Cache (GET; after a miss SET)";
+constexpr ApplicationRow kCacheRows[] = {
+    {"cache_1_thread", kOneReader, {.cache = true}, 5},
+    {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 5},
+};
+constexpr ApplicationRow kDistantCacheRows[] = {
+    {"cache_1_thread_1ms", kOneReader, {.cache = true}, 30},
+    {"cache_8_threads_1ms", kEightReaders, {.threads = 8, .cache = true}, 10},
 };
 
-double OurRate(Replicated& group, const Work& work) {
-  double rate = 0;
+using Rows = std::span<const ApplicationRow>;
+
+Worked OurWork(Replicated& group, const Work& work) {
+  Worked sum;
   for (size_t i = 0; i < kProcesses; ++i) group.replica(i).Send(work);
-  for (size_t i = 0; i < kProcesses; ++i)
-    rate += group.replica(i).Answer<Worked>().per_second;
-  return rate / 1e3;
+  for (size_t i = 0; i < kProcesses; ++i) {
+    const auto worked = group.replica(i).Answer<Worked>();
+    sum.per_second += worked.per_second;
+    sum.loads_per_second += worked.loads_per_second;
+  }
+  return sum;
 }
 
-double RedisRate(RedisGroup& redis, Work work) {
+Worked ReadThroughRedis(RedisGroup& redis, const Work& work) {
+  const std::string value = CacheValue();
+  return RunCacheWork(work, [&](int user, const std::string& key) {
+    if (redis.connection(user).Get(key)) return false;
+    redis.connection(user).RunLines(absl::StrCat(
+        "SET ", key, " ", value, " EX ", kCacheTtlSeconds, "\r\n"));
+    return true;
+  });
+}
+
+Worked RedisWork(RedisGroup& redis, Work work) {
+  work.threads *= kProcesses;
+  if (work.cache) return ReadThroughRedis(redis, work);
   const std::string value = ApplicationValue();
   const auto read = [&](int user, const std::string& key) {
     redis.connection(user).Get(key);
   };
   const auto write = [&](int user, const std::string& key) {
-    if (work.misses) read(user, key);
     const std::string set = absl::StrCat("SET ", key, " ", value, "\r\n");
     std::string lines = work.quorum ? set + "WAIT 1 0\r\n" : set;
     for (int i = 1; i < work.in_flight; ++i) lines += set;
     redis.connection(user).RunLines(lines);
   };
-  work.threads *= kProcesses;
-  return RunWork(work, read, write).per_second / 1e3;
+  return RunWork(work, read, write);
 }
 
-void Application(const Settings& settings, Report& report) {
-  Replicated group(kProcesses, settings.dir, /*on_disk=*/true);
-  RedisGroup redis(settings.dir, kProcesses * kThreadsMax);
+double HitPercent(const Worked& worked) {
+  return 100 - 100 * worked.loads_per_second / worked.per_second;
+}
+
+void Compare(Rows rows, Replicated& group, RedisGroup& redis,
+             const Settings& settings, Report& report) {
+  group.AwaitInSync();
+  for (const ApplicationRow& row : rows) {
+    if (!report.Wanted(row.name)) continue;
+    Work work = row.work;
+    work.seconds = settings.Choose(2, 1);
+    Worked ours, peer;  // of the last round
+    const Medians rates = Alternate(
+        settings.Choose(3, 1),
+        [&] { return (ours = OurWork(group, work)).per_second / 1e3; },
+        [&] { return (peer = RedisWork(redis, work)).per_second / 1e3; });
+    Numbers numbers{.ours = rates.ours, .peer = rates.peer};
+    if (work.cache) {
+      numbers.note = absl::StrFormat("%.1f %% hits; the peer %.1f %%",
+                                     HitPercent(ours), HitPercent(peer));
+    }
+    report.Add(row.name, numbers);
+  }
+}
+
+void MeasureStore(Rows rows, absl::Duration round_trip,
+                  const Settings& settings, Report& report) {
+  Replicated group(kProcesses, settings.dir, /*on_disk=*/true, {}, round_trip);
+  RedisGroup redis(settings.dir, kProcesses * kThreadsMax, round_trip);
   std::vector<std::string> keys;
   for (int i = 0; i < kApplicationKeys; ++i)
     Must(group.master().Set(keys.emplace_back(ApplicationKey(i)),
                             ApplicationValue()));
-  redis.connection(0).SetMany({keys.begin(), keys.end()}, ApplicationValue());
-  group.AwaitInSync();
-  for (const ApplicationRow& row : kApplicationRows) {
-    if (!report.Wanted(row.name)) continue;
-    Work work = row.work;
-    work.seconds = settings.Choose(2, 1);
-    const Medians rates = Alternate(
-        settings.Choose(3, 1), [&] { return OurRate(group, work); },
-        [&] { return RedisRate(redis, work); });
-    report.Add(row.name, {.ours = rates.ours, .peer = rates.peer});
+  redis.master().SetMany({keys.begin(), keys.end()}, ApplicationValue());
+  Compare(rows, group, redis, settings, report);
+}
+
+// Fills both caches by the same requests. They go straight to the masters, and to Redis in
+// pipelines, because a request with a round trip each would take minutes.
+void WarmUp(Node& node, Redis& redis, int requests) {
+  constexpr int kPipeline = 100;
+  const Cache<std::string> cache(node, kCacheName,
+                                 {.ttl = absl::Seconds(kCacheTtlSeconds)});
+  Zipf ranks = CacheRanks();
+  for (int done = 0; done < requests; done += kPipeline) {
+    std::vector<std::string> keys;
+    for (int i = 0; i < kPipeline; ++i)
+      Must(cache.Get(keys.emplace_back(ApplicationKey(ranks.Next())),
+                     CacheValue));
+    const std::vector<bool> found = redis.GetMany({keys.begin(), keys.end()});
+    std::vector<std::string_view> missing;
+    for (int i = 0; i < kPipeline; ++i) {
+      if (!found[i]) missing.push_back(keys[i]);
+    }
+    redis.SetMany(missing, CacheValue());
   }
+}
+
+void MeasureCache(Rows rows, absl::Duration round_trip,
+                  const Settings& settings, Report& report) {
+  Replicated group(
+      kProcesses, settings.dir, /*on_disk=*/false,
+      [](member::MemberOptions& o) { o.max_memory_mib = kCacheMib; },
+      round_trip);
+  RedisGroup redis(
+      settings.dir, kProcesses * kThreadsMax, round_trip,
+      {"--appendonly", "no", "--maxmemory", absl::StrCat(kCacheMib, "mb"),
+       "--maxmemory-policy", "allkeys-lfu"});
+  WarmUp(group.master(), redis.master(), settings.Choose(500'000, 10'000));
+  Compare(rows, group, redis, settings, report);
+}
+
+Measurement Describe(decltype(MeasureStore) measure, Rows rows,
+                     absl::Duration round_trip = {}) {
+  Measurement measurement{.measure =
+                              std::bind_front(measure, rows, round_trip)};
+  const std::string network =
+      round_trip > absl::ZeroDuration()
+          ? ", with a round trip of " + absl::FormatDuration(round_trip)
+          : "";
+  for (const ApplicationRow& row : rows) {
+    measurement.rows.push_back(
+        {row.name,
+         "k calls/s",
+         absl::StrCat("in each of two replicas: ", row.what, network,
+                      "; peer: Redis over TCP"),
+         {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast,
+          row.ratio_min}});
+  }
+  return measurement;
 }
 
 }  // namespace
 
 std::vector<Measurement> ApplicationRows() {
-  Measurement measurement{.measure = Application};
-  for (const ApplicationRow& row : kApplicationRows) {
-    measurement.rows.push_back(
-        {row.name,
-         "k calls/s",
-         absl::StrCat("in each of two replicas: ", row.what,
-                      "; peer: Redis over TCP"),
-         {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast,
-          row.ratio_min}});
-  }
-  return {measurement};
+  return {Describe(MeasureStore, kApplicationRows),
+          Describe(MeasureStore, kDistantRows, absl::Milliseconds(4)),
+          Describe(MeasureCache, kCacheRows),
+          Describe(MeasureCache, kDistantCacheRows, absl::Milliseconds(1))};
 }
 
 }  // namespace vigil::bench

@@ -67,19 +67,14 @@ TEST(NodeFirstDay, AGroupIsOneCache) {
   Node& replica = *group.replicas()[0];
   ASSERT_EQ(replica.WaitUntilReady(kFirstDayTimeout), absl::OkStatus());
 
-  const LoadOptions once{.once_per_group = true, .timeout = kFirstDayTimeout};
-  std::future<absl::StatusOr<std::string>> other;
-  const auto loader = [&] {
-    const uint64_t misses = master.status().misses;
-    other = std::async(std::launch::async, [&] {
-      return master.GetOrLoad(
-          "k", [] { return "twice"; }, once);
-    });
-    EXPECT_TRUE(Eventually([&] { return master.status().misses > misses; }));
-    return "once";
-  };
-  EXPECT_EQ(replica.GetOrLoad("k", loader, once).value(), "once");
-  EXPECT_EQ(other.get().value(), "once");
+  // A value that one node has loaded reaches the others.
+  const Cache<std::string> pages(replica, "pages");
+  EXPECT_EQ(pages.Get("k", [] { return "loaded"; }).value(), "loaded");
+  for (Node* other : {&master, group.replicas()[1]}) {
+    const Cache<std::string> same(*other, "pages");
+    EXPECT_TRUE(Eventually(
+        [&] { return same.GetIfPresent("k").value_or("") == "loaded"; }));
+  }
 
   // A read on a replica is a use on the master.
   ASSERT_TRUE(master.Set("used", "v").ok());
@@ -94,8 +89,9 @@ TEST(NodeFirstDay, AGroupIsOneCache) {
                        .default_ack = Ack::kQuorum},
                       kFirstDayTimeout)
           .value();
-  EXPECT_EQ(client->Delete("k", {.timeout = kFirstDayTimeout})->receipt.reached,
-            Ack::kQuorum);
+  EXPECT_EQ(
+      client->Set("used", "w", {.timeout = kFirstDayTimeout})->receipt.reached,
+      Ack::kQuorum);
   EXPECT_EQ(master.Close(), absl::OkStatus());
   EXPECT_EQ(master.status().keys, 1u);
 }

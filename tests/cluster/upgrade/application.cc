@@ -1,6 +1,6 @@
-// An application with a queue, a lock and quorum writes of every type, for rolling_upgrade_test.py.
-// It compiles against this version and against the previous release, so it must use only names that
-// both have. SIGTERM closes it.
+// An application with a queue, a lock, a cache and quorum writes of every type, for
+// rolling_upgrade_test.py. It compiles against this version and against the previous release, so
+// except for the cache it must use only names that both have. SIGTERM closes it.
 //
 //   upgrade_application INDEX PORT PORT PORT
 //
@@ -10,6 +10,8 @@
 //   handled ID            a worker has run it
 //   counted TOKEN VALUE   the holder of the lock has raised the counter to VALUE
 //   wrote ID              each type has got a write; the file ./written keeps the ID, too
+//   cached KEY            the cache has returned the right value
+//   stored COUNT          the data of this node have so many entries of a vigil::Cache
 //   verified COUNT        after a start: the group has the writes of all IDs in that file
 //   error TEXT            something is wrong
 #include <signal.h>
@@ -74,6 +76,47 @@ void Count(vigil::Node& node, std::stop_token stop) {
     if (node.Read(vigil::Freshness::Linearizable(), read).ok() &&
         node.Write(guard->Fenced().Set("counter", absl::StrCat(value))).ok())
       Print("counted ", guard->token(), " ", value);
+  }
+}
+
+std::string Render(const std::string& key) { return "the page " + key; }
+
+#if __has_include("vigil/cache.h")
+// Makes each kind of write that a cache has. The previous release knows none of them, so they must
+// not reach the log until the upgrade is finished. Until then the invalidations return an error.
+absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
+                                    bool once_per_group) {
+  const vigil::Cache<std::string> pages(
+      node, "pages", {.ttl = 1s, .once_per_group = once_per_group});
+  const vigil::Cache<int> others(node, "others");
+  others.Set("key", 1, {.tags = {"tag"}}).IgnoreError();
+  others.Invalidate("key").IgnoreError();
+  others.InvalidateTag("tag").IgnoreError();
+  others.Clear().IgnoreError();
+  if (const uint64_t stored = node.status().cache_entries; stored > 0)
+    Print("stored ", stored);
+  return pages.Get(key, [&] { return Render(key); });
+}
+#else
+// A newer master refuses the lease for which a miss asks.
+absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
+                                    bool once_per_group) {
+  return node.GetOrLoad(key, [&] { return Render(key); },
+                        {.ttl = 1s, .once_per_group = once_per_group});
+}
+#endif
+
+// Asks for each page twice, so that there are misses and hits.
+void Browse(vigil::Node& node, std::stop_token stop) {
+  for (int i = 0; !stop.stop_requested(); ++i) {
+    const std::string key = absl::StrCat("page:", i / 2);
+    const auto page = GetPage(node, key, /*once_per_group=*/i % 4 == 0);
+    if (page.ok() && *page == Render(key)) {
+      Print("cached ", key);
+    } else {
+      Print("error ", key, " is ", page.value_or(page.status().ToString()));
+    }
+    std::this_thread::sleep_for(100ms);
   }
 }
 
@@ -177,6 +220,8 @@ int main(int argc, char** argv) {
       [&](std::stop_token stop) { Count(**node, stop); });
   const std::jthread writer(
       [&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
+  const std::jthread browser(
+      [&](std::stop_token stop) { Browse(**node, stop); });
   int signal = 0;
   sigwait(&end, &signal);
 }

@@ -34,8 +34,9 @@ class Cache {
   void Delete(std::string_view key) {
     Apply({.type = RecordType::kDelete, .key = key});
   }
-  bool Read(std::string_view key) {
-    Cell* const cell = shard_.FindStored(HashKey(0, key, 7), 0, key);
+  bool Read(std::string_view key, uint8_t database = 0) {
+    Cell* const cell =
+        shard_.FindStored(HashKey(database, key, 7), database, key);
     if (cell != nullptr) shard_.Touch(*cell);
     return cell != nullptr;
   }
@@ -73,6 +74,7 @@ class Cache {
     shard_.SetTick(tick);
     while (shard_.needs_purge()) shard_.Purge();
   }
+  Shard& shard() { return shard_; }
   size_t keys() const { return shard_.cells(); }
   // The number of searches in the last Evict().
   size_t searches() const { return searches_; }

@@ -123,6 +123,46 @@ TEST(Eviction, TheEnginesOwnEntriesAreNeverEvicted) {
   }
 }
 
+// --- Only entries of caches
+
+TEST(Eviction, CacheEntriesEvictsUnreadEntriesFirstAndNoKey) {
+  Cache cache(Policy::kCacheEntries);
+  for (int i = 0; i < 100; ++i) cache.Set(Key(i), {1000});
+  EXPECT_EQ(cache.shard().evictable_bytes(), 0u);
+  for (const char* entry : {"read", "unread"})
+    cache.Set(entry, {}, kCacheDatabase);
+  cache.Read("read", kCacheDatabase);
+  cache.Read(Key(0));
+  cache.Delete(Key(1));
+  EXPECT_EQ(cache.shard().evictable_cells(), 2u);
+  EXPECT_EQ(cache.Evict(), "unread");
+  EXPECT_EQ(cache.Evict(), "read");
+  EXPECT_EQ(cache.Evict(), std::nullopt);
+  EXPECT_EQ(cache.keys(), 99u);
+}
+
+TEST(Eviction, KeysAreEvictedOnlyWhileThePolicyCoversThem) {
+  Cache cache(Policy::kS3Fifo);
+  cache.Set("key");
+  cache.Set("entry", {}, kCacheDatabase);
+  cache.shard().SetEviction(Policy::kCacheEntries);
+  EXPECT_EQ(cache.Evict(), "entry");
+  EXPECT_EQ(cache.Evict(), std::nullopt);
+  cache.shard().SetEviction(Policy::kS3Fifo);
+  EXPECT_EQ(cache.Evict(), "key");
+}
+
+// The rank decides between shards that have few entries.
+TEST(Eviction, AnUnreadEntryAmongManyKeysRaisesTheRankOfItsShard) {
+  Cache cache(Policy::kCacheEntries);
+  for (int i = 0; i < 20'000; ++i) cache.Set(Key(i));
+  cache.Set("entry", {}, kCacheDatabase);
+  EXPECT_EQ(cache.shard().RankVictims(64).keys, 1u);
+  EXPECT_GT(cache.shard().RankVictims(64).rank, Evictor::kRankMin);
+  cache.Read("entry", kCacheDatabase);
+  EXPECT_EQ(cache.shard().RankVictims(64).rank, Evictor::kRankMin);
+}
+
 // --- Redis' policies: among 16 keys each is looked at
 
 TEST(Eviction, LruTakesTheKeyThatWasReadLongestAgo) {

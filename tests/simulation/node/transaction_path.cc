@@ -14,7 +14,7 @@ TransactionPath::Run TransactionPath::RunBody(
   Run run;
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
-    TransactionImpl handle(*transaction, /*leases=*/nullptr);
+    TransactionImpl handle(*transaction);
     run.verdict = call.Body(handle);
     given_up = !run.verdict.ok() && transaction->status().ok();
     if (mode == engine::TransactionScope::Mode::kPropose) {

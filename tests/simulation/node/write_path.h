@@ -78,6 +78,7 @@ class WritePath final : private ReplicationPort {
     return member_.ended_epoch();
   }
   bool isolated() const override { return member_.isolated(); }
+  Lineage lineage() const override { return member_.view().lineage; }
   Epoch EpochAt(uint64_t index) const override {
     return member_.log_facts().history.EpochAt(index);
   }

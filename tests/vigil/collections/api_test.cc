@@ -98,17 +98,5 @@ TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
       Node::Open({.default_ack = Ack::kDefault}).status()));
 }
 
-TEST_F(Api, ADeleteWinsOverALoadAlsoBesideAValueAboveTheDefaultLimit) {
-  const auto node = Node::Open({.max_value_bytes = 64 << 20}).value();
-  const auto load = [&]() -> absl::StatusOr<std::string> {
-    EXPECT_TRUE(node->Write(Batch().Delete("k").Set("other",
-                                                    std::string(17 << 20, 'x')))
-                    .ok());
-    return "stale";
-  };
-  EXPECT_EQ(node->GetOrLoad("k", load).value(), "stale");
-  EXPECT_FALSE(node->Exists("k").value());
-}
-
 }  // namespace
 }  // namespace vigil

@@ -56,15 +56,6 @@ TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
   EXPECT_EQ(node_->Key("users").SortInto("users", by_age)->value, 4u);
 }
 
-TEST_F(Keys, AnEmptyStoreWinsOverTheLoaderOfItsKey) {
-  const auto loader = [&] {
-    EXPECT_TRUE(node_->Key("nothing").SortInto("a").ok());
-    return std::string("stale");
-  };
-  ASSERT_TRUE(node_->GetOrLoad("a", loader).ok());
-  EXPECT_EQ(*node_->KeyCount(), 0u);
-}
-
 TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
   const auto node =
       Node::Open({.max_key_bytes = 100, .max_value_bytes = 1000}).value();

@@ -89,19 +89,6 @@ class Forwarding : public ::testing::Test {
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
 };
 
-TEST(LoadLeases, TheClaimOfANodeThatHasDiedRunsOut) {
-  LoadLeases leases(1);
-  const KeyName key{"k"};
-  const uint64_t lease = leases.Acquire(key, 1);
-  const auto claim_at = [&](int second) {
-    return leases.Claim(key, lease, MonoTime{} + absl::Seconds(second),
-                        absl::InfiniteDuration());
-  };
-  EXPECT_TRUE(claim_at(0));
-  EXPECT_FALSE(claim_at(59));
-  EXPECT_TRUE(claim_at(60));
-}
-
 TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   for (int i = 1; i <= 20; ++i) {
     const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});

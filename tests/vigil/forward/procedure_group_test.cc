@@ -211,19 +211,6 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
   EXPECT_FALSE(group_[0].engine->Get("k"));
 }
 
-TEST_F(Calls, RulesAndProceduresRevokeTheLeasesOfAllKeysThatTheyWrite) {
-  Push("job");
-  const KeyName moved{"moved"}, counted{"n"};
-  LoadLeases& leases = writer().leases();
-  const uint64_t first = leases.Acquire(moved, 1),
-                 second = leases.Acquire(counted, 1);
-  ASSERT_TRUE(nodes_[0]->List("q").MoveFrontTo("moved").ok());
-  EXPECT_FALSE(leases.Holds(moved, first, 1));
-  EXPECT_TRUE(leases.Holds(counted, second, 1));
-  ASSERT_TRUE(nodes_[0]->Call("count", {"n"}, "", {.timeout = kLong}).ok());
-  EXPECT_FALSE(leases.Holds(counted, second, 1));
-}
-
 using Pops = Calls;
 
 TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {

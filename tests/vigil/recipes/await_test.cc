@@ -33,7 +33,6 @@ const std::vector<std::pair<std::string, std::string>> kPairs = {{"a", "1"},
 Begun AwaitStrings(Node& node) {
   Async& async = node.async();
   const auto body = [](Transaction&) { return absl::OkStatus(); };
-  const auto load = [](Done<std::string> loaded) { loaded("v"); };
   const Subscription registered =
       Hooks(node)
           .RegisterProcedure("p", [](auto&, auto, auto) { return ""; })
@@ -64,12 +63,31 @@ Begun AwaitStrings(Node& node) {
       async.Write(Batch().Set("k", kLongText), {.ack = Ack::kQuorum}));
   EXPECT_AWAITS(async.Call("p", kAB, kLongText, {.all_keys = true}));
   EXPECT_AWAITS(async.Update(kAB, body, {.all_keys = true}));
-  EXPECT_AWAITS(async.GetOrLoad("loaded", load, {.ttl = 1h}));
   EXPECT_AWAITS(async.Read(Freshness::Linearizable(), [] {}));
   EXPECT_AWAITS(async.Wait(node.Set("k", "").value().receipt, Ack::kQuorum));
   EXPECT_AWAITS(async.SwapDatabases(0, 1));
   EXPECT_AWAITS(async.FlushDatabase({.database = 1}));
   EXPECT_AWAITS(async.FlushAll());
+}
+
+Begun AwaitCaches(Node& node) {
+  using Strings = Cache<std::string>;
+  const auto cache = Strings(node, kLongText).async();
+  const auto load = [](Done<std::string> loaded) { loaded("v"); };
+  const auto load_many = [](const std::vector<std::string>& keys,
+                            Done<Strings::Loaded> loaded) {
+    loaded(Strings::Loaded{{keys[0], "v"}});
+  };
+  const CacheEntryOptions tagged{.tags = {kLongText}};
+  EXPECT_AWAITS(cache.Get(kLongText, load));
+  EXPECT_AWAITS(cache.GetMany(kAB, load_many));
+  EXPECT_AWAITS(cache.Set("k", kLongText));
+  EXPECT_AWAITS(cache.Set("k", kLongText, {.ttl = 1h}));
+  EXPECT_AWAITS(cache.Set("k", kLongText, tagged));
+  EXPECT_AWAITS(cache.GetIfPresent("k"));
+  EXPECT_AWAITS(cache.Invalidate("k"));
+  EXPECT_AWAITS(cache.InvalidateTag(kLongText));
+  EXPECT_AWAITS(cache.Clear());
 }
 
 Begun AwaitHashesAndSets(Async& async) {
@@ -283,6 +301,7 @@ TEST(Coroutines, AwaitEveryCallWithDefaultAndWithInlineOptions) {
     ASSERT_TRUE(node->FlushAll().ok());
   }
   AwaitRecipes(*node).ended.get();
+  AwaitCaches(*node).ended.get();
 }
 
 #undef EXPECT_AWAITS

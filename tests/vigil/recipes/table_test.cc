@@ -70,6 +70,25 @@ TEST_F(Tables, SlidingGetRenewsTheTtl) {
   EXPECT_GT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(8));
 }
 
+TEST_F(Tables, SlidingGetsOfNewKeysWriteNothing) {
+  const Table<Row> sessions(*node_,
+                            "s:", {.ttl = absl::Hours(9), .sliding = true});
+  for (int i = 0; i < 100; ++i)
+    ASSERT_TRUE(sessions.Set(std::to_string(i), {}).ok());
+  const uint64_t last = node_->status().last_index;
+  for (int i = 0; i < 2000; ++i)
+    ASSERT_TRUE(sessions.Get(std::to_string(i % 100)).ok());
+  EXPECT_EQ(node_->status().last_index, last);
+}
+
+TEST_F(Tables, SlidingGetGivesTheTtlToAKeyThatHasNone) {
+  ASSERT_TRUE(node_->Set("s:a", "").ok());
+  const Table<Row> sessions(*node_,
+                            "s:", {.ttl = absl::Hours(9), .sliding = true});
+  EXPECT_TRUE(sessions.Get("a").ok());
+  EXPECT_LE(node_->TimeToLive("s:a").value(), absl::Hours(9));
+}
+
 TEST_F(Tables, RefuseWhatTheyCouldNotReadBack) {
   const Table<google::protobuf::StringValue> names(*node_, "n:");
   const Receipt receipt = names.Set("a", {}).value();
@@ -100,21 +119,27 @@ TEST_F(Tables, WorkInATransaction) {
   EXPECT_EQ(table_.Get("b").value().seconds(), 1);
 }
 
-TEST(TablesInAGroup, LoadOnceUnlessAWriteComesFirst) {
-  using Row = google::protobuf::StringValue;
-  testing::Group group(3, {.configure = NoFailover});
-  std::string
-      prefix;  // each has its own: a replica may still see the rows of the one before
-  for (Store* const store : EachWay(group)) {
-    const Table<Row> table(*store, prefix += "t:");
-    int loads = 0;
-    const auto load = [&] {
-      if (++loads == 1) table.Delete("a").IgnoreError();
-      return Row();
+TEST(TablesInAGroup, SlidingGetRenewsOnlyAfterATenthOfTheTtl) {
+  testing::Group group(1);
+  Node& node = group[0];
+  const Table<int> table(node,
+                         "t:", {.ttl = absl::Hours(100), .sliding = true});
+  for (const char* key : {"a", "b"}) ASSERT_TRUE(table.Set(key, 1).ok());
+  const auto read_both = [&] {
+    EXPECT_TRUE(table.Get("a").ok());
+    const auto body = [&](Transaction& t) {
+      return table.In(t).Get("b").status();
     };
-    for (int i = 0; i < 3; ++i) EXPECT_TRUE(table.GetOrLoad("a", load).ok());
-    EXPECT_EQ(loads, 2);
-  }
+    EXPECT_TRUE(node.Update({table.key("b")}, body).ok());
+  };
+  group.MoveClock(0, absl::Hours(9));
+  read_both();
+  for (const char* name : {"t:a", "t:b"})
+    EXPECT_LE(node.TimeToLive(name).value(), absl::Hours(91)) << name;
+  group.MoveClock(0, absl::Hours(2));
+  read_both();
+  for (const char* name : {"t:a", "t:b"})
+    EXPECT_GT(node.TimeToLive(name).value(), absl::Hours(99)) << name;
 }
 
 TEST(TablesInAGroup, SlidingGetDoesNotWaitForAMaster) {
@@ -123,13 +148,17 @@ TEST(TablesInAGroup, SlidingGetDoesNotWaitForAMaster) {
   const Table<google::protobuf::Duration> table(
       group[replica],
       "t:", {.ttl = absl::Hours(1), .sliding = true, .timeout = kForever});
-  for (int i = 0; i < 200; ++i)
-    ASSERT_TRUE(table.Set(std::to_string(i), {}).ok());
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_TRUE(
+        group[replica]
+            .Set("t:" + std::to_string(i), "", {.ttl = absl::Minutes(30)})
+            .ok());
+  }
   group.Isolate(replica);
   for (int i = 0; i < 2000; ++i)
     ASSERT_TRUE(table.Get(std::to_string(i % 200)).ok());
   const ForwardingStatus renewals = group[replica].status().forwarding;
-  EXPECT_LE(renewals.waiting + renewals.in_flight, 128u);
+  EXPECT_LE(renewals.waiting + renewals.in_flight, 200u) << "one for each key";
 }
 
 }  // namespace

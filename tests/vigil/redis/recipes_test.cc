@@ -10,10 +10,12 @@
 
 #include "tests/support/group.h"
 #include "tests/vigil/redis/test_client.h"
+#include "vigil/cache.h"
 #include "vigil/recipes/lock.h"
 #include "vigil/recipes/queue.h"
 #include "vigil/recipes/rate_limiter.h"
 #include "vigil/redis/dispatch/forwarding.h"
+#include "vigil/redis/recipes/cache_read.h"
 
 namespace vigil::redis::recipes_test {
 namespace {
@@ -121,6 +123,144 @@ TEST_F(RedisQueue, InExecItsWritesCountWithTheOthersOrNotAtAll) {
   EXPECT_EQ(node_->Get("doc")->data, "2");
 }
 
+constexpr char kV[] = "$1\r\nv\r\n";
+
+// Of a reply that tells the client to load.
+std::string TokenOf(const std::string& reply) {
+  if (reply.starts_with("*4\r\n$5\r\ntoken"))
+    return BulkOf(ElementsOf(reply)[1]);
+  ADD_FAILURE() << "no load: " << reply;
+  return "none";
+}
+
+class RedisCache : public RedisTest {
+ protected:
+  // Sends a read that must miss. Returns the start of the command that fills its load.
+  std::string FillOf(const std::string& read) {
+    return "cache.fill c " + TokenOf(client_(read)) + " ";
+  }
+
+  const Cache<std::string> cache_{*node_, "c"};
+};
+
+TEST_F(RedisCache, SharesItsEntriesWithTheApplication) {
+  EXPECT_EQ(client_(FillOf("cache.get c a") + "value v tag x tag y"), kV);
+  EXPECT_EQ(cache_.GetIfPresent("a").value(), "v");
+  EXPECT_EQ(client_("cache.invalidatetag c y"), kDone);
+  EXPECT_EQ(client_("cache.getifpresent c a"), kNil);
+
+  ASSERT_TRUE(cache_.Set("a", "v").ok());
+  EXPECT_EQ(client_("cache.get c a once jitter 0.5"), kV);
+  EXPECT_EQ(client_("cache.invalidate c a"), kDone);
+  EXPECT_EQ(client_("cache.getifpresent c a"), kNil);
+
+  EXPECT_EQ(client_("cache.set c a v ttl 3600000"), kDone);
+  EXPECT_EQ(client_("cache.getifpresent c a"), kV);
+  EXPECT_EQ(client_("dbsize"), kNo);
+  EXPECT_EQ(client_("cache.clear c"), kDone);
+  EXPECT_EQ(client_("cache.getifpresent c a"), kNil);
+}
+
+TEST_F(RedisCache, OneLoadHasAllMissingKeys) {
+  client_("cache.set c a v");
+  const std::string read = "cache.mget c 3 a b c notfoundttl 3600000";
+  const std::string load = client_(read);
+  EXPECT_THAT(load, EndsWith("keys\r\n*2\r\n$1\r\nb\r\n$1\r\nc\r\n"));
+  const std::string fill = "cache.fill c " + TokenOf(load);
+  for (const char* bad :
+       {" notfound", " ttl 1 notfound notfound", " notfound value"})
+    EXPECT_THAT(client_(fill + bad), StartsWith("-ERR")) << bad;
+  const std::string values =
+      "*2\r\n$6\r\nvalues\r\n*3\r\n$1\r\nv\r\n$-1\r\n$1\r\nw\r\n";
+  EXPECT_EQ(client_(fill + " notfound value w"), values);
+  EXPECT_EQ(client_(read), values);
+  EXPECT_EQ(client_("cache.get c b notfoundttl 3600000"), kNil);
+}
+
+TEST_F(RedisCache, AnInvalidationDuringALoadKeepsItsValueOut) {
+  const std::string fill = FillOf("cache.get c k");
+  EXPECT_EQ(client_("cache.invalidate c k"), kDone);
+  EXPECT_EQ(client_(fill + "value v"), kV);
+  EXPECT_EQ(client_("cache.getifpresent c k"), kNil);
+}
+
+TEST_F(RedisCache, AclRulesForTheFormerLoadCommandsAreStillAccepted) {
+  EXPECT_EQ(client_("acl setuser app +load.claim +load.fill +load.release"),
+            kDone);
+}
+
+TEST_F(RedisCache, ALoadBelongsToItsConnection) {
+  std::optional<TestClient> first(service_);
+  const std::string fill =
+      "cache.fill c " + TokenOf((*first)("cache.get c k")) + " value v";
+  EXPECT_THAT((*first)("cache.get c k"), HasSubstr("is loading the key"));
+  EXPECT_THAT(client_(fill), StartsWith("-NOLOAD"));
+  EXPECT_THAT(client_("cache.get c k timeout 1"), StartsWith("-TIMEOUT"));
+  client_.Send("cache.get c k timeout 60000\r\n");
+  first.reset();
+  EXPECT_EQ(client_("cache.fill c " + TokenOf(client_.Next()) + " value v"),
+            kV);
+}
+
+TEST_F(RedisCache, AFailedLoadReturnsItsErrorOrAStaleValue) {
+  const auto fail = [&] {
+    return client_("cache.fail c " +
+                   TokenOf(client_("cache.get c k sie 3600000")) + " why");
+  };
+  EXPECT_THAT(fail(), AllOf(StartsWith("-LOADFAILED"), HasSubstr("why")));
+  client_("cache.set c k v ttl 1 sie 3600000");
+  ASSERT_TRUE(test::Eventually(
+      [&] { return client_("cache.getifpresent c k") == kNil; }));
+  EXPECT_EQ(fail(), kV);
+}
+
+TEST_F(RedisCache, AClientThatLoadsForLongerThanItsTimeOutGetsItsResult) {
+  client_("cache.set c a v");
+  const std::string fill = FillOf("cache.mget c 2 a b timeout 200");
+  // This wait begins later, so its end shows that the first time-out has passed.
+  EXPECT_THAT(TestClient(service_)("cache.get c b timeout 200"),
+              StartsWith("-TIMEOUT"));
+  EXPECT_THAT(client_(fill + "value w"),
+              EndsWith("*2\r\n$1\r\nv\r\n$1\r\nw\r\n"));
+  EXPECT_EQ(client_("cache.get c b"), "$1\r\nw\r\n");
+}
+
+TEST_F(RedisCache, TooManyOpenLoadsEndTheOldest) {
+  const std::string oldest = FillOf("cache.get c a");
+  const std::string kept = FillOf("cache.get c b");
+  std::vector<std::string> read = {"cache.mget", "c",
+                                   std::to_string(CacheRead::kMaxKeys - 1)};
+  for (size_t i = 1; i < CacheRead::kMaxKeys; ++i)
+    read.push_back(std::to_string(i));
+  TokenOf(client_.Call(read));
+  EXPECT_THAT(client_(oldest + "value v"), StartsWith("-NOLOAD"));
+  EXPECT_EQ(client_(kept + "value v"), kV);
+}
+
+TEST_F(RedisCache, InExecAnInvalidationCountsWithTheOthersOrNotAtAll) {
+  for (const char* line :
+       {"cache.invalidate c k", "cache.invalidatetag c t", "cache.clear c"}) {
+    client_("cache.set c k v tag t");
+    EXPECT_THAT(Exec(client_, {line, "cache.clear ''"}),
+                StartsWith("-EXECABORT"));
+    EXPECT_EQ(client_("cache.getifpresent c k"), kV) << line;
+    EXPECT_THAT(Exec(client_, {"incr n", line}), EndsWith(kDone));
+    EXPECT_EQ(client_("cache.getifpresent c k"), kNil) << line;
+  }
+}
+
+TEST_F(RedisCache, APauseOfWritesHoldsNoLoadBack) {
+  client_("client pause 3600000 write");
+  EXPECT_EQ(client_(FillOf("cache.get c k") + "value v"), kV);
+}
+
+TEST_F(RedisCache, AServerOnStandbyAnswersReadsButStoresNothing) {
+  service_.SetStandby({.refusal = Reason::kNotMaster});
+  EXPECT_EQ(client_(FillOf("cache.get c k") + "value v"), kV);
+  EXPECT_EQ(client_("cache.getifpresent c k"), kNil);
+  EXPECT_THAT(client_("cache.clear c"), StartsWith("-READONLY"));
+}
+
 using RedisLock = RedisTest;
 
 TEST_F(RedisLock, IsHeldByItsTicketOnAnyConnection) {
@@ -164,14 +304,28 @@ TEST_F(RedisRecipes, ALimiterSharesItsCountersWithTheApplication) {
 }
 
 TEST_F(RedisRecipes, WhatCannotBeObeyedIsRefused) {
-  for (const char* line :
-       {"queue.push q d delay", "queue.push q d delay -1",
-        "queue.push q d id ''", "queue.push q d priority 4294967296",
-        "queue.pop q lease 0", "queue.pop q attempts 0", "queue.pop q ttl 1",
-        "queue.done q a b", "queue.redrive q id ''", "lock.acquire l ttl 1",
-        "lock.renew l nonsense", "rate.take r k 0 1000", "rate.take r k 1 0",
-        "rate.take r k 1 1000 cost 2", "client freshness soon",
-        "client freshness -1s"})
+  for (const char* line : {"queue.push q d delay",
+                           "queue.push q d delay -1",
+                           "queue.push q d id ''",
+                           "queue.push q d priority 4294967296",
+                           "queue.pop q lease 0",
+                           "queue.pop q attempts 0",
+                           "queue.pop q ttl 1",
+                           "queue.done q a b",
+                           "queue.redrive q id ''",
+                           "lock.acquire l ttl 1",
+                           "lock.renew l nonsense",
+                           "rate.take r k 0 1000",
+                           "rate.take r k 1 0",
+                           "rate.take r k 1 1000 cost 2",
+                           "client freshness soon",
+                           "client freshness -1s",
+                           "cache.get '' k",
+                           "cache.get c k jitter 2",
+                           "cache.get c k timeout 60001",
+                           "cache.mget c 0 k",
+                           "cache.mget c 2 k",
+                           "cache.set c k v tag"})
     EXPECT_THAT(client_(line), StartsWith("-ERR")) << line;
   client_("client ack memory");
   EXPECT_THAT(client_("lock.acquire l"), HasSubstr("quorum"));
@@ -185,11 +339,16 @@ TEST_F(RedisRecipes, TheirNamesAreKeysToTheAcl) {
   client_("acl setuser default resetkeys %W~out %R~seen");
   EXPECT_THAT(client_("queue.push out data"), StartsWith("$16"));
   EXPECT_THAT(client_("queue.status seen"), StartsWith("*"));
+  EXPECT_EQ(client_("cache.invalidate out k"), kDone);
+  EXPECT_EQ(client_("cache.getifpresent seen k"), kNil);
   for (const char* line :
        {"queue.pop out", "queue.dead out", "queue.push seen data",
         "queue.cancel seen a", "lock.acquire seen", "lock.status other",
-        "rate.take other k 1 1"})
+        "rate.take other k 1 1", "cache.get seen k", "cache.get out k",
+        "cache.fill seen token notfound", "cache.clear seen"})
     EXPECT_THAT(client_(line), StartsWith("-NOPERM")) << line;
+  client_("acl setuser default allkeys -@write");
+  EXPECT_THAT(client_("cache.get seen k"), StartsWith("-NOPERM"));
 }
 
 TEST_F(RedisRecipes, ARightThatIsLostBeforeExecLeavesNoOrderWithoutItsJob) {
@@ -234,27 +393,35 @@ class RedisRecipesInAGroup : public ::testing::Test {
   test::Group group_{3};
 };
 
-TEST_F(RedisRecipesInAGroup, ADeleteDuringALoadKeepsItsValueOut) {
-  NodePort master(test::Master(group_), Forwarding());
-  NodePort replica(test::Replica(group_), Forwarding());
-  const char* const claim = "load.claim k timeout 60000";
-  auto first = FieldsOf(replica.client(claim));
-  EXPECT_EQ(first["granted"], "1");
-  EXPECT_EQ(FieldsOf(master.client(claim))["granted"], "0");
-  EXPECT_EQ(master.client("del k"), kNo);
-  EXPECT_EQ(replica.client("load.fill k " + first["lease"] + " old"), kNo);
+TEST_F(RedisRecipesInAGroup, AReplicaThatIsCutOffStillCaches) {
+  RedisServerOptions options{.write_timeout = absl::Milliseconds(20)};
+  options.serve_stale_data = false;
+  NodePort port(test::Replica(group_), options);
+  TestClient& client = port.client;
+  group_.Isolate(group_.replicas()[0]);
+  ASSERT_TRUE(test::Eventually(
+      [&] { return client("get k").starts_with("-MASTERDOWN"); }));
+  EXPECT_EQ(
+      client("cache.fill c " + TokenOf(client("cache.get c k")) + " value v"),
+      kV);
+  EXPECT_EQ(client("cache.get c k"), kV);
+  EXPECT_THAT(client("cache.invalidate c k"),
+              ::testing::ContainsRegex("^-(TIMEOUT|TRYAGAIN)"));
+  EXPECT_EQ(client("cache.getifpresent c k"), kNil);
+}
 
-  EXPECT_EQ(master.client("load.release k " +
-                          FieldsOf(master.client(claim))["lease"]),
-            kDone);
-  auto next = FieldsOf(replica.client(claim));
-  EXPECT_EQ(next["granted"], "1");
-  EXPECT_THAT(replica.client("load.fill k " + next["lease"] + " new ttl 0"),
-              StartsWith("-ERR"));
-  const std::string lease = FieldsOf(replica.client(claim))["lease"];
-  EXPECT_EQ(replica.client("load.fill k " + lease + " new ttl 3600000"), kYes);
-  EXPECT_EQ(master.client("get k"), "$3\r\nnew\r\n");
-  EXPECT_EQ(master.client("persist k"), kYes);
+TEST_F(RedisRecipesInAGroup, AnInvalidationInExecIsForwarded) {
+  NodePort replica(test::Replica(group_), Forwarding());
+  const Cache<std::string> cache(test::Master(group_), "c");
+  // Without a port on the master, the replica proposes the transaction.
+  std::optional<NodePort> master;
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(cache.Set("k", "v").ok());
+    EXPECT_EQ(Exec(replica.client, {"set source 1", "cache.invalidate c k"}),
+              "*2\r\n+OK\r\n+OK\r\n");
+    EXPECT_TRUE(absl::IsNotFound(cache.GetIfPresent("k").status()));
+    master.emplace(test::Master(group_), Forwarding());
+  }
 }
 
 TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {

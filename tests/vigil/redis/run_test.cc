@@ -117,16 +117,6 @@ TEST(RedisRun, AKeyThatALaterCommandNamesCanBeEvicted) {
       ElementsAre(":300001\r\n", ":0\r\n"));
 }
 
-TEST(RedisRun, AReadBesideAWriteLeavesALoadAlone) {
-  const auto node = Node::Open({}).value();
-  const auto loader = [&] {
-    Pipeline(Port(*node).client, {"set other 1", "get k"});
-    return std::string("loaded");
-  };
-  ASSERT_TRUE(node->GetOrLoad("k", loader).ok());
-  EXPECT_TRUE(node->Get("k").ok());
-}
-
 TEST(RedisRun, AReadIsAnsweredBetweenWritesThatAreRefused) {
   test::Group group(3);
   ASSERT_TRUE(

@@ -36,20 +36,6 @@ TEST_F(RedisSession, SharesKeysAndMessagesWithTheApplication) {
   EXPECT_EQ(client_.Next(), EncodeCommand({"message", "news2", "back"}));
 }
 
-TEST_F(RedisSession, ADeleteOfAMissingKeyWinsOverItsLoader) {
-  const auto is_stored_despite = [&](std::string_view command) {
-    const auto loader = [&] {
-      client_(command);
-      return std::string("old");
-    };
-    EXPECT_TRUE(node_->GetOrLoad("k", loader).ok());
-    return node_->Get("k").ok();
-  };
-  for (const char* command : {"del k", "unlink k", "getdel k", "expire k 0"})
-    EXPECT_FALSE(is_stored_despite(command)) << command;
-  EXPECT_TRUE(is_stored_despite("get k"));
-}
-
 TEST_F(RedisSession, ALongPipelineInPiecesIsAnsweredInOrder) {
   std::string bytes;
   for (int i = 0; i < 3000; ++i) bytes += EncodeCommand({"append", "k", "x"});

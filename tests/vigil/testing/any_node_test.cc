@@ -7,6 +7,7 @@
 
 #include "tests/support/group.h"
 #include "tests/vigil/promised.h"
+#include "vigil/cache.h"
 
 namespace vigil::test {
 namespace {
@@ -79,17 +80,20 @@ TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
   EXPECT_EQ(On(0, "n"), "9");
 }
 
-// An asynchronous GetOrLoad of "k", whose loader leaves the answer to the test.
+Cache<std::string> Pages(Node& node) {
+  return {node, "pages", {.timeout = kPatience}};
+}
+
+// An asynchronous Get of "k", whose loader leaves the answer to the test.
 struct HeldLoad {
-  explicit HeldLoad(Node& node,
-                    const LoadOptions& options = {.timeout = kPatience})
-      : call(
-            node.async()
-                .GetOrLoad(
-                    "k",
-                    [this](auto loaded) { begun.set_value(std::move(loaded)); },
-                    options)
-                .Then(result.done())) {}
+  explicit HeldLoad(Node& node)
+      : call(Pages(node)
+                 .async()
+                 .Get("k",
+                      [this](auto loaded) {
+                        begun.set_value(std::move(loaded));
+                      })
+                 .Then(result.done())) {}
   Async::Done<std::string> AwaitLoader() { return begun.get_future().get(); }
 
   std::promise<Async::Done<std::string>> begun;
@@ -105,31 +109,19 @@ TEST_F(AnyNode, AnAsynchronousLoadIsSharedAndOutlastsItsCall) {
   EXPECT_TRUE(absl::IsCancelled(first.result.Get().status()));
   loaded("v");
   EXPECT_EQ(second.result.Get().value(), "v");
-  EXPECT_EQ(On(0, "k"), "v");
+  EXPECT_EQ(Pages(node(0)).GetIfPresent("k").value(), "v");
 }
 
-TEST_F(AnyNode, ADeleteWinsOverAnAsynchronousLoad) {
+TEST_F(AnyNode, AnInvalidationElsewhereWinsOverAnAsynchronousLoad) {
   HeldLoad load(node(1));
   auto loaded = load.AwaitLoader();
-  EXPECT_TRUE(node(2).Delete("k", kByQuorum).ok());
+  EXPECT_TRUE(Pages(node(2)).Invalidate("k").ok());
   loaded("stale");
   EXPECT_EQ(load.result.Get().value(), "stale");
-  ASSERT_TRUE(node(1).Delete("behind the fill", kByQuorum).ok());
-  EXPECT_EQ(On(0, "k"), "(none)");
-}
-
-TEST_F(AnyNode, ALoadForTheGroupPassesToTheNextNodeIfItFails) {
-  const LoadOptions once{.once_per_group = true, .timeout = kPatience};
-  HeldLoad failing(node(1), once);
-  auto loaded = failing.AwaitLoader();
-  HeldLoad next(node(2), once);
-  loaded = nullptr;
-  EXPECT_TRUE(absl::IsAborted(failing.result.Get().status()));
-  loaded = next.AwaitLoader();
-  HeldLoad waiting(node(0), once);
-  loaded("v");
-  EXPECT_EQ(next.result.Get().value(), "v");
-  EXPECT_EQ(waiting.result.Get().value(), "v");
+  // When this write returns, the loading node has applied the invalidation.
+  ASSERT_TRUE(node(1).Increment("later", 1, kByQuorum).ok());
+  for (const size_t i : {0, 1})
+    EXPECT_TRUE(absl::IsNotFound(Pages(node(i)).GetIfPresent("k").status()));
 }
 
 TEST_F(AnyNode, ALoaderMayAnswerAfterTheEndOfItsNode) {

@@ -153,30 +153,5 @@ TEST(AsyncUpdates, OfOneKeyOnAReplicaAllSucceed) {
   EXPECT_EQ(group[group.WaitForMaster()].Get("n").value().data, "30");
 }
 
-TEST(DeletePrefix, InvalidatesTheRunningLoadsUnderItAndNoOthers) {
-  Group group;
-  Node& master = group[group.master()];
-  Node& replica = group[group.replicas()[0]];
-  for (Store* store :
-       std::vector<Store*>{&master, &replica, &group.Connect()}) {
-    const auto load = [&] {
-      EXPECT_EQ(store->DeletePrefix("a:", {.timeout = kPatience}).status(),
-                absl::OkStatus());
-      return std::string("old");
-    };
-    for (const bool once : {false, true}) {
-      for (const std::string key : {"a:1", "b:1"}) {
-        EXPECT_TRUE(
-            replica
-                .GetOrLoad(key, load,
-                           {.once_per_group = once, .timeout = kPatience})
-                .ok());
-        EXPECT_EQ(replica.Delete(key, {.timeout = kPatience}).value().existed,
-                  key == "b:1");
-      }
-    }
-  }
-}
-
 }  // namespace
 }  // namespace vigil::testing::nodes

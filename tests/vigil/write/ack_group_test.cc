@@ -358,6 +358,7 @@ class SteppingDown final : public ReplicationPort {
   replication::EndedEpoch ended_epoch() const override { return {}; }
   bool isolated() const override { return false; }
   Epoch EpochAt(uint64_t) const override { return {}; }
+  Lineage lineage() const override { return {}; }
   absl::Status NotMaster() const override {
     return absl::FailedPreconditionError("not the master");
   }

@@ -10,7 +10,7 @@
 namespace vigil {
 namespace {
 
-// A Deferred can be copied, and a body or a loader cannot. Returns a function that makes one
+// A Deferred can be copied, and a body cannot. Returns a function that makes one
 // like `function`.
 template <typename Function>
 auto Sharing(Function function) {
@@ -162,15 +162,6 @@ Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body,
       names.push_back({name, {database}});
     return Hooks(*this).BeginUpdate(names, new_body(), options,
                                     std::move(done));
-  };
-}
-
-Deferred<std::string> Async::GetOrLoad(std::string_view key, Loader loader,
-                                       const LoadOptions& options) {
-  return [this, name = std::string(key),
-          new_loader = Sharing(std::move(loader)),
-          options](Done<std::string> done) {
-    return Hooks(*this).BeginLoad(name, new_loader(), options, std::move(done));
   };
 }
 

@@ -40,7 +40,7 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
     return absl::InvalidArgumentError(
         "keys of the protected database are deleted only by name");
   }
-  // No scan finds the keys that are being loaded (write/load_leases.h).
+  // A master of version 0.4 must not store what its GetOrLoad is loading, and no scan finds those keys.
   const auto revoked = internal::Access::Execute<Receipt>(
       *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
                                 .key = {prefix, {options.database}},

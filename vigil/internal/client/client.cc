@@ -12,7 +12,6 @@
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/former_names.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/read/read_through.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -119,30 +118,6 @@ class ClientImpl final : public Client {
     }
   }
 
-  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
-                                        const Loader& loader,
-                                        const LoadOptions& options) override {
-    if (options.once_per_group || options.ttl <= absl::ZeroDuration() ||
-        !loader) {
-      return absl::InvalidArgumentError(
-          "a client's GetOrLoad needs a loader and a ttl above 0, and has no "
-          "once_per_group");
-    }
-    absl::StatusOr<Value> found = Get(key, {options.database});
-    if (found.ok()) return std::move(found->data);
-    if (!absl::IsNotFound(found.status())) return found.status();
-    const LoadRequest load{std::string(key), options};
-    const absl::StatusOr<Outcome> granted =
-        parts_->Execute(load.Acquire().command());
-    if (absl::IsInvalidArgument(granted.status())) return granted.status();
-    const uint64_t lease = LoadRequest::Grant::Of(granted).lease;
-    const absl::StatusOr<std::string> value = loader();
-    if (lease == 0) return value;
-    const auto filled = parts_->Execute(
-        load.Fill(lease, value.ok() ? &*value : nullptr).command());
-    if (!filled.ok() || !value.ok()) return value;
-    return filled->As<SetResult>().previous.value_or(Value{*value}).data;
-  }
   Async& async() override { return parts_->async(); }
 
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,

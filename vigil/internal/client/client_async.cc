@@ -56,6 +56,10 @@ AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
                            answers_.Answering(std::move(done), delivery));
 }
 
+std::shared_ptr<CacheService> ClientAsync::caches() const {
+  return parts_.caches();
+}
+
 AsyncOperation ClientAsync::BeginAwait(const CallStep& step, Done<bool> done,
                                        AckDelivery delivery) {
   if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())

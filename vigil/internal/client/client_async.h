@@ -30,13 +30,20 @@ class ClientAsync final : public HookedAsync {
   AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
                              const TransactOptions& options,
                              Done<Receipt> done) override;
-  AsyncOperation BeginLoad(std::string_view, Loader, const LoadOptions&,
-                           Done<std::string>) override {
-    return OnlyOnANode();
+  absl::StatusOr<Answer> Accept(
+      absl::AnyInvocable<void(absl::Status)> done) override {
+    if (absl::Status s = answers_.AcquirePermit(); !s.ok()) return s;
+    return Answer(answers_.Answering(std::move(done)));
   }
+  std::shared_ptr<CacheService> caches() const override;
   AsyncOperation BeginRead(const Freshness&, std::function<void()>, Duration,
                            Done<ReadPoint>) override {
     return OnlyOnANode();
+  }
+
+  // For a task that blocks. Errors: as Executor::TryPost.
+  absl::Status RunOnPool(std::function<void()> task) {
+    return pool_.TryPost(std::move(task));
   }
 
   // Returns when every call has been answered. REQUIRES: the parts are closed.

@@ -75,6 +75,8 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
                 waits_->SetMaster(route ? route->address : "");
                 forwarder_->SetRoute(std::move(route));
               }),
+      caches_(
+          std::make_shared<CacheService>(cache_backend_, RandomFromSystem())),
       async_(*this, callbacks_.executor(), clock_, options.default_ack) {}
 
 ClientParts::~ClientParts() {
@@ -91,6 +93,8 @@ void ClientParts::Close() {
   waits_->Stop();
   network_.to_nodes->Close();
   network_.to_master->Close();
+  caches_
+      ->Stop();  // last: it waits for the reads that have just been cancelled
 }
 
 void ClientParts::Halt() {

@@ -20,7 +20,9 @@
 #include "engine/concurrency/clock.h"
 #include "replication/auth/credentials.h"
 #include "vigil/client.h"
+#include "vigil/internal/cache/cache_service.h"
 #include "vigil/internal/client/client_async.h"
+#include "vigil/internal/client/client_cache_backend.h"
 #include "vigil/internal/client/client_callbacks.h"
 #include "vigil/internal/client/client_network.h"
 #include "vigil/internal/client/client_runtime.h"
@@ -62,6 +64,7 @@ class ClientParts {
 
   ClientAsync& async() { return async_; }
   const std::shared_ptr<ClientWaits>& waits() { return waits_; }
+  const std::shared_ptr<CacheService>& caches() { return caches_; }
   ClientWatches& watches() { return watches_; }
   GroupPoller& poller() { return poller_; }
   ClientCallbacks& callbacks() { return callbacks_; }
@@ -82,6 +85,8 @@ class ClientParts {
   ClientCallbacks callbacks_;
   ClientWatches watches_{*network_.to_nodes, callbacks_};
   GroupPoller poller_;
+  ClientCacheBackend cache_backend_{*this};
+  const std::shared_ptr<CacheService> caches_;
   ClientAsync async_;
 };
 

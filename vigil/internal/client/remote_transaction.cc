@@ -21,8 +21,10 @@ RemoteTransaction::RemoteTransaction(Items<KeyName> keys,
 absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   // The body rarely reads a recipe's key, and must not depend on it.
   std::vector<admin::NamedKey> reads = keys_;
-  std::erase_if(reads,
-                [](auto& key) { return key.database == kProtectedDatabase; });
+  std::erase_if(reads, [](auto& key) {
+    return key.database == kProtectedDatabase ||
+           key.database == engine::kCacheDatabase;
+  });
   if (!Step({.reads = reads})) return failure_;
   const absl::Status verdict = body(*this);
   const bool stale = absl::IsAborted(failure_);

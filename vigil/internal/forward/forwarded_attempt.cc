@@ -115,8 +115,7 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
   return std::nullopt;
 }
 
-// These need no dedup entry: a lease or a touch changes no data, and the first
-// copy of a fill ends its lease.
+// These need no dedup entry: a touch changes no data, and a fill may be applied twice.
 std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
                                                          Writer& writer) {
   Outcome outcome;

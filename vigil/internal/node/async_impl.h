@@ -1,5 +1,5 @@
-// AsyncImpl: implements Async. Writes go to the CommandExecutor. Fresh reads and loads
-// take a permit of its AckWaiter, too, and are answered through it.
+// AsyncImpl: implements Async. Writes go to the CommandExecutor. Fresh reads and the reads of
+// caches take a permit of its AckWaiter, too, and are answered through it.
 //
 // Thread-safe. Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_NODE_ASYNC_IMPL_H_
@@ -15,7 +15,6 @@
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/fresh_reader.h"
-#include "vigil/internal/read/read_through.h"
 #include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
@@ -23,13 +22,13 @@ namespace vigil {
 class AsyncImpl final : public HookedAsync {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
-            Transactions& transactions, std::shared_ptr<ReadThrough> loads,
+            Transactions& transactions, std::shared_ptr<CacheService> caches,
             std::string name = {})
       : HookedAsync(commands.default_ack()),
         commands_(commands),
         reader_(std::move(reader)),
         transactions_(transactions),
-        loads_(std::move(loads)),
+        caches_(std::move(caches)),
         name_(std::move(name)) {}
 
   AsyncOperation Begin(const Command& command, Done<Outcome> done,
@@ -58,15 +57,12 @@ class AsyncImpl final : public HookedAsync {
                                std::move(done));
   }
 
-  AsyncOperation BeginLoad(std::string_view key, Loader loader,
-                           const LoadOptions& options,
-                           Done<std::string> done) override {
-    if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
-      return OperationOf(std::move(permit));
-    return OperationOf(
-        loads_, loads_->Begin(key, std::move(loader), options,
-                              commands_.acks()->Answering(std::move(done))));
+  absl::StatusOr<Answer> Accept(
+      absl::AnyInvocable<void(absl::Status)> done) override {
+    if (absl::Status s = commands_.acks()->AcquirePermit(); !s.ok()) return s;
+    return Answer(commands_.acks()->Answering(std::move(done)));
   }
+  std::shared_ptr<CacheService> caches() const override { return caches_; }
 
   AsyncOperation BeginRead(const Freshness& freshness,
                            std::function<void()> read, Duration timeout,
@@ -82,7 +78,7 @@ class AsyncImpl final : public HookedAsync {
   CommandExecutor& commands_;
   const std::shared_ptr<FreshReader> reader_;
   Transactions& transactions_;
-  const std::shared_ptr<ReadThrough> loads_;
+  const std::shared_ptr<CacheService> caches_;
   const std::string name_;
 };
 

@@ -61,7 +61,7 @@ class CommandExecutor {
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
                        AckDelivery delivery = AckDelivery::kPosted);
 
-  // For leases and touches: as Begin, but it takes no permit and waits for no Ack. `done`
+  // For touches, and the fills and claims of caches: as Begin, but it takes no permit and waits for no Ack. `done`
   // runs on any thread, and must not block.
   void Send(const Command& command, Forwarder::Done done);
   // The end of Begin, for a write that was applied here. REQUIRES: a permit.

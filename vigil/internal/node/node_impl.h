@@ -76,13 +76,6 @@ class NodeImpl final : public HookedNode {
   absl::StatusOr<absl::Duration> TimeToLive(
       std::string_view key, const ReadOptions& options) const override;
 
-  absl::StatusOr<std::string> GetOrLoad(std::string_view key,
-                                        const Loader& loader,
-                                        const LoadOptions& options) override {
-    if (guard_.refuses()) return guard_.Refusal();
-    return parts_->loads->GetOrLoad(key, loader, options);
-  }
-
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {

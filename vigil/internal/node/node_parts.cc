@@ -46,8 +46,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options,
       .writer = {.sync_all = options.fsync == Fsync::kAlways,
                  .bounds = BoundsIn(options),
                  .forwards = forwards,
-                 .refuses_when_isolated = options.refuse_writes_when_isolated,
-                 .lease_seed = RandomFromSystem()},
+                 .refuses_when_isolated = options.refuse_writes_when_isolated},
       .forwarder = {.enabled = forwards,
                     .session = {RandomFromSystem(), RandomFromSystem()},
                     .seed = RandomFromSystem(),
@@ -208,7 +207,7 @@ void NodeParts::EndCallbacks() {
   //    Writes come first: a callback may be waiting in one, and the other Stop()
   //    calls wait for the callback thread.
   if (commands) commands->Close();
-  if (loads) loads->Stop();
+  if (caches) caches->Stop();
   backups.Stop();
   checkpoints.Stop();
   syncs.Stop();
@@ -451,13 +450,14 @@ void NodeParts::OpenOperations() {
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(
       Transactions::Ports{*engine, *commands, *reader, clock, *presence});
-  loads = std::make_shared<ReadThrough>(ReadThrough::Ports{
-      *engine, commands->recent_reads(), executor,
-      [this] { return ReachesMaster(*replicator) && engine->shortage().ok(); },
-      [this](const Command& each) { return commands->Execute(each); },
-      std::bind_front(&CommandExecutor::Send, &*commands),
-      [this] { return static_cast<bool>(replicator->write_terms().epoch); }});
-  async.emplace(*commands, reader, *transactions, loads,
+  cache_backend.emplace(NodeCacheBackend::Ports{
+      *engine, *replicator, *commands, executor, clock, callbacks.logger,
+      [this] {
+        return monitor ? monitor->status().peers
+                       : std::vector<sentinel::PeerReport>();
+      }});
+  caches = std::make_shared<CacheService>(*cache_backend, RandomFromSystem());
+  async.emplace(*commands, reader, *transactions, caches,
                 options.is_private() ? "" : options.node_id);
 }
 

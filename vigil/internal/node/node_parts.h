@@ -35,6 +35,7 @@
 #include "replication/self_promotion.h"
 #include "replication/status_snapshot.h"
 #include "sentinel/monitor.h"
+#include "vigil/internal/cache/cache_service.h"
 #include "vigil/internal/control/check_events.h"
 #include "vigil/internal/control/handovers.h"
 #include "vigil/internal/control/live_options.h"
@@ -42,11 +43,11 @@
 #include "vigil/internal/control/live_security.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
+#include "vigil/internal/node/node_cache_backend.h"
 #include "vigil/internal/node/node_network.h"
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/data_presence.h"
 #include "vigil/internal/read/fresh_reader.h"
-#include "vigil/internal/read/read_through.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/admin_server.h"
 #include "vigil/internal/tasks/blocking_task.h"
@@ -165,7 +166,8 @@ class NodeParts {
   std::optional<CommandExecutor> commands;
   std::shared_ptr<FreshReader> reader;
   std::optional<Transactions> transactions;
-  std::shared_ptr<ReadThrough> loads;
+  std::optional<NodeCacheBackend> cache_backend;
+  std::shared_ptr<CacheService> caches;
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
   ExclusiveTask syncs{"vigil-save", "sync of the log"};

@@ -157,7 +157,9 @@ ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
 
 void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
   constexpr size_t kHotKeys = 16;  // as many as fit on a screen
-  static_cast<StoreStatus&>(to) = engine.status();
+  const engine::EngineStatus status = engine.status();
+  static_cast<StoreStatus&>(to) = status;
+  to.cache_entries = status.cache_entries;
   const engine::Stats& stats = engine.stats();
   to.hits = stats.operations.hits();
   to.misses = stats.operations.misses();
@@ -240,6 +242,11 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   static_cast<ReplicaCounters&>(to) = from.counters;
   static_cast<DroppedCounters&>(to) = from.dropped;
   ReportEngine(*parts.engine, to);
+  to.caches = parts.caches->status();
+  for (const CacheStatus& cache : to.caches) {
+    to.hits += cache.hits + cache.stale_hits;
+    to.misses += cache.misses;
+  }
   ReportWrites(*parts.commands, to);
   ReportRecipes(*parts.engine, internal::kQueuePrefix, "queue.status",
                 to.queues);

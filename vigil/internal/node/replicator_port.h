@@ -35,6 +35,7 @@ class ReplicatorPort final : public ReplicationPort {
   Epoch EpochAt(uint64_t index) const override {
     return replicator_.log_facts().history.EpochAt(index);
   }
+  Lineage lineage() const override { return replicator_.log_end().lineage; }
   absl::Status NotMaster() const override { return not_master_(); }
 
   void RequestSync(uint64_t index) override { engine_.RequestSync(index); }

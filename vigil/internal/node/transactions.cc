@@ -25,7 +25,8 @@ struct Transactions::Call {
     options.ack = ack;
     valid = CheckTransactOptions(options);
     for (const KeyName& key : declared) {
-      if (!ports.engine.HasDatabase(key.database))
+      if (!ports.engine.HasDatabase(key.database) &&
+          key.database != engine::kCacheDatabase)
         valid = ports.engine.CheckDatabase(key.database);
     }
   }
@@ -50,19 +51,16 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                                            const Deadline& deadline,
                                            Proposal* proposal) {
   bool given_up = false;  // by the body alone
-  // A read invalidates nothing. For a proposal, its checks do so on the master.
-  LoadLeases* const leases = mode == TransactionMode::kWrite
-                                 ? &ports_.commands.writer().leases()
-                                 : nullptr;
+  const bool writes = mode == TransactionMode::kWrite;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
-    TransactionImpl handle(*transaction, leases, call.options);
+    TransactionImpl handle(*transaction, call.options);
     // The bounds count every write. The data cannot go while their shards are locked.
     Writer& writer = ports_.commands.writer();
-    if (call.in_loop && (leases != nullptr ? !writer.admission().has_bounds()
-                                           : ports_.presence.HasData())) {
+    if (call.in_loop && (writes ? !writer.admission().has_bounds()
+                                : ports_.presence.HasData())) {
       handle.AllowCommits(
           {.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
-           .pending = leases != nullptr && writer.Waits(handle.ack()),
+           .pending = writes && writer.Waits(handle.ack()),
            .ack = handle.ack()});
     }
     call.verdict = call.body(handle);

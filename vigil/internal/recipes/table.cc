@@ -8,56 +8,67 @@
 namespace vigil::internal {
 namespace {
 
-// The renewals that are under way in this process. Reads are far quicker than writes, so without
-// a bound they would crowd out all other writes of a replica.
+// The renewals that are in flight in this process. Until a renewal is applied, each read of its key
+// finds the old expiry and would send another renewal.
 class TtlRenewals {
  public:
   using Key = std::pair<int, std::string>;
 
-  // False: the key is being renewed already, or the store gets no answers.
+  // Returns false if the key is being renewed already, or if the store has too many renewals.
   bool Begin(const void* store, const Key& key) {
-    constexpr size_t kUnderWayMax =
-        128;  // half of a replica's slots for forwarding
-    constexpr absl::Duration kPatience = absl::Milliseconds(100);
+    // This bounds the work that is queued before the other writes of a store that has no master.
+    constexpr size_t kInFlightMax = 4096;
     const MutexLock lock(mu_);
-    for (;;) {
-      OfStore& of = stores_[store];
-      if (of.keys.empty()) of.answered = SystemClock().Mono();
-      if (of.keys.size() < kUnderWayMax) return of.keys.insert(key).second;
-      const MonoTime until = of.answered + kPatience;
-      if (of.keys.contains(key) || SystemClock().Mono() >= until) return false;
-      ended_.WaitUntil(mu_, until);
-    }
+    std::set<Key>& keys = stores_[store];
+    return keys.size() < kInFlightMax && keys.insert(key).second;
   }
-  void End(const void* store, const Key& key, bool renewed) {
+  void End(const void* store, const Key& key) {
     const MutexLock lock(mu_);
-    OfStore& of = stores_[store];
-    if (renewed) of.answered = SystemClock().Mono();
-    of.keys.erase(key);
-    if (of.keys.empty()) stores_.erase(store);
-    ended_.NotifyAll();
+    std::set<Key>& keys = stores_[store];
+    keys.erase(key);
+    if (keys.empty()) stores_.erase(store);
   }
 
  private:
-  struct OfStore {
-    std::set<Key> keys;
-    MonoTime answered;
-  };
-
   Mutex mu_;
-  CondVar ended_;
-  std::map<const void*, OfStore> stores_ ABSL_GUARDED_BY(mu_);
+  std::map<const void*, std::set<Key>> stores_ ABSL_GUARDED_BY(mu_);
 };
+
+// A node of a group answers by its own clock, which testing::Group can move. A client would ask the
+// master, so the machine's clock is used for a store without a name.
+absl::Duration TimeLeft(Store& store, std::string_view name, int database,
+                        absl::Time expires_at) {
+  if (!recipes::HooksOf(store).name().empty())
+    return store.TimeToLive(name, {database}).value_or(absl::ZeroDuration());
+  return expires_at - absl::FromUnixMillis(SystemClock().Wall().ms);
+}
+
+// Whether the time that is left differs from `ttl` by a tenth or more. Too much is left if the key
+// was written with a longer ttl, or with none.
+bool IsRenewalDue(absl::Duration left, absl::Duration ttl) {
+  if (ttl == absl::InfiniteDuration()) return left != ttl;
+  return absl::AbsDuration(ttl - left) >= ttl / 10;
+}
 
 }  // namespace
 
-void RenewTtl(Store& store, std::string_view name,
-              const TableOptions& options) {
+void RenewTtl(const StoreOrTransaction& target, std::string_view name,
+              absl::Time expires_at, const TableOptions& options) {
+  if (Transaction* const transaction = target.transaction) {
+    if (IsRenewalDue(expires_at - transaction->now(), options.ttl))
+      transaction->Expire(name, options.ttl, {.database = options.database})
+          .IgnoreError();
+    return;
+  }
+  Store& store = *target.store;
+  if (!IsRenewalDue(TimeLeft(store, name, options.database, expires_at),
+                    options.ttl))
+    return;
   static auto* const renewals = new TtlRenewals;
   const TtlRenewals::Key key(options.database, name);
   if (!renewals->Begin(&store, key)) return;
-  const auto done = [of = &store, key](const absl::StatusOr<Outcome>& outcome) {
-    renewals->End(of, key, outcome.ok());
+  const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) {
+    renewals->End(of, key);
   };
   Request expire =
       ExpireRequest(name, options.ttl, absl::InfiniteFuture(),

@@ -65,8 +65,9 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
   const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
-    if (absl::Status s = CheckDatabase(database, databases); !s.ok()) return s;
     keys.push_back({key, {database}});
+    if (absl::Status s = engine::CheckDeclared(keys.back(), databases); !s.ok())
+      return s;
   }
   DryRunReply reply;
   const absl::StatusOr<uint64_t> ran = engine.Transact(

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/cache/cache_service.h"
 #include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/dry_run.h"
@@ -100,8 +101,11 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
       request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;
   internal::Outcome outcome;
-  if (absl::Status s = internal::Access::Execute(node, read, outcome); !s.ok())
-    return s;
+  const absl::Status executed =
+      read.rule == kObserveRule
+          ? Hooks(node.async()).caches()->ObserveForClient(read, outcome)
+          : internal::Access::Execute(node, read, outcome);
+  if (!executed.ok()) return executed;
   if (outcome.tuple.size() <= kQueryBytesMax)
     return QueryReply{std::string(outcome.tuple.view())};
   return engine::TooLargeError(absl::StrCat(

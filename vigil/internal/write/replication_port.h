@@ -26,6 +26,7 @@ class ReplicationPort {
   virtual bool isolated() const = 0;
   // The epoch that wrote the record `index` of this node's log.
   virtual Epoch EpochAt(uint64_t index) const = 0;
+  virtual Lineage lineage() const = 0;
   // The kFailedPrecondition that names the master.
   virtual absl::Status NotMaster() const = 0;
 

@@ -78,7 +78,7 @@ std::optional<ValueView> TransactionImpl::Find(std::string_view key,
                                                const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
-  if (!entry) return Missed(key, options);
+  if (!entry) return std::nullopt;
   return ValueView{entry->value, entry->version, ToTime(entry->expires_at),
                    entry->type};
 }
@@ -87,24 +87,13 @@ std::optional<std::string> TransactionImpl::GetRange(
     std::string_view key, uint64_t offset, uint64_t length,
     const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
-  auto bytes = engine_.GetRange(key, offset, length, options.database);
-  if (!bytes) return Missed(key, options);
-  return bytes;
+  return engine_.GetRange(key, offset, length, options.database);
 }
 
 std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
                                                 const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
-  const auto info = engine_.Inspect(key, options.database);
-  if (!info) return Missed(key, options);
-  return info;
-}
-
-// The body may have looked in order to delete the key, as Redis' DEL does.
-std::nullopt_t TransactionImpl::Missed(std::string_view key,
-                                       const ReadOptions& options) const {
-  if (leases_ != nullptr) leases_->Revoke(KeyName(key, options));
-  return std::nullopt;
+  return engine_.Inspect(key, options.database);
 }
 
 ScanPage TransactionImpl::Scan(const ScanOptions& options) {
@@ -143,8 +132,6 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
 absl::Status TransactionImpl::ExecuteCommand(const Command& command,
                                              Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
-  if (leases_ != nullptr && command.kind != Command::Kind::kRead)
-    leases_->Revoke(command);
   return engine_.Execute(command, outcome);
 }
 

@@ -15,7 +15,6 @@
 #include "engine/engine.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/load_leases.h"
 #include "vigil/transaction.h"
 
 namespace vigil {
@@ -76,10 +75,9 @@ class RunningTransaction : public Transaction {
 
 class TransactionImpl final : public RunningTransaction {
  public:
-  // `leases`, unless null, are revoked before each write, and for each key that is found missing.
-  TransactionImpl(engine::Transaction& engine, LoadLeases* leases,
-                  const TransactOptions& options = {})
-      : RunningTransaction(options), engine_(engine), leases_(leases) {}
+  explicit TransactionImpl(engine::Transaction& engine,
+                           const TransactOptions& options = {})
+      : RunningTransaction(options), engine_(engine) {}
 
   absl::Time now() override;
   std::optional<ValueView> Find(std::string_view key,
@@ -103,11 +101,9 @@ class TransactionImpl final : public RunningTransaction {
  private:
   absl::Status ExecuteCommand(const Command& command,
                               Outcome& outcome) override;
-  std::nullopt_t Missed(std::string_view key, const ReadOptions& options) const;
   bool Has(int database) const;
 
   engine::Transaction& engine_;
-  LoadLeases* const leases_;
   std::optional<CommitResult> committed_;
 };
 

@@ -140,6 +140,16 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
                                           : "the write may reach it later")));
 }
 
+bool WriteAdmission::AdmitsFills() const {
+  const replication::WriteTerms terms = port_.write_terms();
+  if (suspended_ || terms.lacks_replicas || port_.isolated()) return false;
+  if (!has_bounds()) return true;
+  const WriteBounds bounds = bounds_.Load();
+  return ReachedBound(Unreplicated(terms, clock_.Mono()),
+                      {(bounds.bytes + 1) / 2, bounds.time / 2})
+      .empty();
+}
+
 void WriteAdmission::Count(const absl::Status& refusal,
                            const Command& command) {
   // As Forwarder::Takes().

@@ -42,7 +42,6 @@ struct WriterOptions {
   // zero are not forwarded, and count.)
   bool forwards = false;
   bool refuses_when_isolated = false;  // whatever the Ack
-  uint64_t lease_seed = 0;             // see LoadLeases
 };
 
 class WriteAdmission {
@@ -61,6 +60,9 @@ class WriteAdmission {
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
     return CheckAck(ack, port_.write_terms(), applied);
   }
+  // Whether a master has a quorum, and room to spare for the fills of caches. They can wait, so
+  // they leave half of each max_unreplicated_ bound to the application's writes.
+  bool AdmitsFills() const;
   // Counts an error with which the engine has refused an admitted write.
   void Count(const absl::Status& refusal, const Command& command);
 

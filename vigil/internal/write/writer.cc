@@ -42,7 +42,6 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack,
 absl::StatusOr<Written> Writer::Apply(const Command& command,
                                       const WriteMode& mode, Outcome& outcome) {
   if (!command.names_rule()) return ApplyOther(command, mode, outcome);
-  leases_.Revoke(command);
   return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
     return engine_.Execute(command, outcome, ScopeOf(command, admitted.gate),
                            admitted.deadline, mode.dedup);
@@ -61,8 +60,11 @@ absl::StatusOr<Written> Writer::Apply(const Command& command,
   if (command.kind == kCall) return Call(command, mode, outcome);
   if (command.kind == kWait) return Wait(command);
   if (command.kind == kTouch) return Touch(command);
-  if (command.kind == kFill) return Fill(command, mode, outcome);
-  return Lease(command, outcome);
+  if (command.kind == kCacheFills) return Fill(command, mode, outcome);
+  if (command.kind == kRevokePrefix) return Written();
+  return absl::UnimplementedError(
+      "this version has replaced GetOrLoad by vigil::Cache, and gives no "
+      "leases; nothing was applied");
 }
 
 [[gnu::noinline]] bool Writer::Has(const LogPosition& receipt) const {
@@ -211,73 +213,62 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
 
 [[gnu::noinline]] Written Writer::Touch(const Command& command) {
   ForEachKey(command, [&](const KeyName& key) {
-    if (engine_.HasDatabase(key.database)) engine_.MarkUsed(key);
+    if (engine::IsDeclarable(key.database, engine_.limits().databases))
+      engine_.MarkUsed(key);
   });
   return Written();
 }
 
-// The receipt is the end of the log: a replica that has it sees the value of a fill that
-// has just ended.
-[[gnu::noinline]] absl::StatusOr<Written> Writer::Lease(const Command& command,
-                                                        Outcome& outcome) {
-  // Read before the epoch, so that it is never the gate of a later epoch.
-  const uint64_t gate = engine_.gate();
-  const absl::StatusOr<Epoch> epoch = admission_.CheckAck(Ack::kMemory);
-  if (!epoch.ok()) return epoch.status();
-  Written written;
-  if (command.kind == Command::Kind::kRevokePrefix) {
-    leases_.RevokePrefix(command.key);
-    // A fill that has just found its lease valid must end first, or the caller's scan
-    // would miss its key.
-    const auto barrier = engine_.Transact(
-        {.all_keys = true, .mode = engine::TransactionScope::Mode::kRead},
-        [](engine::Transaction*) { return absl::OkStatus(); });
-    if (!barrier.ok()) return barrier.status();
-  } else {
-    const uint64_t lease = leases_.Acquire(command.key, gate);
-    const auto claim =
-        internal::TupleReader(command.arguments).Read<absl::Duration>();
-    internal::TupleWriter<>(outcome.tuple)
-        .Add(lease,
-             claim > absl::ZeroDuration() &&
-                 leases_.Claim(command.key, lease, clock_.Mono(), claim));
-  }
-  written.ack.epoch = *epoch;
-  written.ack.receipt = {ToLogPosition({*epoch, engine_.last_index()}),
-                         Ack::kMemory};
-  return written;
-}
-
-// A transaction, because the lease must be checked under the lock of the key.
 [[gnu::noinline]] absl::StatusOr<Written> Writer::Fill(const Command& command,
                                                        const WriteMode& mode,
                                                        Outcome& outcome) {
-  const KeyName& key = command.key;
-  if (absl::Status s = engine_.CheckDatabase(key.database); !s.ok()) return s;
+  if (master_epoch() && !admission_.AdmitsFills()) {
+    return absl::UnavailableError(
+        "the master takes no fills while its group is behind; nothing was "
+        "applied");
+  }
   internal::TupleReader in(command.arguments);
-  const uint64_t lease = in.Unsigned();
-  const bool stores = in.Bool();
-  const auto ttl = in.Read<absl::Duration>();
-  const auto holds = [&] { return leases_.Holds(key, lease, engine_.gate()); };
-  const auto body = [&](engine::Transaction* transaction) {
-    SetOptions options{.ttl = ttl,
-                       .if_version = 0,
-                       .return_previous = stores,
-                       .database = key.database};
-    // No key both has version 0 and exists. Its value is still returned.
-    if (!stores || !holds()) options.when = When::kIfPresent;
-    return transaction->Execute(
-        internal::SetRequest(key.name, command.value, options).command(),
-        outcome);
-  };
-  absl::StatusOr<Written> written =
-      AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
-        return engine_.Transact({.keys = {&key, 1}, .gate = admitted.gate},
-                                body, admitted.deadline);
-      });
-  // Not after a late fill: a newer load may have the lease by now.
-  if (holds()) leases_.Revoke(key);
-  return written;
+  const LogEnd began{{in.Unsigned()}, {in.Unsigned(), {in.Unsigned()}}};
+  return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
+    // An invalidation of another epoch may have a lower index than the load's position.
+    const bool is_of_this_epoch =
+        began.SameEpochAs({port_.lineage(), admitted.epoch});
+    internal::TupleWriter<> results(outcome.tuple);
+    uint64_t last = 0;
+    for (internal::TupleReader fills(command.value); !fills.done();) {
+      const auto fill = fills.Read<EncodedFill>();
+      const absl::StatusOr<FillResult> result =
+          is_of_this_epoch ? FillOne(fill, admitted, last)
+                           : FillResult::kRefused;
+      if (!result.ok()) break;
+      results.Item(*result);
+    }
+    results.End();
+    return absl::StatusOr<uint64_t>(last);
+  });
+}
+
+absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill,
+                                           const Admitted& admitted,
+                                           uint64_t& last) {
+  internal::Request request({.rule = "cache.fill",
+                             .key = {fill.key, {engine::kCacheDatabase}},
+                             .value = fill.entry},
+                            fill.expires_at_ms);
+  if (fill.ends_claim)
+    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
+  Outcome outcome;
+  const absl::StatusOr<uint64_t> index = engine_.Execute(
+      request.command(), outcome, {.gate = admitted.gate}, admitted.deadline);
+  if (index.ok()) {
+    last = std::max(last, *index);
+    return outcome.As<bool>() ? FillResult::kStored : FillResult::kOutdated;
+  }
+  const bool is_about_the_fill =
+      absl::IsInvalidArgument(index.status()) ||
+      engine::ReasonIn(index.status()) == Reason::kOutOfMemory;
+  if (is_about_the_fill) return FillResult::kRefused;
+  return index.status();
 }
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::Call(const Command& call,
@@ -286,7 +277,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
   std::vector<KeyName> keys;
   absl::Status valid;
   ForEachKey(call, [&](const KeyName& key) {
-    valid.Update(engine_.CheckDatabase(key.database));
+    valid.Update(engine::CheckDeclared(key, engine_.limits().databases));
     keys.push_back(key);
   });
   if (!valid.ok()) return valid;
@@ -315,7 +306,7 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call,
                                          absl::Span<const KeyName> keys,
                                          engine::Transaction& transaction,
                                          Outcome& outcome) {
-  TransactionImpl handle(transaction, &leases_, {.ack = call.ack});
+  TransactionImpl handle(transaction, {.ack = call.ack});
   const std::string_view name = internal::TupleReader(call.arguments).String();
   ProcedureAnswer answer{.result =
                              procedures_.Run(name, handle, keys, call.value)};

@@ -16,10 +16,9 @@
 //                  ─▶ a ProcedureAnswer
 //   kWait          for the write of `receipt`
 //   kTouch         marks more_keys as used, for eviction
-//   kLease         for `key` (load_leases.h). How long to claim it; zero: not at all
-//                  ─▶ the lease, whether it was claimed
-//   kFill          lease, whether to store `value`, ttl ─▶ as a Set that returns the previous value
-//   kRevokePrefix  ends the leases of keys that begin with `key`
+//   kCacheFills    see cache_fills.h
+//   kLease, kFill  are refused, so that a node of version 0.4 loads a value without storing it
+//   kRevokePrefix  has nothing to do, because this master gives no leases
 //
 // Thread-safety: as that of the port; it has no thread of its own, and does not
 // block with OnFull::kRefuse.
@@ -37,8 +36,8 @@
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "vigil/internal/write/ack.h"
+#include "vigil/internal/write/cache_fills.h"
 #include "vigil/internal/write/command.h"
-#include "vigil/internal/write/load_leases.h"
 #include "vigil/internal/write/procedures.h"
 #include "vigil/internal/write/replication_port.h"
 #include "vigil/internal/write/write_admission.h"
@@ -81,8 +80,7 @@ class Writer {
         port_(port),
         clock_(clock),
         sync_all_(options.sync_all),
-        admission_(engine, port, clock, options),
-        leases_(options.lease_seed) {}
+        admission_(engine, port, clock, options) {}
 
   // Errors are those of WriteCommands; nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
@@ -116,8 +114,6 @@ class Writer {
   // As in Engine and Replicator.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
-  // A transaction must revoke the leases of its keys itself.
-  LoadLeases& leases() { return leases_; }
   Procedures& procedures() { return procedures_; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
@@ -138,10 +134,12 @@ class Writer {
   // Whether this node's log has the record of `receipt`.
   bool Has(const LogPosition& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
-  absl::StatusOr<Written> Lease(const Command& command, Outcome& outcome);
   Written Touch(const Command& command);
   absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode,
                                Outcome& outcome);
+  // Raises `last` to the index of its record. An error is one of the node, and not of this fill.
+  absl::StatusOr<FillResult> FillOne(const EncodedFill& fill,
+                                     const Admitted& admitted, uint64_t& last);
   absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode,
                                Outcome& outcome);
   // The body of its transaction. Returns the Ack that the call needs.
@@ -177,7 +175,6 @@ class Writer {
   const Clock& clock_;
   std::atomic<bool> sync_all_;
   WriteAdmission admission_;
-  LoadLeases leases_;
   Procedures procedures_;
 };
 

@@ -30,7 +30,7 @@ void AddAllCommands(CommandTable& table) {
   AddQueueCommands(table);
   AddLockCommands(table);
   AddRateCommands(table);
-  AddLoadCommands(table);
+  AddCacheCommands(table);
   AddDatabaseCommands(table);
   AddTrackingCommands(table);
   AddTransactionCommands(table);

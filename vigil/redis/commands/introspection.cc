@@ -150,7 +150,9 @@ std::string_view GroupOf(const RedisCommand& command) {
   if (!command.subcommands.empty()) return GroupOf(*command.subcommands.back());
   const std::string_view category = command.category;
   if (command.has(kPubSub)) return "pubsub";
-  if (category.empty() || command.name.starts_with("command")) return "server";
+  if (category.empty() || command.has(kRecipe) ||
+      command.name.starts_with("command"))
+    return "server";
   if (category == "keyspace" || category.find(' ') != category.npos)
     return "generic";
   if (category == "sortedset") return "sorted-set";

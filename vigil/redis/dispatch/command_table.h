@@ -22,6 +22,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
+#include "vigil/cache_options.h"
 #include "vigil/redis/acl/request.h"
 #include "vigil/redis/config/lines.h"
 #include "vigil/redis/dispatch/key_spec.h"
@@ -45,9 +46,12 @@ enum CommandFlag : uint32_t {
   kPure = 1 << 4,
   // Neither, but a script may call it: it then knows the node by Call::shown.
   kShowsNode = 1 << 30,
-  // It calls a recipe on the node (recipes/recipe_call.h). Unless it is kNoMulti, its first
-  // argument names a queue, and in EXEC it runs within the transaction.
+  // It calls a recipe or a cache on the node (recipes/recipe_call.h). Unless it is kNoMulti, it
+  // runs within the transaction of an EXEC. It then has a `cache_key`, or its first argument
+  // names a queue.
   kRecipe = 1 << 29,
+  // With kRecipe: it asks for a quorum even in a group whose mode has none, and is refused there.
+  kNeedsQuorum = 1 << 27,
   kIsData = 1 << 28,  // set by the table
 
   kNoAuth = 1 << 5,      // allowed before AUTH
@@ -85,6 +89,8 @@ struct RedisCommand {
   // If set, it tells whether a call of this kMayWrite command is sure to write nothing, so that
   // CLIENT PAUSE WRITE need not hold it back. It is asked outside of any transaction.
   std::function<bool(Call&)> only_reads = {};
+  // If set, it returns what a call invalidates, which the transaction of an EXEC must declare.
+  CacheKey (*cache_key)(Arguments) = nullptr;
 
   // Set by the table.
   std::string_view category = {};

@@ -7,14 +7,16 @@
 namespace vigil::redis {
 namespace {
 
-// With any subcommands. A server lacks SENTINEL, and a sentinel PUBLISH.
+// With any subcommands. A server lacks SENTINEL, and a sentinel PUBLISH. Version 0.4 had
+// the LOAD commands, so ACL files may name them.
 constexpr std::string_view kForeignCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert "
     "arlastitems arlen armget armset arnext arop arring arscan arseek arset "
     "asking client|capa client|import-source cluster clusterscan commandlog "
     "debug delex delifeq digest fcall fcall_ro function|delete function|dump "
     "function|kill function|list function|load function|restore "
-    "function|stats host: hotkeys increx latency|doctor latency|graph lolwut "
+    "function|stats host: hotkeys increx latency|doctor latency|graph "
+    "load.claim load.fill load.release lolwut "
     "memory|doctor memory|malloc-stats memory|purge migrate module pfdebug "
     "pfselftest post psync publish readonly readwrite restore-asking "
     "script|show sentinel stralgo trimslots vadd vcard vdim vemb vgetattr "

@@ -232,8 +232,12 @@ void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
     entry.arguments.emplace_back(next, word.size());
     next = std::copy(word.begin(), word.end(), next);
   }
-  if (command.has(kRecipe))
+  if (command.cache_key != nullptr) {
+    entry.cache_key = command.cache_key(arguments);
+    memory_bytes_ += KeyName(*entry.cache_key).name.size();
+  } else if (command.has(kRecipe)) {
     entry.queue_key = Concat({internal::kQueuePrefix, arguments[1]});
+  }
   memory_bytes_ +=
       sizeof entry + size + arguments.size_bytes() + entry.queue_key.size();
   flags_ |= command.flags;
@@ -252,7 +256,11 @@ Plan CommandQueue::MakePlan(int database, Node& node) const {
     if (!entry.runs_within()) continue;
     plan.Add(*entry.command, entry.arguments, database, node);
     if (entry.command->has(kRecipe)) {
-      plan.keys.push_back({entry.queue_key, {kProtectedDatabase}});
+      if (entry.cache_key) {
+        plan.keys.push_back(*entry.cache_key);
+      } else {
+        plan.keys.push_back({entry.queue_key, {kProtectedDatabase}});
+      }
       plan.flags |= entry.command->flags;
       ++plan.writes;
     }

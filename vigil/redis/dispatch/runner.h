@@ -87,8 +87,10 @@ class CommandQueue {
     const RedisCommand* command;
     std::string_view bytes = {};                   // in the queue's arena
     std::vector<std::string_view> arguments = {};  // in `bytes`
-    std::string refusal = {};    // not empty: its reply, and it does not run
-    std::string queue_key = {};  // of a kRecipe, in the protected database
+    std::string refusal = {};  // not empty: its reply, and it does not run
+    // A kRecipe has one of these two.
+    std::string queue_key = {};  // in the protected database
+    std::optional<CacheKey> cache_key = {};
 
     bool runs_within() const { return refusal.empty() && RunsWithin(*command); }
   };

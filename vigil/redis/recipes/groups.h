@@ -1,4 +1,4 @@
-// The commands that Redis does not have: those of vigil/recipes.
+// The commands that Redis does not have: those of vigil/recipes, and of vigil::Cache.
 #ifndef VIGIL_REDIS_RECIPES_GROUPS_H_
 #define VIGIL_REDIS_RECIPES_GROUPS_H_
 
@@ -9,7 +9,7 @@ namespace vigil::redis {
 void AddQueueCommands(CommandTable& table);
 void AddLockCommands(CommandTable& table);
 void AddRateCommands(CommandTable& table);
-void AddLoadCommands(CommandTable& table);
+void AddCacheCommands(CommandTable& table);
 
 }  // namespace vigil::redis
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "absl/strings/numbers.h"
 #include "engine/base/reason.h"
 #include "vigil/reason.h"
 #include "vigil/redis/resp/text.h"
@@ -20,6 +21,17 @@ bool ParseInto(std::string_view text, std::integral auto& number) {
   const auto [stop, error] = std::from_chars(text.data(), end, number);
   return error == std::errc() && stop == end;
 }
+bool ParseInto(std::string_view text, double& number) {
+  return absl::SimpleAtod(std::string(text), &number);
+}
+bool ParseInto(std::string_view, bool& flag) {
+  flag = true;
+  return true;
+}
+bool ParseInto(std::string_view text, std::vector<std::string>& words) {
+  words.emplace_back(text);
+  return true;
+}
 bool ParseInto(std::string_view text, Duration& time) {
   const int64_t ms = ParseInteger(text).value_or(-1);
   time = absl::Milliseconds(ms);
@@ -31,26 +43,35 @@ bool ParseInto(std::string_view text, Duration& time) {
 bool ParseArgument(Call& call, size_t i, ArgumentTarget target) {
   return std::visit([&](auto* into) { return ParseInto(call[i], *into); },
                     target) ||
-         Reject(call, kNotAnIntegerError);
+         Reject(call, std::holds_alternative<double*>(target)
+                          ? "ERR value is not a valid float"
+                          : kNotAnIntegerError);
 }
 
 bool ParseKeywords(
     Call& call, size_t i,
     std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known) {
-  for (; i < call.size(); i += 2) {
+  for (; i < call.size(); ++i) {
     const auto* const keyword = std::ranges::find_if(
         known, [&](const auto& each) { return Is(call[i], each.first); });
-    if (keyword == known.end() || i + 1 == call.size())
+    if (keyword == known.end()) return Reject(call, kSyntaxError);
+    if (!std::holds_alternative<bool*>(keyword->second) && ++i == call.size())
       return Reject(call, kSyntaxError);
-    if (!ParseArgument(call, i + 1, keyword->second)) return false;
+    if (!ParseArgument(call, i, keyword->second)) return false;
   }
   return true;
 }
 
+bool AdmitUnlessStandby(Call& call) {
+  const Reason standby = call.service().refusal();
+  return standby == Reason::kNone ||
+         call.Check(engine::WithReason(
+             standby,
+             absl::FailedPreconditionError("the server takes no writes")));
+}
+
 bool AdmitWrite(Call& call) {
-  if (const Reason standby = call.service().refusal(); standby != Reason::kNone)
-    return call.Check(engine::WithReason(
-        standby, absl::FailedPreconditionError("the server takes no writes")));
+  if (!AdmitUnlessStandby(call)) return false;
   return call.session().options().forward_writes ||
          call.service().node()->role().role == NodeRole::kMaster ||
          Reject(call, kReadOnlyError);

@@ -16,28 +16,35 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/session/session.h"
 
 namespace vigil::redis {
 
-inline constexpr uint32_t kRecipeRead = kRecipe | kNoScript | kReadOnly;
-inline constexpr uint32_t kRecipeWrite = kRecipe | kNoScript | kWrite;
+inline constexpr uint32_t kRecipeRead =
+    kRecipe | kNeedsQuorum | kNoScript | kReadOnly;
+inline constexpr uint32_t kRecipeWrite =
+    kRecipe | kNeedsQuorum | kNoScript | kWrite;
 
-// Where an argument goes. A Duration is given in milliseconds, and is not negative.
+// Where an argument goes. A Duration is given in milliseconds, and is not negative. A vector
+// gets one more element. A bool is set by its keyword alone.
 using ArgumentTarget =
-    std::variant<std::string*, int*, int64_t*, uint64_t*, Duration*>;
+    std::variant<std::string*, int*, int64_t*, uint64_t*, double*, bool*,
+                 Duration*, std::vector<std::string>*>;
 bool ParseArgument(Call& call, size_t i, ArgumentTarget target);
-// The pairs of a keyword and a value from argument `i` on.
+// The keywords and their values from argument `i` on.
 bool ParseKeywords(
     Call& call, size_t i,
     std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known);
 
+// Whether the program around this port lets its node take writes (Service::Standby).
+bool AdmitUnlessStandby(Call& call);
 // Whether this port takes writes. If so, gives `options` the Ack and the time-out of the client.
 bool AdmitWrite(Call& call);
 bool AdmitWrite(Call& call, auto& options) {
-  options.ack = call.session().client().AckFor(kRecipe);
+  options.ack = call.session().client().AckFor(kRecipe | kNeedsQuorum);
   options.timeout = call.session().options().write_timeout;
   return AdmitWrite(call);
 }

@@ -161,6 +161,10 @@ Ack ClientConnection::AckFor(uint32_t flags) const {
   // such a write-ack is in the available mode, and would refuse a quorum.
   if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas)
     return ack();
+  // As CacheOptions::ack: an invalidation waits for a quorum only if the group's mode has one.
+  if ((flags & kNeedsQuorum) == 0 &&
+      service_.node()->admin().GetOptions().sentinel.takeover_after)
+    return ack();
   return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack,
                            internal::kRecipeAck);
 }

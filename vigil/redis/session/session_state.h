@@ -4,9 +4,11 @@
 
 #include <array>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "vigil/freshness.h"
 #include "vigil/operation.h"
@@ -16,6 +18,8 @@
 #include "vigil/redis/pubsub/tracking.h"
 
 namespace vigil::redis {
+
+class CacheRead;
 
 struct SessionState {
   enum class Replies { kOn, kOff, kSkipNext, kSkip };
@@ -40,6 +44,9 @@ struct SessionState {
 
   std::array<std::set<std::string, std::less<>>, kTopics> subscriptions;
 
+  // The reads of caches that have no result yet, oldest first (recipes/cache_read.h).
+  std::vector<std::shared_ptr<CacheRead>> cache_reads;
+
   void EndMulti() {
     in_multi = multi_failed = false;
     queue = {};
@@ -47,7 +54,7 @@ struct SessionState {
   // Whether it means the same on another node: nothing in it waits for news of this one.
   bool is_portable() const {
     return !has_subscriber_limits() && !tracking && !in_multi &&
-           queue.watched().empty();
+           queue.watched().empty() && cache_reads.empty();
   }
   bool has_subscriber_limits() const { return is_subscriber() || monitor; }
   bool is_subscriber() const {

@@ -1,0 +1,601 @@
+// The caches of one node in virtual time. The test decides whether and when a message is answered.
+#include "vigil/internal/cache/cache_service.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/engine.h"
+#include "tests/support/fakes/manual_clock.h"
+#include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/write/log_position.h"
+
+namespace vigil::cache_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+internal::Request FillRequest(const EncodedFill& fill) {
+  internal::Request request({.rule = "cache.fill",
+                             .key = {fill.key, {engine::kCacheDatabase}},
+                             .value = fill.entry},
+                            fill.expires_at_ms);
+  if (fill.ends_claim)
+    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
+  return request;
+}
+
+// Its engine stands for the data of both this node and the master.
+class VirtualNode final : public CacheBackend {
+ public:
+  struct Message {
+    SharedCommand command;
+    Done<Outcome> done;
+  };
+
+  VirtualNode() { engine_->OpenGate({}); }
+
+  void Pass(absl::Duration time) {
+    const MonoTime end = clock_.Mono() + time;
+    while (!tasks_.empty() && tasks_.begin()->first <= end) {
+      auto task = tasks_.extract(tasks_.begin());
+      clock_.Advance(
+          std::max(task.key() - clock_.Mono(), absl::ZeroDuration()));
+      task.mapped()();
+    }
+    clock_.Advance(end - clock_.Mono());
+  }
+  void AnswerAll() {
+    for (; !messages.empty(); Pass({})) {
+      Message message = std::move(messages.front());
+      messages.pop_front();
+      message.done(Execute(*message.command));
+    }
+  }
+  Outcome Execute(const Command& command) {
+    Outcome outcome;
+    if (command.kind == Command::Kind::kCacheFills) {
+      ExecuteFills(command.value, outcome);
+    } else {
+      EXPECT_EQ(engine_->Execute(command, outcome).status(), absl::OkStatus());
+    }
+    outcome.receipt = {ToLogPosition({epoch, engine_->last_index()}),
+                       command.ack};
+    return outcome;
+  }
+
+  const Clock& clock() const override { return clock_; }
+  CacheLimits limits() const override { return allowed; }
+  void Warn(const std::string& text) override { warnings.push_back(text); }
+  void Post(absl::Duration delay, std::function<void()> task) override {
+    tasks_.emplace(clock_.Mono() + delay, std::move(task));
+  }
+  const engine::CacheReader* data() const override {
+    return &engine_->caches();
+  }
+  std::optional<LogEnd> log_end() const override {
+    return LogEnd{Lineage{1}, epoch, engine_->last_index()};
+  }
+  void NoteHit(std::string_view) override {}
+  void Observe(absl::Span<const CacheQuery> queries, bool,
+               Observed done) override {
+    CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
+      if (is_unloaded) seen.assign(seen.size(), {*log_end()});
+      if (after_observing) std::exchange(after_observing, nullptr)();
+      done(std::move(seen));
+    });
+  }
+  bool reaches_master() const override { return is_connected; }
+  absl::Status CheckDeliverable() const override {
+    return is_connected ? absl::OkStatus() : NoQuorumError();
+  }
+  bool keeps_quorum_acks() const override { return true; }
+  void Send(const Command& command, Done<Outcome> done) override {
+    messages.push_back({CopyCommand(command), std::move(done)});
+  }
+  AsyncOperation Begin(const Command& command, Done<Outcome> done) override {
+    Send(command, std::move(done));
+    return {};
+  }
+
+  Epoch epoch{1, NodeId{7}};
+  bool is_connected = true;
+  bool is_unloaded = false;
+  CacheLimits allowed;
+  std::function<void()> after_observing;
+  std::deque<Message> messages;
+  std::vector<std::string> warnings;
+
+ private:
+  void ExecuteFills(std::string_view bytes, Outcome& results) {
+    internal::TupleWriter<> out(results.tuple);
+    for (internal::TupleReader in(bytes); !in.done();) {
+      const auto fill = in.Read<EncodedFill>();
+      out.Item(Execute(FillRequest(fill).command()).As<bool>()
+                   ? FillResult::kStored
+                   : FillResult::kOutdated);
+    }
+    out.End();
+  }
+
+  ManualClock clock_;
+  const std::unique_ptr<engine::Engine> engine_ =
+      engine::Engine::Open({.shards = 2, .background = false}, nullptr, clock_,
+                           {})
+          .value();
+  std::multimap<MonoTime, std::function<void()>> tasks_;
+};
+
+class CacheInVirtualTime : public testing::Test {
+ protected:
+  // "(waiting)", the value, or the name of the error's code.
+  using Result = std::shared_ptr<std::string>;
+
+  ~CacheInVirtualTime() override {
+    service_->Stop();
+    node_.Pass({});
+  }
+
+  CacheRef Ref() { return {service_, cache_, options_}; }
+  // The loader ends when the test calls EndLoad.
+  Result BeginGet(const std::string& key = "k") {
+    const auto result = std::make_shared<std::string>("(waiting)");
+    const auto call = std::make_shared<CacheCall>(
+        std::make_shared<CacheRef>(Ref()),
+        CacheCall::Request{
+            [result](size_t, std::string& bytes) {
+              *result = bytes;
+              return true;
+            },
+            [this](const auto&, Done<internal::LoadedEntries> loaded) {
+              loads_.push_back(std::move(loaded));
+            }});
+    EXPECT_TRUE(call->AddKey(0, key).ok());
+    call->Begin([result](absl::Status status) {
+      if (!status.ok()) *result = absl::StatusCodeToString(status.code());
+    });
+    node_.Pass({});
+    return result;
+  }
+  void EndLoad(size_t number, absl::StatusOr<std::string> value,
+               CacheEntryOptions entry = {}) {
+    loads_.at(number)(
+        internal::LoadedEntries{{std::move(value), std::move(entry)}});
+    node_.Pass({});
+  }
+  // With a loader that takes no time, and returns the number of its run. No time passes.
+  std::string Get(const std::string& key = "k", CacheEntryOptions entry = {}) {
+    const size_t before = loads_.size();
+    const Result result = BeginGet(key);
+    if (loads_.size() > before)
+      EndLoad(before, absl::StrCat("load ", before + 1), std::move(entry));
+    return *result;
+  }
+
+  void InvalidateOnAnotherNode(const CacheKey& key) {
+    node_.Execute({.rule = "cache.invalidate", .key = key});
+  }
+  void InvalidateInVain(const CacheKey& key) {
+    InvalidatingWrite write(Ref(), KeyName(key).name);
+    EXPECT_FALSE(write.End(absl::UnavailableError("no master")).ok());
+  }
+  Outcome ClaimOnAnotherNode() {
+    const CacheKey entry = CacheKey::OfEntry("c", "k");
+    const std::string claim = ClaimKeyOf(KeyName(entry).name);
+    internal::Request request(
+        {.rule = "cache.claim", .key = {claim, {engine::kCacheDatabase}}},
+        /*owner=*/2, node_.log_end()->index, absl::Seconds(2), false);
+    request.AddKey(entry);
+    return node_.Execute(request.command());
+  }
+  CacheStatus status() const { return service_->StatusOf(*cache_); }
+
+  CacheOptions options_{.ttl = absl::Minutes(1)};
+  VirtualNode node_;
+  const std::shared_ptr<CacheService> service_ =
+      std::make_shared<CacheService>(node_, 1);
+  NamedCache* const cache_ = service_->Register("c").value();
+  std::deque<Done<internal::LoadedEntries>> loads_;
+};
+
+// --- Outages
+
+struct Outage {
+  const char* name;
+  void (*begin)(VirtualNode&);
+};
+const Outage kOutages[] = {
+    {"TheMasterHangs", [](VirtualNode&) {}},
+    {"ThereIsNoMaster", [](VirtualNode& node) { node.is_connected = false; }},
+    {"AFullSyncHasUnloadedTheData",
+     [](VirtualNode& node) {
+       node.is_connected = false;
+       node.is_unloaded = true;
+     }},
+    {"BeforeTheFirstContact",
+     [](VirtualNode& node) {
+       node.is_connected = false;
+       node.epoch = {};
+     }},
+};
+
+class CacheInAnOutage : public CacheInVirtualTime,
+                        public testing::WithParamInterface<Outage> {};
+
+// No message is ever answered.
+TEST_P(CacheInAnOutage,
+       NoGetWaitsAndAKeyIsLoadedOncePerTtlEpochAndInvalidation) {
+  GetParam().begin(node_);
+  for (int second = 0; second < 180; ++second) {
+    ASSERT_EQ(Get(), absl::StrCat("load ", second / 60 + 1));
+    node_.Pass(absl::Seconds(1));
+  }
+  EXPECT_EQ(Get(), "load 4");
+  InvalidateInVain(CacheKey::OfEntry("c", "k"));
+  EXPECT_EQ(Get(), "load 5");
+  EXPECT_EQ(Get(), "load 5");
+  ++node_.epoch.number;
+  EXPECT_EQ(Get(), "load 6");
+  EXPECT_EQ(Get(), "load 6");
+}
+
+INSTANTIATE_TEST_SUITE_P(, CacheInAnOutage, testing::ValuesIn(kOutages),
+                         [](const auto& outage) { return outage.param.name; });
+
+TEST_F(CacheInVirtualTime, PendingFillsKeepTheirBoundAndAreSentAfterTheOutage) {
+  node_.is_connected = false;
+  node_.allowed.pending_bytes_max = 10'000;
+  for (int i = 0; i < 100; ++i) {
+    Get(absl::StrCat(i));
+    ASSERT_EQ(Get("0"), "load 1");  // the one in use stays
+    ASSERT_LE(status().pending_bytes, 10'000u);
+  }
+  const uint64_t pending = status().pending_fills;
+  EXPECT_EQ(status().dropped_fills, 100 - pending);
+  node_.is_connected = true;
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(node_.messages.size(), 1u);
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_bytes, 0u);
+  EXPECT_EQ(status().dropped_fills, 100 - pending);
+  EXPECT_EQ(Get("99"), "load 100");
+}
+
+TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {
+  Get();
+  InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
+  node_.is_unloaded = true;
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_F(CacheInVirtualTime,
+       AtTheProtocolOfVersion04NothingIsSentAndValuesLiveForSeconds) {
+  node_.allowed.is_shared = false;
+  options_.stale_if_error = absl::Hours(1);
+  EXPECT_EQ(Get(), "load 1");
+  node_.Pass(absl::Seconds(4));
+  EXPECT_EQ(Get(), "load 1");
+  node_.Pass(absl::Seconds(1));
+  const Result result = BeginGet();
+  EndLoad(1, absl::InternalError(""));
+  EXPECT_EQ(*result, "INTERNAL");
+  EXPECT_TRUE(node_.messages.empty());
+  EXPECT_THAT(node_.warnings,
+              ElementsAre(HasSubstr("vigil-cli upgrade finish")));
+}
+
+// --- Invalidations
+
+class CacheInvalidation : public CacheInVirtualTime,
+                          public testing::WithParamInterface<int> {
+ protected:
+  CacheKey key() const {
+    return (std::array{CacheKey::OfEntry("c", "k"), CacheKey::OfTag("c", "t"),
+                       CacheKey::OfCache("c")})[GetParam()];
+  }
+  const CacheEntryOptions tagged_{.tags = {"t"}};
+};
+
+TEST_P(CacheInvalidation, OneOfAnotherNodeOutdatesAPendingFill) {
+  Get("k", tagged_);
+  InvalidateOnAnotherNode(key());
+  node_.AnswerAll();
+  EXPECT_EQ(Get("k", tagged_), "load 2");
+  node_.AnswerAll();
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_P(CacheInvalidation, ALaterCallerDoesNotGetTheValueOfAnEarlierLoad) {
+  for (const bool is_own : {false, true}) {
+    node_.Pass(absl::Minutes(2));
+    const size_t load = loads_.size();
+    const Result earlier = BeginGet();
+    is_own ? InvalidateInVain(key()) : InvalidateOnAnotherNode(key());
+    const Result later = BeginGet(), last = BeginGet();
+    EndLoad(load, "old", tagged_);
+    EXPECT_EQ(*earlier, "old");
+    EndLoad(load + 1, "new", tagged_);
+    EXPECT_EQ(*later, "new");
+    EXPECT_EQ(*last, "new");
+    EXPECT_EQ(Get(), "new");
+  }
+}
+
+TEST_P(CacheInvalidation,
+       AnUndeliveredOneHidesTheStoredEntryUntilItIsDelivered) {
+  options_.stale_while_revalidate = absl::Hours(1);
+  Get("k", tagged_);
+  node_.AnswerAll();
+  node_.is_connected = false;
+  InvalidateInVain(key());
+  EXPECT_EQ(Get("k", tagged_), "load 2");
+  node_.Pass(absl::Seconds(10));
+  EXPECT_TRUE(node_.messages.empty());
+  EXPECT_EQ(status().undelivered_invalidations, 1u);
+
+  node_.is_connected = true;
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(status().undelivered_invalidations, 0u);
+  EXPECT_EQ(cache_->local_invalidations, 0u);
+  EXPECT_EQ(Get(), "load 3");
+}
+
+TEST_P(CacheInvalidation,
+       OneThatIsDeliveredRightAfterAnObservationStillCounts) {
+  Get("k", tagged_);
+  node_.AnswerAll();
+  InvalidateInVain(key());
+  node_.Pass(absl::Seconds(1));
+  node_.after_observing = [&] {
+    VirtualNode::Message& message = node_.messages.at(0);
+    message.done(node_.Execute(*message.command));
+  };
+  EXPECT_EQ(Get(), "load 2");
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    , CacheInvalidation, testing::Range(0, 3), [](const auto& scope) {
+      return (std::array{"OfAKey", "OfATag", "OfTheCache"})[scope.param];
+    });
+
+TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
+  Get();
+  node_.AnswerAll();
+  node_.is_connected = false;
+  const std::string long_key(1000, 'x');
+  for (int i = 0; i < 1000; ++i)
+    InvalidateInVain(CacheKey::OfEntry("c", absl::StrCat(i, long_key)));
+  EXPECT_LT(status().undelivered_invalidations, 200u);
+  EXPECT_EQ(Get(), "load 2");
+  node_.is_connected = true;
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(status().undelivered_invalidations, 0u);
+  EXPECT_GT(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
+}
+
+// --- Shared loads
+
+TEST_F(CacheInVirtualTime, CallersShareOneLoadAndItsError) {
+  const Result first = BeginGet(), second = BeginGet();
+  EndLoad(0, absl::InternalError(""));
+  EXPECT_EQ(*first, "INTERNAL");
+  EXPECT_EQ(*second, "INTERNAL");
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_EQ(status().misses, 3u);
+  EXPECT_EQ(status().load_errors, 1u);
+}
+
+TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpStartsNoOtherLoad) {
+  BeginGet();
+  for (int i = 0; i < 5; ++i) {
+    const Result waiter = BeginGet();
+    node_.Pass(options_.timeout - absl::Milliseconds(1));
+    ASSERT_EQ(*waiter, "(waiting)");
+    node_.Pass(absl::Milliseconds(1));
+    ASSERT_EQ(*waiter, "DEADLINE_EXCEEDED");
+  }
+  EndLoad(0, "late");
+  EXPECT_EQ(Get(), "late");
+  EXPECT_EQ(status().load_time, 5 * options_.timeout);
+}
+
+TEST_F(CacheInVirtualTime,
+       ALoadThatHangsDoesNotBlockItsKeyNorReplaceALaterValue) {
+  BeginGet();
+  node_.Pass(options_.abandon_load_after);
+  EXPECT_EQ(Get(), "load 2");
+  EndLoad(0, "old");
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_F(CacheInVirtualTime, IfALoaderDropsItsCallbackAnotherCallerLoads) {
+  const Result first = BeginGet(), second = BeginGet();
+  loads_[0] = nullptr;
+  node_.Pass({});
+  EXPECT_EQ(*first, "ABORTED");
+  EndLoad(1, "value");
+  EXPECT_EQ(*second, "value");
+}
+
+TEST_F(CacheInVirtualTime, StoppingEndsTheCallsAndALateValueDoesNoHarm) {
+  const Result first = BeginGet(), second = BeginGet();
+  service_->Stop();
+  EndLoad(0, "late");
+  EXPECT_EQ(*first, "CANCELLED");
+  EXPECT_EQ(*second, "CANCELLED");
+  EXPECT_EQ(Get(), "CANCELLED");
+}
+
+// --- Times to live
+
+TEST_F(CacheInVirtualTime, OneCallerRevalidatesWhileTheOthersGetTheStaleValue) {
+  options_.stale_while_revalidate = absl::Seconds(10);
+  Get();
+  node_.AnswerAll();
+  node_.Pass(absl::Seconds(69));
+  const Result reloading = BeginGet();
+  EXPECT_EQ(Get(), "load 1");
+  EXPECT_EQ(status().stale_hits, 1u);
+  node_.Pass(absl::Seconds(1));
+  const Result too_late = BeginGet();
+  EndLoad(1, "new");
+  EXPECT_EQ(*reloading, "new");
+  EXPECT_EQ(*too_late, "new");
+}
+
+TEST_F(CacheInVirtualTime,
+       TheStaleValueIsServedWhileTheLoaderFailsAndRetriesBackOff) {
+  options_.stale_if_error = absl::Minutes(1);
+  Get();
+  node_.Pass(options_.ttl);
+  std::vector<int> retries_ms;
+  for (int ms = 0; ms < 60'000; ms += 100) {
+    const size_t load = loads_.size();
+    const Result result = BeginGet();
+    if (loads_.size() > load) {
+      retries_ms.push_back(ms);
+      EndLoad(load, absl::UnavailableError(""));
+    }
+    ASSERT_EQ(*result, "load 1");
+    node_.Pass(absl::Milliseconds(100));
+  }
+  EXPECT_THAT(retries_ms, ElementsAre(0, 100, 300, 700, 1500, 3100, 6300,
+                                      12'700, 22'700, 32'700, 42'700, 52'700));
+  const Result result = BeginGet();
+  EndLoad(loads_.size() - 1, absl::UnavailableError(""));
+  EXPECT_EQ(*result, "UNAVAILABLE");
+}
+
+TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpGetsTheStaleValue) {
+  options_.stale_if_error = absl::Minutes(1);
+  Get();
+  node_.Pass(options_.ttl);
+  BeginGet();
+  const Result waiter = BeginGet();
+  node_.Pass(options_.timeout);
+  EXPECT_EQ(*waiter, "load 1");
+}
+
+TEST_F(CacheInVirtualTime, AValueThatTheSourceNoLongerHasIsNotServedStale) {
+  options_.stale_if_error = absl::Minutes(1);
+  Get();
+  node_.AnswerAll();
+  node_.Pass(options_.ttl);
+  for (const auto code :
+       {absl::StatusCode::kNotFound, absl::StatusCode::kInternal}) {
+    const Result result = BeginGet();
+    EndLoad(loads_.size() - 1, absl::Status(code, ""));
+    EXPECT_EQ(*result, absl::StatusCodeToString(code));
+    node_.AnswerAll();
+  }
+}
+
+TEST_F(CacheInVirtualTime, NotFoundIsCachedForItsOwnTime) {
+  options_.not_found_ttl = absl::Seconds(3);
+  options_.stale_while_revalidate = absl::Minutes(1);
+  BeginGet();
+  EndLoad(0, absl::NotFoundError(""));
+  node_.AnswerAll();
+  node_.Pass(absl::Seconds(2));
+  EXPECT_EQ(Get(), "NOT_FOUND");
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_F(CacheInVirtualTime, TheLoaderSetsTheTtlOfItsEntry) {
+  EXPECT_EQ(Get("k", {.ttl = absl::ZeroDuration()}), "load 1");
+  EXPECT_EQ(Get("k", {.ttl = absl::InfiniteDuration()}), "load 2");
+  node_.AnswerAll();
+  node_.Pass(absl::Hours(1000));
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_EQ(Get("other", {.ttl = absl::Seconds(-1)}), "INVALID_ARGUMENT");
+}
+
+TEST_F(CacheInVirtualTime, JitterSpreadsTheExpiriesOverItsShareOfTheTtl) {
+  options_.jitter = 0.5;
+  const auto get_all = [&] {
+    const size_t before = loads_.size();
+    for (int i = 0; i < 200; ++i) Get(absl::StrCat(i));
+    return loads_.size() - before;
+  };
+  get_all();
+  node_.Pass(absl::Seconds(29));
+  EXPECT_EQ(get_all(), 0u);
+  node_.Pass(absl::Seconds(16));
+  const size_t at_three_quarters = get_all();
+  EXPECT_NEAR(at_three_quarters, 100, 25);
+  node_.Pass(absl::Seconds(15));
+  EXPECT_EQ(get_all(), 200 - at_three_quarters);
+}
+
+// --- once_per_group
+
+class CacheOncePerGroup : public CacheInVirtualTime {
+ protected:
+  CacheOncePerGroup() { options_.once_per_group = true; }
+  void PassConnected(absl::Duration time) {
+    for (; time > absl::ZeroDuration(); time -= absl::Milliseconds(10)) {
+      node_.AnswerAll();
+      node_.Pass(absl::Milliseconds(10));
+    }
+  }
+};
+
+TEST_F(CacheOncePerGroup, WithoutAnAnswerTheNodeLoadsAfterAShortWait) {
+  BeginGet();
+  node_.Pass(CacheService::kClaimTimeout - absl::Milliseconds(1));
+  EXPECT_TRUE(loads_.empty());
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_EQ(loads_.size(), 1u);
+}
+
+TEST_F(CacheOncePerGroup, TheClaimLastsAsLongAsTheLoadAndNoLonger) {
+  BeginGet();
+  for (int second = 0; second < 10; ++second) {
+    PassConnected(absl::Seconds(1));
+    ASSERT_FALSE(ClaimOnAnotherNode().As<bool>());
+  }
+  EndLoad(0, absl::InternalError(""));
+  node_.AnswerAll();
+  EXPECT_TRUE(ClaimOnAnotherNode().As<bool>());
+}
+
+TEST_F(CacheOncePerGroup, CallersTakeTheValueThatAnotherNodeLoads) {
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
+  const Result first = BeginGet(), second = BeginGet();
+  PassConnected(absl::Seconds(1));
+  const CacheKey key = CacheKey::OfEntry("c", "k");
+  const std::string entry =
+      engine::CacheEntry{.fresh_until = engine::CacheEntry::kNever,
+                         .value = "theirs"}
+          .Encode();
+  node_.Execute(FillRequest({KeyName(key).name, entry, 0, /*ends_claim=*/true})
+                    .command());
+  PassConnected(absl::Milliseconds(50));
+  EXPECT_EQ(*first, "theirs");
+  EXPECT_EQ(*second, "theirs");
+  EXPECT_TRUE(loads_.empty());
+}
+
+TEST_F(CacheOncePerGroup, IfTheLoadingNodeDiesAnotherOneTakesOver) {
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
+  BeginGet();
+  BeginGet();
+  PassConnected(absl::Milliseconds(1950));
+  EXPECT_TRUE(loads_.empty());
+  PassConnected(absl::Milliseconds(100));
+  EXPECT_EQ(loads_.size(), 1u);
+}
+
+}  // namespace
+}  // namespace vigil::cache_test

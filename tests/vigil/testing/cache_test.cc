@@ -1,0 +1,357 @@
+// Cache<T> on real nodes and clients. tests/vigil/cache/ has what depends on time.
+#include "vigil/cache.h"
+
+#include <array>
+#include <atomic>
+#include <future>
+#include <map>
+#include <stdexcept>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "tests/support/group.h"
+#include "tests/vigil/promised.h"
+
+namespace vigil::test::caches {
+namespace {
+
+using Pages = Cache<std::string>;
+const CacheOptions kPatientCache{.timeout = absl::Seconds(30)};
+
+std::string Load(const Pages& pages, const std::string& key,
+                 const std::string& value, std::vector<std::string> tags = {}) {
+  const auto page = pages.Get(key, [&](CacheEntryOptions& entry) {
+    entry.tags = tags;
+    return value;
+  });
+  return page.ok() ? *page : page.status().ToString();
+}
+
+bool Has(const Pages& pages, const std::string& key, const std::string& value) {
+  return pages.GetIfPresent(key).value_or("(none)") == value;
+}
+
+bool HasSentAll(const Pages& pages) {
+  return Eventually([&] { return pages.status().pending_fills == 0; });
+}
+
+// --- The same on every kind of store
+
+enum class StoreKind { kPrivate, kMaster, kReplica, kClient };
+
+class CacheOnAnyStore : public testing::TestWithParam<StoreKind> {
+ protected:
+  // The tests share one group, which takes most of their time.
+  static void SetUpTestSuite() {
+    const auto configure = [](Options& o) {
+      o.max_value_bytes = 100'000;
+      o.sentinel.down_after = absl::Seconds(10);
+    };
+    group_ = new Group(3, InMemory(configure));
+    client_ = &group_->Connect();
+    Options alone;
+    configure(alone);
+    private_ = Node::Open(alone).value().release();
+  }
+  static void TearDownTestSuite() {
+    delete group_;
+    delete private_;
+  }
+
+  static Store& store() {
+    const std::array<Store*, 4> stores = {private_, &Master(*group_),
+                                          &Replica(*group_), client_};
+    return *stores[static_cast<size_t>(GetParam())];
+  }
+
+  static inline Group* group_ = nullptr;
+  static inline Client* client_ = nullptr;
+  static inline Node* private_ = nullptr;
+  const Pages pages_{
+      store(), testing::UnitTest::GetInstance()->current_test_info()->name(),
+      kPatientCache};
+};
+
+TEST_P(CacheOnAnyStore, EachKindOfWriteEndsALoadedValue) {
+  EXPECT_TRUE(absl::IsNotFound(pages_.GetIfPresent("k").status()));
+  EXPECT_EQ(Load(pages_, "k", "1"), "1");
+  EXPECT_EQ(Load(pages_, "k", "unused"), "1");
+  EXPECT_EQ(pages_.Invalidate("k").value().reached, Ack::kQuorum);
+  EXPECT_EQ(Load(pages_, "k", "2", {"a", "b"}), "2");
+  EXPECT_EQ(Load(pages_, "other", "1", {"a"}), "1");
+  ASSERT_TRUE(HasSentAll(pages_));
+  ASSERT_TRUE(pages_.InvalidateTag("b").ok());
+  EXPECT_EQ(Load(pages_, "k", "3"), "3");
+  EXPECT_TRUE(Has(pages_, "other", "1"));
+  ASSERT_TRUE(pages_.Set("k", "4", {.tags = {"b"}}).ok());
+  EXPECT_TRUE(Has(pages_, "k", "4"));
+  ASSERT_TRUE(pages_.Clear().ok());
+  EXPECT_EQ(Load(pages_, "k", "5"), "5");
+  EXPECT_EQ(Load(pages_, "other", "2"), "2");
+}
+
+TEST_P(CacheOnAnyStore, AnInvalidationDuringALoadWins) {
+  const auto page = pages_.Get("k", [&] {
+    EXPECT_TRUE(pages_.Invalidate("k").ok());
+    return "old";
+  });
+  EXPECT_EQ(page.value(), "old");
+  ASSERT_TRUE(HasSentAll(pages_));
+  EXPECT_EQ(pages_.status().dropped_fills, 1u);
+  EXPECT_EQ(Load(pages_, "k", "new"), "new");
+}
+
+TEST_P(CacheOnAnyStore, AnInvalidationTakesEffectWithItsTransaction) {
+  Load(pages_, "k", "1");
+  Load(pages_, "tagged", "1", {"t"});
+  const auto update = [&](absl::Status verdict) {
+    return store().Update({"source", pages_.key("k"), pages_.tag("t")},
+                          [&](Transaction& t) {
+                            verdict.Update(t.Increment("source").status());
+                            verdict.Update(pages_.In(t).Invalidate("k"));
+                            verdict.Update(pages_.In(t).InvalidateTag("t"));
+                            return verdict;
+                          });
+  };
+  EXPECT_TRUE(absl::IsOutOfRange(update(absl::OutOfRangeError("")).status()));
+  EXPECT_TRUE(Has(pages_, "k", "1"));
+  EXPECT_EQ(update(absl::OkStatus()).value().reached, Ack::kQuorum);
+  EXPECT_EQ(Load(pages_, "k", "2"), "2");
+  EXPECT_EQ(Load(pages_, "tagged", "2"), "2");
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      store()
+          .Update({"source"},
+                  [&](Transaction& t) { return pages_.In(t).Clear(); })
+          .status()));
+}
+
+TEST_P(CacheOnAnyStore, GetManyLoadsAllMissingKeysAtOnce) {
+  Load(pages_, "a", "A");
+  std::vector<std::vector<std::string>> calls;
+  const auto values = pages_.GetMany(
+      {"a", "b", "none", "b"},
+      [&](const std::vector<std::string>& keys, Pages::EntryOptions& entries) {
+        calls.push_back(keys);
+        entries["b"].tags = {"t"};
+        return Pages::Loaded{{"b", "B"}};
+      });
+  EXPECT_EQ(values.value(), (Pages::Values{"A", "B", std::nullopt, "B"}));
+  EXPECT_EQ(calls, (std::vector<std::vector<std::string>>{{"b", "none"}}));
+  EXPECT_TRUE(Has(pages_, "b", "B"));
+  ASSERT_TRUE(pages_.InvalidateTag("t").ok());
+  EXPECT_FALSE(Has(pages_, "b", "B"));
+}
+
+TEST_P(CacheOnAnyStore, ThreadsThatMissTogetherShareEachLoad) {
+  std::atomic<int> loads = 0;
+  std::vector<std::jthread> threads;
+  for (int thread = 0; thread < 4; ++thread) {
+    threads.emplace_back([&] {
+      for (int i = 0; i < 100; ++i) {
+        const std::string key = std::to_string(i);
+        EXPECT_EQ(pages_
+                      .Get(key,
+                           [&] {
+                             ++loads;
+                             return key;
+                           })
+                      .value_or(""),
+                  key);
+      }
+    });
+  }
+  threads.clear();
+  EXPECT_EQ(loads, 100);
+  EXPECT_EQ(pages_.status().hits + pages_.status().misses, 400u);
+}
+
+TEST_P(CacheOnAnyStore, AsynchronousAndBlockingCallsShareALoad) {
+  std::promise<Done<std::string>> loading;
+  Promised<std::string> page;
+  ASSERT_TRUE(pages_.async()
+                  .Get("k",
+                       [&](Done<std::string> loaded) {
+                         loading.set_value(std::move(loaded));
+                       })
+                  .Then(page.done())
+                  .accepted());
+  Done<std::string> loaded = loading.get_future().get();
+  const std::jthread waiter(
+      [&] { EXPECT_EQ(Load(pages_, "k", "unused"), "value"); });
+  loaded("value");
+  EXPECT_EQ(page.Get().value(), "value");
+}
+
+TEST_P(CacheOnAnyStore, AnAsynchronousInvalidationTakesEffectBeforeItsAnswer) {
+  Load(pages_, "k", "1");
+  ASSERT_TRUE(HasSentAll(pages_));
+  Promised<Receipt> invalidated;
+  ASSERT_TRUE(
+      pages_.async().Invalidate("k").Then(invalidated.done()).accepted());
+  EXPECT_FALSE(Has(pages_, "k", "1"));
+  EXPECT_TRUE(invalidated.Get().ok());
+}
+
+TEST_P(CacheOnAnyStore, ALoaderThatThrowsOrAsksForItsOwnKeyGetsAClearError) {
+  EXPECT_EQ(
+      pages_
+          .Get("k",
+               []() -> std::string { throw std::runtime_error("no database"); })
+          .status(),
+      absl::UnknownError("the loader threw an exception: no database"));
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); })
+          .status()));
+  EXPECT_EQ(
+      pages_.Get("k", [&] { return Load(pages_, "other", "inner"); }).value(),
+      "inner");
+}
+
+TEST_P(CacheOnAnyStore, AValueThatIsTooLargeIsReturnedButNotStored) {
+  const std::string large(200'000, 'x');
+  EXPECT_EQ(Load(pages_, "k", large), large);
+  EXPECT_EQ(Load(pages_, "small", "1"), "1");
+  ASSERT_TRUE(pages_.Set("set", "old").ok());
+  EXPECT_FALSE(pages_.Set("set", large).ok());
+  EXPECT_FALSE(Has(pages_, "set", "old"));
+  const Pages on_a_node(
+      GetParam() == StoreKind::kClient ? Master(*group_) : store(),
+      pages_.name());
+  EXPECT_TRUE(Eventually([&] { return Has(on_a_node, "small", "1"); }));
+  EXPECT_TRUE(absl::IsNotFound(on_a_node.GetIfPresent("k").status()));
+}
+
+TEST_P(CacheOnAnyStore, AValueThatNoLongerParsesIsAMiss) {
+  ASSERT_TRUE(pages_.Set("k", "not a number").ok());
+  const Cache<int> numbers(store(), pages_.name());
+  EXPECT_EQ(numbers.Get("k", [] { return 1; }).value(), 1);
+  EXPECT_EQ(numbers.Get("k", [] { return 2; }).value(), 1);
+  EXPECT_EQ(numbers.status().misses, 1u);
+}
+
+TEST_P(CacheOnAnyStore, WhatIsOutOfRangeIsRefused) {
+  for (const Pages& invalid :
+       {Pages(store(), ""), Pages(store(), "a\nb"),
+        Pages(store(), "c", {.ttl = absl::ZeroDuration()}),
+        Pages(store(), "c", {.jitter = 2})}) {
+    EXPECT_TRUE(
+        absl::IsInvalidArgument(invalid.Get("k", [] { return ""; }).status()));
+    EXPECT_TRUE(absl::IsInvalidArgument(invalid.Clear().status()));
+  }
+  const std::string long_key(70'000, 'k');
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      pages_.Get(long_key, [] { return ""; }).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(pages_.Invalidate(long_key).status()));
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    , CacheOnAnyStore,
+    testing::Values(StoreKind::kPrivate, StoreKind::kMaster,
+                    StoreKind::kReplica, StoreKind::kClient),
+    [](const auto& kind) {
+      return (std::array{"Private", "Master", "Replica", "Client"})[kind.index];
+    });
+
+// --- In a group
+
+TEST(CacheInAGroup, AValueThatOneNodeHasLoadedServesAllEvenIfAnotherLoadFails) {
+  Group group(3);
+  const Pages failing(Replica(group, 0), "pages"),
+      working(Replica(group, 1), "pages");
+  const auto failed = failing.Get("k", [&] {
+    Load(working, "k", "good");
+    return absl::InternalError("");
+  });
+  EXPECT_FALSE(failed.ok());
+  EXPECT_TRUE(Eventually([&] { return Has(failing, "k", "good"); }));
+  EXPECT_TRUE(Has(Pages(group.Connect(), "pages"), "k", "good"));
+}
+
+TEST(CacheInAGroup, EachMissOfAReplicaCountsOnce) {
+  Group group(3);
+  const Pages pages(Replica(group), "pages");
+  for (int i = 0; i < 500; ++i) Load(pages, std::to_string(i), "v");
+  const NodeStatus status = Replica(group).status();
+  EXPECT_EQ(status.misses, 500u);
+  EXPECT_EQ(status.caches.at(0).misses, 500u);
+  EXPECT_EQ(status.caches.at(0).loads, 500u);
+  EXPECT_EQ(status.keys, 0u);
+}
+
+TEST(CacheInAGroup,
+     AMasterThatIsCutOffReportsAnInvalidationAndDeliversItAfterHealing) {
+  Group group(3);
+  const int old_master = group.master();
+  const Pages cut_off(group[old_master], "pages",
+                      {.timeout = absl::Milliseconds(100)});
+  const Pages other(Replica(group), "pages");
+  Load(cut_off, "k", "old");
+  ASSERT_TRUE(Eventually([&] { return Has(other, "k", "old"); }));
+  group.Isolate(old_master);
+  group.WaitForMaster();
+
+  const absl::Status invalidated = cut_off.Invalidate("k").status();
+  EXPECT_TRUE(absl::IsUnavailable(invalidated) ||
+              absl::IsDeadlineExceeded(invalidated))
+      << invalidated;
+  EXPECT_TRUE(MayHaveBeenApplied(invalidated));
+  EXPECT_EQ(Load(cut_off, "k", "new"), "new");
+  EXPECT_TRUE(Has(other, "k", "old"));
+  group.Heal();
+  EXPECT_TRUE(Eventually([&] {
+    EXPECT_FALSE(Has(cut_off, "k", "old"));
+    return !Has(other, "k", "old") &&
+           cut_off.status().undelivered_invalidations == 0;
+  }));
+}
+
+TEST(CacheInAGroup, TheLastNodeAndAClientGoOnAsLocalCaches) {
+  Group group(3);
+  Node& last = Replica(group, 0);
+  const Pages on_node(last, "pages", {.timeout = absl::Hours(1)});
+  const Pages on_client(group.Connect(), "pages");
+  Load(on_node, "before", "1");
+  ASSERT_TRUE(HasSentAll(on_node));
+  group.Kill(group.replicas()[1]);
+  group.Kill(group.master());
+  for (const Pages& pages : {on_node, on_client}) {
+    EXPECT_EQ(Load(pages, "k", "1"), "1");
+    EXPECT_EQ(Load(pages, "k", "unused"), "1");
+  }
+  EXPECT_TRUE(Has(on_node, "before", "1"));
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::all_of(last.status().peers, &PeerStatus::sdown) &&
+           !last.status().linked;
+  }));
+  EXPECT_EQ(ReasonOf(on_node.Invalidate("before").status()), Reason::kNoQuorum);
+  EXPECT_EQ(Load(on_node, "before", "2"), "2");
+}
+
+TEST(CacheInAGroup, AValueThatWasLoadedInAnEarlierEpochIsNotStored) {
+  Group group(3);
+  const Pages pages(Replica(group), "pages");
+  const auto page = pages.Get("k", [&] {
+    group.Kill(group.master());
+    group.WaitForMaster();
+    return "old";
+  });
+  EXPECT_EQ(page.value(), "old");
+  ASSERT_TRUE(HasSentAll(pages));
+  EXPECT_EQ(Master(group).status().cache_entries, 0u);
+}
+
+TEST(CacheInAGroup, WithoutQuorumAcksAnInvalidationWaitsForTheDefaultAck) {
+  Group group(2, InMemory([](Options& o) {
+                o.autopilot.emplace();
+                o.sentinel.takeover_after = absl::Seconds(10);
+              }));
+  Client& client = group.Connect();
+  ASSERT_TRUE(client.Set("k", "v").ok());
+  for (Store* store :
+       std::array<Store*, 3>{&Master(group), &Replica(group), &client})
+    EXPECT_EQ(Pages(*store, "pages").Clear().value().reached, Ack::kMemory);
+}
+
+}  // namespace
+}  // namespace vigil::test::caches

@@ -1,0 +1,364 @@
+// Cache<T>: a read-through cache that the nodes of a group share, and that never waits for them.
+//
+//   vigil::Cache<Product> products(*node, "products", {.ttl = 10min, .stale_if_error = 1h});
+//
+//   absl::StatusOr<Product> product = products.Get("42", [&] { return db.ReadProduct(42); });
+//
+//   db.UpdateProduct(42, ...);
+//   products.Invalidate("42");  // after the source has changed
+//
+// On a node, a hit is a read of local memory. A miss runs the loader and returns its value at
+// once; the value reaches the other nodes in the background. While the master is out of reach,
+// the node keeps loaded values for itself. So no Get on a node waits for a message, or fails
+// because of the group, unless once_per_group is set. A Client reads from the master. It waits
+// for that for a second at most, and then works like a node that is cut off.
+//
+// The promise: once a node has applied an invalidation, no call that begins on that node returns
+// a value whose load began before the source changed. This holds for stale values, too. The node
+// on which Invalidate is called applies it at once. Other nodes serve the old value until the log
+// reaches them, and a node that is cut off serves it until it expires. docs/caching.md has more.
+//
+// T is a Protocol Buffers message, a number or a std::string; other types need a codec (codec.h).
+// A stored value that the codec cannot parse is a miss.
+//
+// A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
+// entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store
+// has at most 1,024 names. If the name or an option is out of range, each call is
+// kInvalidArgument. Entries are not keys: no Get, Scan or Watch of the store finds them.
+//
+// Thread-safety: thread-safe. Lifetime: the store outlives every call.
+#ifndef VIGIL_CACHE_H_
+#define VIGIL_CACHE_H_
+
+#include <concepts>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/async.h"
+#include "vigil/cache_options.h"
+#include "vigil/codec.h"
+#include "vigil/items.h"
+#include "vigil/status.h"
+#include "vigil/store.h"
+#include "vigil/transaction.h"
+#include "vigil/untyped_cache.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+// The invalidations of one cache, as writes of a transaction or procedure. Each takes effect if
+// and when the transaction does. The transaction must declare the CacheKey of each.
+//
+//   node->Update({"price:42", products.key("42")}, [&](vigil::Transaction& t) {
+//     t.Set("price:42", "990").IgnoreError();
+//     return products.In(t).Invalidate("42");
+//   });
+//
+// Thread-safety and lifetime: those of the transaction.
+class CacheInTransaction {
+ public:
+  // For a procedure, which may have no Cache at hand. The transaction waits for `ack`.
+  CacheInTransaction(Transaction& transaction, std::string_view name,
+                     Ack ack = Ack::kQuorum)
+      : transaction_(transaction), name_(name), ack_(ack) {}
+
+  absl::Status Invalidate(std::string_view key) const;
+  absl::Status InvalidateTag(std::string_view tag) const;
+  absl::Status Clear() const;
+
+ private:
+  Transaction& transaction_;
+  std::string name_;
+  Ack ack_;
+};
+
+template <typename T, typename Codec>
+class AsyncCache;
+
+template <typename T, typename Codec = DefaultCodec<T>>
+class Cache {
+  static_assert(sizeof(Codec) > 0);  // so that its error comes first
+
+ public:
+  // One value for each key of a call, in the order of the keys; nullopt: not found.
+  using Values = std::vector<std::optional<T>>;
+  // What a loader of several keys returns. A key that it leaves out is not found.
+  using Loaded = std::map<std::string, T>;
+  // The options of the entries of such a loader, by key. It is empty at first.
+  using EntryOptions = std::map<std::string, CacheEntryOptions>;
+
+  Cache(Store& store, std::string_view name, const CacheOptions& options = {})
+      : cache_(store, name, options) {}
+
+  // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which
+  // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may
+  // call the store and the cache. Callers of this process that miss the key meanwhile wait for
+  // that load, and share its value or its error. An error is not cached, except for kNotFound
+  // with CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned, but it
+  // is not cached.
+  //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
+  //   kUnknown             the loader threw an exception
+  //   kFailedPrecondition  the caller is the loader of this key, or the body of a transaction
+  //   kInvalidArgument     the key is too long, or an option of the entry is out of range
+  //   kDataLoss            the codec cannot parse the value that was just loaded
+  //   kCancelled           the store is closing
+  //   others               those of the loader and of the codec
+  template <typename Loader>
+  absl::StatusOr<T> Get(std::string_view key, Loader&& loader) const {
+    std::optional<T> value;
+    absl::Status status = cache_.Get(
+        key, [&](size_t, std::string& bytes) { return Parse(bytes, value); },
+        [&](CacheEntryOptions& entry) {
+          if constexpr (std::invocable<Loader&, CacheEntryOptions&>) {
+            return Encode(loader(entry));
+          } else {
+            return Encode(loader());
+          }
+        });
+    if (!status.ok()) return status;
+    return *std::move(value);
+  }
+
+  // Returns the value of `key` if the cache has one that is not stale; otherwise kNotFound. It
+  // neither loads nor waits for a load.
+  absl::StatusOr<T> GetIfPresent(std::string_view key) const {
+    std::optional<T> value;
+    absl::Status status = cache_.GetIfPresent(
+        key, [&](size_t, std::string& bytes) { return Parse(bytes, value); });
+    if (!status.ok()) return status;
+    return *std::move(value);
+  }
+
+  // As Get, with one call of the loader for all keys that nobody else is loading. That call is
+  // loader(const std::vector<std::string>& keys) or loader(keys, EntryOptions&), and returns a
+  // Loaded or an absl::StatusOr<Loaded>. The loader is called once more if a load of another
+  // caller turns out to be outdated. Errors: the first one of any key, other than kNotFound.
+  template <typename Loader>
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
+                                 Loader&& loader) const {
+    Values values(keys.size());
+    absl::Status status = cache_.GetMany(
+        keys,
+        [&](size_t i, std::string& bytes) { return Parse(bytes, values[i]); },
+        [&](const std::vector<std::string>& missing,
+            Done<internal::LoadedEntries> loaded) {
+          EntryOptions entries;
+          if constexpr (std::invocable<Loader&, decltype(missing),
+                                       EntryOptions&>) {
+            loaded(EncodeMany(missing, loader(missing, entries), entries));
+          } else {
+            loaded(EncodeMany(missing, loader(missing), entries));
+          }
+        });
+    if (!status.ok()) return status;
+    return values;
+  }
+
+  // --- Writes. Call them after the source has changed. Each takes effect in this process at once,
+  // whatever it returns, and then waits for CacheOptions::ack.
+  //
+  // An error of the group (kUnavailable, kDeadlineExceeded and the others of a write) means that
+  // other nodes may still serve the old value. The store then keeps the invalidation in memory,
+  // and delivers it when it can. The call does not wait if the store knows that too few members
+  // are in reach. A Set that fails is kept as an invalidation of its key.
+
+  // Replaces the value, and discards the loads of the key that have begun on any node. If two
+  // processes can change the source of a key at the same time, use Invalidate: their Sets may
+  // arrive in the other order.
+  absl::StatusOr<Receipt> Set(std::string_view key, const T& value,
+                              const CacheEntryOptions& entry = {}) const {
+    return cache_.Set(key, {Codec::Encode(value), entry});
+  }
+  // These three discard the entries, and the loads that have begun on any node. They succeed at
+  // Options::max_memory, and their cost does not depend on the number of entries.
+  absl::StatusOr<Receipt> Invalidate(std::string_view key) const {
+    return cache_.Invalidate(this->key(key));
+  }
+  absl::StatusOr<Receipt> InvalidateTag(std::string_view tag) const {
+    return cache_.Invalidate(this->tag(tag));
+  }
+  absl::StatusOr<Receipt> Clear() const { return cache_.Invalidate(all()); }
+
+  // --- Transactions. Declare key() for Invalidate, tag() for InvalidateTag and all() for Clear.
+  CacheInTransaction In(Transaction& transaction) const {
+    return {transaction, name(), cache_.ack()};
+  }
+  CacheKey key(std::string_view key) const {
+    return CacheKey::OfEntry(name(), key);
+  }
+  CacheKey tag(std::string_view tag) const {
+    return CacheKey::OfTag(name(), tag);
+  }
+  CacheKey all() const { return CacheKey::OfCache(name()); }
+
+  const std::string& name() const { return cache_.name(); }
+  // The statistics of this process. NodeStatus::caches has them, too.
+  CacheStatus status() const { return cache_.status(); }
+  AsyncCache<T, Codec> async() const { return AsyncCache<T, Codec>(cache_); }
+
+ private:
+  friend class AsyncCache<T, Codec>;
+
+  static bool Parse(std::string& bytes, std::optional<T>& value) {
+    if constexpr (std::is_same_v<Codec, StringCodec>) {
+      value = std::move(bytes);
+    } else {
+      value = Codec::Decode(bytes);
+    }
+    return value.has_value();
+  }
+  static absl::StatusOr<std::string> Encode(absl::StatusOr<T> value) {
+    if (!value.ok()) return value.status();
+    if constexpr (std::is_same_v<Codec, StringCodec>) {
+      return value;
+    } else {
+      return Codec::Encode(*value);
+    }
+  }
+  static absl::StatusOr<internal::LoadedEntries> EncodeMany(
+      const std::vector<std::string>& keys, absl::StatusOr<Loaded> loaded,
+      EntryOptions& entries) {
+    if (!loaded.ok()) return loaded.status();
+    internal::LoadedEntries all;
+    for (const std::string& key : keys) {
+      const auto found = loaded->find(key);
+      all.push_back({found == loaded->end()
+                         ? absl::NotFoundError("the loader has not found the key")
+                         : Encode(std::move(found->second)),
+                     std::move(entries[key])});
+    }
+    return all;
+  }
+
+  internal::UntypedCache cache_;
+};
+
+// The calls of a Cache, without a thread that waits for them (async.h).
+//
+//   auto product = co_await products.async().Get("42", [&](vigil::Done<Product> loaded) {
+//     db.ReadProduct(42, std::move(loaded));
+//   });
+//
+// A loader is called on the callback thread. It begins the load, and returns. It calls `loaded`
+// once, on any thread, even after the store has ended. The options of the entries stay valid until
+// then. If `loaded` is destroyed without a call, the caller gets kAborted, and another caller loads.
+//
+// Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end the
+// wait for the call's own loader; its value is still cached when it arrives.
+template <typename T, typename Codec = DefaultCodec<T>>
+class AsyncCache {
+  using Blocking = Cache<T, Codec>;
+
+ public:
+  using Values = typename Blocking::Values;
+  using Loaded = typename Blocking::Loaded;
+  using EntryOptions = typename Blocking::EntryOptions;
+
+  // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded).
+  template <std::copy_constructible Loader>
+  Deferred<T> Get(std::string_view key, Loader loader) const {
+    return Single(key, [loader = std::move(loader)](
+                           const std::vector<std::string>&,
+                           Done<internal::LoadedEntries> loaded) mutable {
+      const auto entry = std::make_shared<CacheEntryOptions>();
+      Done<T> encode = [entry, loaded = std::move(loaded)](
+                           absl::StatusOr<T> value) mutable {
+        loaded(internal::LoadedEntries{
+            {Blocking::Encode(std::move(value)), *entry}});
+      };
+      if constexpr (std::invocable<Loader&, CacheEntryOptions&, Done<T>>) {
+        loader(*entry, std::move(encode));
+      } else {
+        loader(std::move(encode));
+      }
+    });
+  }
+  Deferred<T> GetIfPresent(std::string_view key) const {
+    return Single(key, nullptr);
+  }
+  // Calls loader(keys, Done<Loaded> loaded) or loader(keys, EntryOptions&, Done<Loaded> loaded).
+  // `keys` stays valid until `loaded` is called.
+  template <std::copy_constructible Loader>
+  Deferred<Values> GetMany(Items<std::string_view> keys, Loader loader) const {
+    auto load = [loader = std::move(loader)](
+                    const std::vector<std::string>& missing,
+                    Done<internal::LoadedEntries> loaded) mutable {
+      const auto entries = std::make_shared<EntryOptions>();
+      Done<Loaded> encode = [&missing, entries, loaded = std::move(loaded)](
+                                absl::StatusOr<Loaded> values) mutable {
+        loaded(Blocking::EncodeMany(missing, std::move(values), *entries));
+      };
+      if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&,
+                                   Done<Loaded>>) {
+        loader(missing, *entries, std::move(encode));
+      } else {
+        loader(missing, std::move(encode));
+      }
+    };
+    return Read<Values>({keys.begin(), keys.end()}, /*many=*/true,
+                        std::move(load),
+                        [](Values& values) { return std::move(values); });
+  }
+
+  Deferred<Receipt> Set(std::string_view key, const T& value,
+                        const CacheEntryOptions& entry = {}) const {
+    return cache_.DeferSet(key, {Codec::Encode(value), entry});
+  }
+  Deferred<Receipt> Invalidate(std::string_view key) const {
+    return cache_.DeferInvalidate(CacheKey::OfEntry(cache_.name(), key));
+  }
+  Deferred<Receipt> InvalidateTag(std::string_view tag) const {
+    return cache_.DeferInvalidate(CacheKey::OfTag(cache_.name(), tag));
+  }
+  Deferred<Receipt> Clear() const {
+    return cache_.DeferInvalidate(CacheKey::OfCache(cache_.name()));
+  }
+
+ private:
+  friend Blocking;
+
+  explicit AsyncCache(internal::UntypedCache cache)
+      : cache_(std::move(cache)) {}
+
+  Deferred<T> Single(std::string_view key, internal::CacheLoader loader) const {
+    return Read<T>({std::string(key)}, /*many=*/false, std::move(loader),
+                   [](Values& values) { return *std::move(values[0]); });
+  }
+  template <typename Result>
+  Deferred<Result> Read(std::vector<std::string> keys, bool many,
+                        internal::CacheLoader loader,
+                        Result (*convert)(Values&)) const {
+    return [cache = cache_, keys = std::move(keys), many,
+            loader = std::move(loader), convert](Done<Result> done) {
+      const auto values = std::make_shared<Values>(keys.size());
+      return cache.BeginGet(
+          keys, many,
+          [values](size_t i, std::string& bytes) {
+            return Blocking::Parse(bytes, (*values)[i]);
+          },
+          loader,
+          [values, convert, done = std::move(done)](absl::Status status) mutable {
+            if (!done) return;
+            if (!status.ok()) return done(std::move(status));
+            done(convert(*values));
+          });
+    };
+  }
+
+  internal::UntypedCache cache_;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_CACHE_H_

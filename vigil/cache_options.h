@@ -1,0 +1,97 @@
+// The options of a Cache (cache.h) and of its entries, and the names of what it invalidates.
+// Plain values.
+//
+//   the load ends          ttl               ttl + stale_while_revalidate   ttl + stale_if_error
+//        │────── fresh ─────│── served while one caller reloads ──│                  │
+//                           │───────────── served while the loader fails ────────────│
+//
+// The two stale periods are those of RFC 5861.
+#ifndef VIGIL_CACHE_OPTIONS_H_
+#define VIGIL_CACHE_OPTIONS_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "vigil/duration.h"
+#include "vigil/operation.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+struct CacheOptions {
+  // How long a value is fresh, from the end of its load or from its Set, by the wall clock. It also
+  // bounds how long a node that is cut off serves an invalidated value. Range: positive.
+  Duration ttl = absl::Minutes(5);
+
+  // Each time to live is shortened by a random share of up to this, so that entries which were
+  // loaded together do not expire together. Range: 0 to 1.
+  double jitter = 0;
+
+  // For this long after the ttl, one caller of each process reloads the value, and the other
+  // callers get the old value at once. So does that caller if the loader fails. Range: 0 or more.
+  Duration stale_while_revalidate = absl::ZeroDuration();
+
+  // For this long after the ttl, a caller gets the old value if the loader fails, or if the caller's
+  // time-out ends. After a failure the loader is not called for 100 ms, and for twice as long
+  // after each further failure, up to 10 s. Range: 0 or more.
+  Duration stale_if_error = absl::ZeroDuration();
+
+  // How long a kNotFound of the loader is cached. It is never served stale. Range: 0 (not at
+  // all) or more.
+  Duration not_found_ttl = absl::ZeroDuration();
+
+  // How long a call waits for the load of another caller, and a write for its Ack. A loader is
+  // never interrupted. Range: positive.
+  Duration timeout = absl::Seconds(5);
+
+  // A load that has run for this long counts as hung, and the next caller begins another one.
+  // Range: positive.
+  Duration abandon_load_after = absl::Minutes(1);
+
+  // For expensive loaders: a miss asks the master first, and waits if another process is loading
+  // the key. Without an answer within 250 ms the caller loads by itself. If the loading process
+  // dies, another one takes over after two seconds.
+  bool once_per_group = false;
+
+  // What Set and the invalidations wait for. The default is the store's default_ack together with
+  // kQuorum, so that no failover brings an old value back. In a group that cannot keep a quorum Ack
+  // (SentinelOptions::takeover_after), it is default_ack alone.
+  Ack ack = Ack::kDefault;
+};
+
+// What a loader or a Set can say about one entry.
+struct CacheEntryOptions {
+  static constexpr size_t kMaxTags = 64;
+
+  // Replaces CacheOptions::ttl, or not_found_ttl. Range: 0 (it is not cached) or more.
+  std::optional<Duration> ttl = {};
+  // For InvalidateTag. Tags belong to their cache. Range: up to kMaxTags.
+  std::vector<std::string> tags = {};
+};
+
+// Names an entry, a tag or a whole cache, for a transaction that invalidates it.
+class CacheKey {
+ public:
+  static CacheKey OfEntry(std::string_view cache, std::string_view key);
+  static CacheKey OfTag(std::string_view cache, std::string_view tag);
+  static CacheKey OfCache(std::string_view cache);
+
+  // The result is valid as long as this object.
+  operator KeyName() const {  // NOLINT
+    return {name_, {internal::kCacheDatabase}};
+  }
+
+ private:
+  explicit CacheKey(std::string name) : name_(std::move(name)) {}
+
+  std::string name_;
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_CACHE_OPTIONS_H_

@@ -1,0 +1,80 @@
+// Codecs: how a Table<T> or a Cache<T> converts its values to bytes and back.
+//
+// Protocol Buffers messages, numbers and std::string have a codec. For another type, write a
+// struct with the two functions of MessageCodec.
+#ifndef VIGIL_CODEC_H_
+#define VIGIL_CODEC_H_
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+template <typename T>
+struct MessageCodec {
+  static_assert(
+      requires(const T& message, std::string* bytes) {
+        message.SerializeToString(bytes);
+      },
+      "vigil::Table<T> or Cache<T> needs a codec unless T is a Protocol Buffers message, "
+      "a number or a std::string. Write Table<T, MyCodec>, with: struct "
+      "MyCodec { static std::string "
+      "Encode(const T&); "
+      "static std::optional<T> Decode(std::string_view); };");
+
+  // A codec that cannot fail may return std::string.
+  static absl::StatusOr<std::string> Encode(const T& message) {
+    std::string bytes;
+    if (message.IsInitialized() && message.SerializeToString(&bytes))
+      return bytes;
+    return absl::InvalidArgumentError(
+        "the message lacks a required field, or is too large");
+  }
+  // nullopt: the bytes do not parse.
+  static std::optional<T> Decode(std::string_view bytes) {
+    T message;
+    if (!message.ParseFromString(std::string(bytes))) return std::nullopt;
+    return message;
+  }
+};
+
+// As decimal text, so that Increment and Redis' clients understand it.
+template <typename T>
+struct NumberCodec {
+  static std::string Encode(T number) {
+    char text[64];
+    return {text, std::to_chars(text, text + sizeof text, number).ptr};
+  }
+  static std::optional<T> Decode(std::string_view text) {
+    T number;
+    const char* const end = text.data() + text.size();
+    const auto [parsed, error] = std::from_chars(text.data(), end, number);
+    if (error != std::errc() || parsed != end) return std::nullopt;
+    return number;
+  }
+};
+
+struct StringCodec {
+  static std::string Encode(const std::string& text) { return text; }
+  static std::optional<std::string> Decode(std::string_view text) {
+    return std::string(text);
+  }
+};
+
+template <typename T>
+using DefaultCodec = std::conditional_t<
+    std::is_same_v<T, std::string>, StringCodec,
+    std::conditional_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>,
+                       NumberCodec<T>, MessageCodec<T>>>;
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_CODEC_H_

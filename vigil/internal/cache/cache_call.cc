@@ -1,0 +1,349 @@
+#include "vigil/internal/cache/cache_call.h"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
+#include "engine/concurrency/signal.h"
+
+namespace vigil {
+namespace {
+
+// How often a process looks for the value while another one is loading it.
+constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
+
+absl::Status StoreIsClosing() {
+  return absl::CancelledError("the store is closing");
+}
+
+}  // namespace
+
+bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse,
+                   size_t index, std::string& bytes) {
+  try {
+    return parse(index, bytes);
+  } catch (const std::bad_alloc&) {
+    throw;
+  } catch (const std::exception&) {
+    return false;
+  }
+}
+
+absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
+  NamedCache& cache = *ref_->cache;
+  std::string name = std::string(cache.entry_prefix).append(key);
+  const bool may_load = request_.loader != nullptr;
+  if (may_load && IsInLoaderOf(cache, name)) {
+    return absl::FailedPreconditionError(
+        "the loader of a key has asked the cache for the same key");
+  }
+  keys_.push_back({index,
+                   {.cache = cache,
+                    .options = ref_->options,
+                    .query = {std::move(name)},
+                    .may_load = may_load}});
+  return absl::OkStatus();
+}
+
+// --- The two ways to run it
+
+absl::Status CacheCall::Run() {
+  const auto woken = std::make_shared<Signal>();
+  if (!ref_->service->AddCall(number_, [woken] { woken->Notify(); }))
+    return StoreIsClosing();
+  const absl::Cleanup end = [this] { End(); };
+  for (;;) {
+    const uint64_t seen = woken->Seen();
+    if (std::optional<absl::Status> result = Advance())
+      return *std::move(result);
+    woken->WaitPast(seen, time_.wake_at);
+  }
+}
+
+void CacheCall::Begin(std::function<void(absl::Status)> done) {
+  done_ = std::move(done);
+  CacheService& service = *ref_->service;
+  const auto post = [&service, self = shared_from_this()] {
+    service.WithBackend([&](CacheBackend& backend) {
+      backend.Post({}, [self] { self->Resume(); });
+    });
+  };
+  // The service owns the call until End(). If it stops, it wakes the call before.
+  const absl::Status posted = CatchOutOfMemory([&] {
+    if (!service.AddCall(number_, post)) return StoreIsClosing();
+    service.Wake(number_);
+    return absl::OkStatus();
+  });
+  if (posted.ok()) return;
+  End();
+  std::exchange(done_, nullptr)(posted);
+}
+
+void CacheCall::Resume() {
+  if (!done_) return;
+  std::optional<absl::Status> result;
+  try {
+    result = Advance();
+    if (!result) return ref_->service->WakeAt(number_, time_.wake_at);
+  } catch (const std::bad_alloc&) {
+    result = OutOfMemoryError();
+  } catch (...) {
+    result = absl::UnknownError("the codec threw an exception");
+  }
+  End();
+  request_ = {};  // what the loader holds ends before the answer
+  std::exchange(done_, nullptr)(*std::move(result));
+}
+
+void CacheCall::Cancel(uint64_t) {
+  cancelled_ = true;
+  ref_->service->Wake(number_);
+}
+
+void CacheCall::End() {
+  for (Key& key : keys_) Leave(key);
+  ref_->service->RemoveCall(number_);
+}
+
+// --- The steps
+
+std::optional<absl::Status> CacheCall::Advance() {
+  for (;;) {
+    for (Key& key : keys_) {
+      if (key.state == State::kWaiting) TakeResult(key);
+    }
+    if (std::ranges::all_of(
+            keys_, [](const Key& key) { return key.state == State::kDone; }))
+      return status_;
+    if (cancelled_) return absl::CancelledError("the call was cancelled");
+    bool has_changed = false;
+    if (ref_->service->stopped() ||
+        !ref_->service->WithBackend(
+            [&](CacheBackend& backend) { has_changed = Step(backend); }))
+      return StoreIsClosing();
+    if (has_changed) continue;
+    // All keys that this call loads go into one call of the loader.
+    if (!Any(State::kToLoad) || Any(State::kObserving) || Any(State::kClaiming))
+      return std::nullopt;
+    LoadAll();
+  }
+}
+
+bool CacheCall::Step(CacheBackend& backend) {
+  if (observations_ == nullptr && Any(State::kToObserve)) Observe(backend);
+  time_.now = backend.clock().Mono();
+  time_.wall = backend.clock().Wall();
+  time_.wake_at = MonoTime::InfiniteFuture();
+  if (observations_ != nullptr) {
+    if (!observations_->is_ready) return false;
+    const auto observed = std::exchange(observations_, nullptr);
+    auto seen = observed->value.begin();
+    for (Key& key : keys_) {
+      if (key.state == State::kObserving)
+        Decide(key, std::move(*seen++), backend);
+    }
+    return true;
+  }
+
+  if (!time_.deadline) time_.deadline = time_.now + ref_->options.timeout;
+  bool has_changed = false;
+  for (Key& key : keys_) {
+    const State before = key.state;
+    if (key.state == State::kClaiming) {
+      TakeClaim(key);
+    } else if (key.state == State::kPausing && time_.now >= key.until &&
+               time_.now < *time_.deadline) {
+      Leave(key);
+      key.state = State::kToObserve;
+    } else if ((key.state == State::kWaiting || key.state == State::kPausing) &&
+               time_.now >= *time_.deadline) {
+      TimeOut(key);
+    }
+    has_changed |= key.state != before;
+    if (key.state == State::kClaiming || key.state == State::kPausing)
+      time_.wake_at = std::min(time_.wake_at, key.until);
+    if (key.state == State::kWaiting)
+      time_.wake_at = std::min(time_.wake_at, *time_.deadline);
+  }
+  return has_changed;
+}
+
+void CacheCall::Observe(CacheBackend& backend) {
+  std::vector<CacheQuery> queries;
+  ref_->service->WithCore([&](CacheCore& core) {
+    for (Key& key : keys_) {
+      if (key.state != State::kToObserve) continue;
+      key.state = State::kObserving;
+      key.read.caller = number_;
+      core.Prepare(key.read);
+      queries.push_back(key.read.query);
+    }
+  });
+  observations_ = std::make_shared<Reply<std::vector<Observation>>>();
+  backend.Observe(queries, /*may_block=*/!done_,
+                  [reply = observations_, service = ref_->service,
+                   call = number_](std::vector<Observation> seen) {
+                    reply->value = std::move(seen);
+                    reply->is_ready = true;
+                    service->Wake(call);
+                  });
+}
+
+void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
+  key.decision = ref_->service->WithCore([&](CacheCore& core) {
+    return core.Decide(key.read, std::move(seen), time_.wall, time_.now);
+  });
+  const CacheDecision& decision = key.decision;
+  switch (decision.kind) {
+    case CacheDecision::kObserveAgain:
+      key.state = State::kToObserve;
+      return;
+    case CacheDecision::kFresh:
+    case CacheDecision::kStale:
+      if (Serve(key, *decision.entry,
+                decision.kind == CacheDecision::kStale ? NamedCache::kStaleHit
+                : key.has_waited                       ? NamedCache::kMiss
+                                                       : NamedCache::kHit))
+        return;
+      (decision.is_pending ? key.read.skips_pending : key.read.skips_stored) =
+          true;
+      key.state = State::kToObserve;
+      return;
+    case CacheDecision::kMiss:
+      return Fail(key,
+                  absl::NotFoundError("the cache has no value for this key"));
+    case CacheDecision::kWait:
+      key.has_waited = true;
+      key.state = State::kWaiting;
+      return;
+    case CacheDecision::kLoad:
+      key.has_waited = key.owns_load = true;
+      key.state = State::kToLoad;
+      break;
+  }
+  if (absl::Status s = backend.limits().CheckKey(key.read.query.key); !s.ok())
+    return Fail(key, s);
+  if (!ref_->options.once_per_group) return;
+  key.state = State::kClaiming;
+  key.until = time_.now + CacheService::kClaimTimeout;
+  key.claim = std::make_shared<Reply<bool>>();
+  ref_->service->Claim(decision.load,
+                       [reply = key.claim, service = ref_->service,
+                        call = number_](bool may_load) {
+                         reply->value = may_load;
+                         reply->is_ready = true;
+                         service->Wake(call);
+                       });
+}
+
+// While it pauses, the call keeps its load. So the other callers of this process do not ask, too.
+void CacheCall::TakeClaim(Key& key) {
+  const bool is_answered = key.claim->is_ready;
+  if (!is_answered && time_.now < key.until) return;
+  if (!is_answered || key.claim->value) {
+    key.state = State::kToLoad;
+    return;
+  }
+  const bool revalidates =
+      key.decision.entry != nullptr &&
+      time_.wall < After(key.decision.entry->fresh_until,
+                         ref_->options.stale_while_revalidate);
+  ref_->service->WithCore([&](CacheCore& core) {
+    key.decision.load->claim = 0;
+    if (revalidates) core.PostponeReload(*key.decision.load, time_.now);
+  });
+  key.state = State::kPausing;
+  key.until = revalidates ? time_.now : time_.now + kClaimPause;
+}
+
+void CacheCall::LoadAll() {
+  std::vector<std::shared_ptr<Load>> loads;
+  for (Key& key : keys_) {
+    if (key.state == State::kToLoad) loads.push_back(key.decision.load);
+  }
+  RunLoader(request_.loader, ref_, std::move(loads));
+  for (Key& key : keys_) {
+    if (key.state == State::kToLoad) key.state = State::kWaiting;
+  }
+  time_.deadline.reset();
+}
+
+void CacheCall::TakeResult(Key& key) {
+  const std::shared_ptr<Load> load = key.decision.load;
+  if (!ref_->service->WithCore([&](CacheCore&) { return load->ended; })) return;
+  if (!CacheCore::MayTake(key.read, *load)) {
+    if (!key.owns_load || ref_->service->stopped()) {
+      key.state = State::kToObserve;
+    } else {
+      Fail(key, absl::AbortedError("the loader has dropped its callback "
+                                   "without a call, or memory has run out"));
+    }
+  } else if (!load->result->ok()) {
+    if (!ServeStale(key)) Fail(key, load->result->status());
+  } else if (!Serve(key, ***load->result, NamedCache::kMiss)) {
+    Fail(key, absl::DataLossError(
+                  "the codec cannot parse the value that was loaded"));
+  }
+}
+
+void CacheCall::TimeOut(Key& key) {
+  if (ServeStale(key)) return;
+  Fail(key, absl::DeadlineExceededError(
+                absl::StrCat("the load of the key has not ended within ",
+                             absl::FormatDuration(ref_->options.timeout),
+                             "; its value is cached when it does")));
+}
+
+// --- The results
+
+bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry,
+                      NamedCache::Answer counted_as) {
+  if (entry.kind == engine::CacheEntry::Kind::kNotFound) {
+    Conclude(key, absl::NotFoundError(entry.value), counted_as);
+    return true;
+  }
+  std::string bytes = entry.value;
+  if (!ParsesAsValue(request_.parse, key.index, bytes)) return false;
+  Conclude(key, absl::OkStatus(), counted_as);
+  return true;
+}
+
+// The stale value has passed all tests when the call began, but its time may be over by now.
+bool CacheCall::ServeStale(Key& key) {
+  const SharedEntry stale = key.decision.entry;
+  WallTime now = engine::CacheEntry::kNever;
+  if (stale != nullptr)
+    ref_->service->WithBackend(
+        [&](CacheBackend& backend) { now = backend.clock().Wall(); });
+  return stale != nullptr && now < StaleUntil(*stale, ref_->options) &&
+         Serve(key, *stale, NamedCache::kStaleHit);
+}
+
+void CacheCall::Conclude(Key& key, const absl::Status& status,
+                         NamedCache::Answer counted_as) {
+  Leave(key);
+  key.state = State::kDone;
+  ref_->cache->answers.Add(counted_as);
+  if (!request_.many || !absl::IsNotFound(status)) status_.Update(status);
+}
+
+void CacheCall::Leave(Key& key) {
+  const std::shared_ptr<Load> load = std::exchange(key.decision.load, nullptr);
+  if (load == nullptr) return;
+  if (key.owns_load && key.state != State::kWaiting) {
+    ref_->service->Abandon(*load);
+  } else {
+    ref_->service->WithCore([&](CacheCore&) { load->callers.erase(number_); });
+  }
+  key.owns_load = false;
+}
+
+bool CacheCall::Any(State state) const {
+  return std::ranges::any_of(
+      keys_, [&](const Key& key) { return key.state == state; });
+}
+
+}  // namespace vigil

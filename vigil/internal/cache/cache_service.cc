@@ -1,0 +1,438 @@
+#include "vigil/internal/cache/cache_service.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
+#include "engine/base/reason.h"
+#include "vigil/internal/write/log_position.h"
+
+namespace vigil {
+namespace {
+
+// A client asks again for the rest.
+constexpr size_t kObservedBytesMax = 4 << 20;
+constexpr absl::Duration kSweepPeriod = absl::Milliseconds(100);
+// Of what is sent in the background. A store that closes waits for it.
+constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
+// A claim survives three lost renewals.
+constexpr absl::Duration kClaimLength = absl::Seconds(2);
+constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
+
+KeyName InCacheDatabase(std::string_view key) {
+  return {key, {engine::kCacheDatabase}};
+}
+
+}  // namespace
+
+void CacheService::Stop() {
+  std::vector<std::function<void()>> wakes;
+  {
+    const MutexLock lock(mu_);
+    stopped_ = true;
+    for (const auto& [number, call] : calls_) wakes.push_back(call.wake);
+  }
+  for (const auto& wake : wakes) wake();
+  gate_.Close();
+}
+
+// --- Names
+
+absl::StatusOr<NamedCache*> CacheService::Register(std::string_view name) {
+  if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
+  const MutexLock lock(mu_);
+  if (const auto known = caches_.find(name); known != caches_.end())
+    return &known->second;
+  if (caches_.size() == kCachesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("this store has ", kCachesMax,
+                     " caches already; use fewer names, and tell entries apart "
+                     "by keys or tags"));
+  }
+  return &caches_.try_emplace(std::string(name), name).first->second;
+}
+
+CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
+  const MutexLock lock(mu_);
+  CacheStatus status = cache.status;
+  status.hits = cache.answers.Sum(NamedCache::kHit);
+  status.stale_hits = cache.answers.Sum(NamedCache::kStaleHit);
+  status.misses = cache.answers.Sum(NamedCache::kMiss);
+  return status;
+}
+
+std::vector<CacheStatus> CacheService::status() const {
+  std::vector<const NamedCache*> caches;
+  {
+    const MutexLock lock(mu_);
+    for (const auto& [name, cache] : caches_) caches.push_back(&cache);
+  }
+  std::vector<CacheStatus> all;
+  for (const NamedCache* cache : caches) all.push_back(StatusOf(*cache));
+  return all;
+}
+
+absl::Status CacheService::ObserveForClient(const Command& read,
+                                            Outcome& outcome) {
+  const absl::StatusOr<std::vector<CacheQuery>> queries =
+      DecodeQueries(read.value);
+  if (!queries.ok()) return queries.status();
+  absl::Status status = absl::CancelledError("the node is closing");
+  WithBackend([&](CacheBackend& backend) {
+    status = backend.limits().is_shared
+                 ? absl::OkStatus()
+                 : absl::UnimplementedError(
+                       engine::CachesNotAllowedError().message());
+    if (!status.ok()) return;
+    const LogEnd end = backend.log_end().value();
+    const WallTime now = backend.clock().Wall();
+    // One at a time, so that a client cannot make this node hold many copies of a large value.
+    for (const CacheQuery& query : *queries) {
+      const Observation seen = Observe(*backend.data(), end, query, now);
+      const size_t bytes = outcome.tuple.size();
+      if (bytes > 0 &&
+          bytes + (seen.stored ? seen.stored->encoded_bytes() : 0) >
+              kObservedBytesMax)
+        break;
+      EncodeObservation(seen, outcome.tuple);
+    }
+  });
+  return status;
+}
+
+// --- Calls
+
+bool CacheService::AddCall(uint64_t call, std::function<void()> wake) {
+  const MutexLock lock(mu_);
+  if (!stopped_) calls_.emplace(call, Call{std::move(wake)});
+  return !stopped_;
+}
+
+void CacheService::RemoveCall(uint64_t call) {
+  std::function<void()> wake;  // it may own the call, so it ends after the lock
+  const MutexLock lock(mu_);
+  const auto found = calls_.find(call);
+  if (found == calls_.end()) return;
+  wake = std::move(found->second.wake);
+  wake_times_.erase({found->second.wake_at, call});
+  calls_.erase(found);
+}
+
+void CacheService::Wake(uint64_t call) {
+  std::function<void()> wake;
+  {
+    const MutexLock lock(mu_);
+    if (const auto found = calls_.find(call); found != calls_.end())
+      wake = found->second.wake;
+  }
+  if (wake) wake();
+}
+
+void CacheService::WakeAt(uint64_t call, MonoTime time) {
+  {
+    const MutexLock lock(mu_);
+    const auto found = calls_.find(call);
+    if (found == calls_.end()) return;
+    wake_times_.erase({std::exchange(found->second.wake_at, time), call});
+    wake_times_.emplace(time, call);
+  }
+  WithBackend([&](CacheBackend&) { ScheduleTick(time); });
+}
+
+// --- Loads
+
+absl::StatusOr<engine::CacheEntry> CacheService::MakeEntry(
+    const NamedCache& cache, const CacheOptions& options,
+    internal::LoadedEntry loaded, WallTime now) {
+  double random = 0;
+  if (options.jitter > 0) {
+    const MutexLock lock(mu_);
+    random = static_cast<double>(random_.Uniform(1 << 30)) / (1 << 30);
+  }
+  return vigil::MakeEntry(cache, options, std::move(loaded), now, random);
+}
+
+void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
+                          const CacheOptions& options,
+                          absl::StatusOr<internal::LoadedEntries> loaded) {
+  const auto finish = [&](CacheBackend& backend) {
+    const CacheLimits limits = backend.limits();
+    for (size_t i = 0; i < loads.size(); ++i) {
+      FinishOne(*loads[i], options,
+                loaded.ok() ? std::move((*loaded)[i])
+                            : internal::LoadedEntry{loaded.status()},
+                limits);
+    }
+    if (!limits.is_shared && !has_warned_.exchange(true)) {
+      backend.Warn(absl::StrCat(
+          engine::CachesNotAllowedError().message(),
+          ". Until then each process caches for itself, for ",
+          absl::FormatDuration(CacheCore::kUnsharedTtlMax), " at most"));
+    }
+    SendFills();
+    ScheduleTick(backend.clock().Mono() + kSweepPeriod);
+  };
+  bool finished = false;
+  HadMemory([&] { finished = WithBackend(finish); });
+  for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
+}
+
+void CacheService::FinishOne(Load& load, const CacheOptions& options,
+                             internal::LoadedEntry loaded,
+                             const CacheLimits& limits) {
+  const WallTime now = backend_.clock().Wall();
+  const MonoTime mono = backend_.clock().Mono();
+  absl::StatusOr<engine::CacheEntry> entry =
+      MakeEntry(load.cache, options, std::move(loaded), now);
+  // Otherwise the fill ends the claim, so that nobody loads before the value is there.
+  uint64_t unused_claim = 0;
+  {
+    const MutexLock lock(mu_);
+    if (!entry.ok()) unused_claim = std::exchange(load.claim, 0);
+    core_.Finish(load, std::move(entry), limits, now, mono);
+  }
+  WakeCallersOf(load);
+  if (unused_claim != 0) SendClaim(load, unused_claim, {}, false, nullptr);
+}
+
+void CacheService::Abandon(Load& load) {
+  uint64_t unused_claim = 0;
+  {
+    const MutexLock lock(mu_);
+    if (!load.ended) unused_claim = std::exchange(load.claim, 0);
+    core_.Abandon(load);
+  }
+  // Without memory, the callers wait for their time-outs.
+  HadMemory([&] {
+    WakeCallersOf(load);
+    if (unused_claim != 0) SendClaim(load, unused_claim, {}, false, nullptr);
+  });
+}
+
+void CacheService::WakeCallersOf(Load& load) {
+  std::set<uint64_t> callers;
+  {
+    const MutexLock lock(mu_);
+    callers.swap(load.callers);
+  }
+  for (const uint64_t call : callers) Wake(call);
+}
+
+// --- Claims
+
+void CacheService::Claim(const std::shared_ptr<Load>& load,
+                         std::function<void(bool)> done) {
+  if (!load->stamp.end.epoch || !backend_.limits().is_shared ||
+      !backend_.reaches_master())
+    return done(true);
+  uint64_t owner = 0;
+  {
+    const MutexLock lock(mu_);
+    load->claim = owner = random_.Next() | 1;
+  }
+  SendClaim(*load, owner, kClaimLength, /*renews=*/false,
+            [done = std::move(done)](const absl::StatusOr<Outcome>& outcome) {
+              done(!outcome.ok() || outcome->As<bool>());
+            });
+  ScheduleTick(backend_.clock().Mono() + kSweepPeriod);
+}
+
+void CacheService::SendClaim(const Load& load, uint64_t owner,
+                             absl::Duration length, bool renews,
+                             Done<Outcome> done) {
+  const std::string claim = ClaimKeyOf(load.key);
+  internal::Request request({.rule = "cache.claim",
+                             .key = InCacheDatabase(claim),
+                             .timeout = kClaimTimeout},
+                            owner, load.stamp.end.index, length, renews);
+  request.AddKey(InCacheDatabase(load.key));
+  if (!done) done = [](const auto&) {};
+  WithBackend([&](CacheBackend& backend) {
+    backend.Send(request.command(), std::move(done));
+  });
+}
+
+// --- Fills
+
+// On a master the answer comes at once. Then the caller has done its share, and the fills that
+// have gathered meanwhile go with the next load, or else with a tick in a moment.
+void CacheService::SendFills() {
+  static constinit thread_local bool is_sending = false;
+  if (is_sending || !backend_.reaches_master()) return;
+  const std::optional<LogEnd> end = backend_.log_end();
+  const MonoTime mono = backend_.clock().Mono();
+  const size_t bytes_max = backend_.limits().batch_bytes_max;
+  const std::vector<Fill> fills = WithCore(
+      [&](CacheCore& core) { return core.TakeFills(bytes_max, end, mono); });
+  if (fills.empty()) return;
+
+  is_sending = true;
+  const bool sent = HadMemory([&] {
+    std::string bytes;
+    for (const Fill& fill : fills) {
+      internal::TupleWriter(bytes).Add(
+          EncodedFill{fill.key, fill.entry->Encode(),
+                      fill.entry->cell_expiry().ms, fill.ends_claim});
+    }
+    internal::Request request = FillsRequest(fills[0].stamp.end, bytes);
+    request.command().timeout = kBackgroundTimeout;
+    backend_.Send(
+        request.command(), [self = shared_from_this(), count = fills.size()](
+                               const absl::StatusOr<Outcome>& outcome) {
+          HadMemory([&] {
+            self->WithBackend(
+                [&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
+          });
+        });
+  });
+  is_sending = false;
+  const bool has_more = WithCore([&](CacheCore& core) {
+    if (!sent) core.OnFillsAnswered({}, 0, mono);
+    return core.HasFillsToSend(mono);
+  });
+  if (has_more) ScheduleTick(mono + absl::Milliseconds(1));
+}
+
+void CacheService::OnFillsAnswered(size_t count,
+                                   const absl::StatusOr<Outcome>& outcome) {
+  std::vector<FillResult> results;
+  HadMemory([&] {
+    if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
+    // It would be in vain to send them again, and they would hold up the others.
+    if (absl::IsInvalidArgument(outcome.status()) ||
+        absl::IsPermissionDenied(outcome.status()))
+      results.assign(count, FillResult::kRefused);
+  });
+  const std::optional<LogEnd> end = backend_.log_end();
+  const MonoTime mono = backend_.clock().Mono();
+  WithCore([&](CacheCore& core) {
+    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0,
+                         mono);
+    core.RemoveArrivedFills(end);
+  });
+  SendFills();
+}
+
+// --- Invalidations
+
+Invalidation CacheService::BeginInvalidation(NamedCache& cache,
+                                             std::string key) {
+  const MutexLock lock(mu_);
+  return core_.Invalidate(cache, std::move(key));
+}
+
+void CacheService::EndInvalidation(const Invalidation& invalidation,
+                                   const absl::StatusOr<Outcome>& outcome) {
+  WithBackend([&](CacheBackend& backend) {
+    std::optional<Position> record;
+    if (outcome.ok()) record = ToPosition(outcome->receipt);
+    const std::optional<LogEnd> end = backend.log_end();
+    const bool is_idle = WithCore([&](CacheCore& core) {
+      core.OnInvalidationAnswered(invalidation, record, end);
+      return core.idle();
+    });
+    if (!is_idle) ScheduleTick(backend.clock().Mono() + kSweepPeriod);
+  });
+}
+
+void CacheService::Redeliver() {
+  if (!WithCore(std::mem_fn(&CacheCore::has_invalidations)) ||
+      !backend_.CheckDeliverable().ok())
+    return;
+  const auto batch = std::make_shared<std::vector<Invalidation>>();
+  const size_t bytes_max = backend_.limits().batch_bytes_max;
+  {
+    const MutexLock lock(mu_);
+    if (timer_.is_redelivering) return;
+    *batch = core_.TakeUndelivered(bytes_max);
+    if (batch->empty()) return;
+    timer_.is_redelivering = true;
+  }
+  const auto done = [self = shared_from_this(),
+                     batch](const absl::StatusOr<Outcome>& outcome) {
+    {
+      const MutexLock lock(self->mu_);
+      self->timer_.is_redelivering = false;
+    }
+    for (const Invalidation& each : *batch)
+      self->EndInvalidation(each, outcome);
+    if (outcome.ok())
+      self->WithBackend([&](CacheBackend&) { self->Redeliver(); });
+  };
+  const absl::Status begun = CatchOutOfMemory([&] {
+    internal::Request request(
+        {.rule = "cache.invalidate",
+         .key = InCacheDatabase(batch->front().key),
+         .ack = backend_.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
+         .timeout = kBackgroundTimeout});
+    for (size_t i = 1; i < batch->size(); ++i)
+      request.AddKey(InCacheDatabase((*batch)[i].key));
+    return backend_.Begin(request.command(), done).status();
+  });
+  if (!begun.ok()) done(begun);
+}
+
+// --- The timer
+
+void CacheService::ScheduleTick(MonoTime time) {
+  const MutexLock lock(mu_);
+  if (stopped_ || time >= timer_.at) return;
+  // Under the lock, so that a failed allocation leaves no timer that never fires.
+  backend_.Post(time - backend_.clock().Mono(), [weak = weak_from_this(),
+                                                 timer = timer_.number + 1] {
+    if (const auto self = weak.lock())
+      self->WithBackend([&](CacheBackend&) { self->Tick(timer); });
+  });
+  ++timer_.number;
+  timer_.at = time;
+}
+
+void CacheService::Tick(uint64_t timer) {
+  const MonoTime now = backend_.clock().Mono();
+  {
+    const MutexLock lock(mu_);
+    if (timer != timer_.number) return;
+    timer_.at = MonoTime::InfiniteFuture();
+  }
+  // The next tick repeats what this one has no memory for.
+  HadMemory([&] {
+    while (const uint64_t call = TakeDueCall(now)) Wake(call);
+    Sweep(now);
+    SendFills();
+  });
+  MonoTime next = MonoTime::InfiniteFuture();
+  {
+    const MutexLock lock(mu_);
+    if (!core_.idle()) next = now + kSweepPeriod;
+    if (!wake_times_.empty()) next = std::min(next, wake_times_.begin()->first);
+  }
+  HadMemory([&] { ScheduleTick(next); });
+}
+
+uint64_t CacheService::TakeDueCall(MonoTime now) {
+  const MutexLock lock(mu_);
+  if (wake_times_.empty() || wake_times_.begin()->first > now) return 0;
+  return wake_times_.extract(wake_times_.begin()).value().second;
+}
+
+void CacheService::Sweep(MonoTime now) {
+  const std::optional<LogEnd> end = backend_.log_end();
+  const WallTime wall = backend_.clock().Wall();
+  std::vector<std::pair<std::shared_ptr<Load>, uint64_t>> claims;
+  {
+    const MutexLock lock(mu_);
+    if (now < timer_.sweep_at) return;
+    timer_.sweep_at = now + kSweepPeriod / 2;
+    core_.Sweep(end, wall);
+    if (now >= timer_.renew_at) {
+      timer_.renew_at = now + kRenewalPeriod;
+      for (const auto& load : core_.ClaimedLoads(now))
+        claims.emplace_back(load, load->claim);
+    }
+  }
+  for (const auto& [load, owner] : claims)
+    SendClaim(*load, owner, kClaimLength, /*renews=*/true, nullptr);
+  Redeliver();
+}
+
+}  // namespace vigil

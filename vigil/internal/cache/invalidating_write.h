@@ -1,0 +1,38 @@
+// InvalidatingWrite: a Set or an invalidation, from the moment at which it takes effect in this
+// process to the answer of the group. If it ends without that answer, it is kept for later delivery.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_INTERNAL_CACHE_INVALIDATING_WRITE_H_
+#define VIGIL_INTERNAL_CACHE_INVALIDATING_WRITE_H_
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "vigil/internal/cache/loader_run.h"
+
+namespace vigil {
+
+class InvalidatingWrite {
+ public:
+  // `key` is one of kCacheDatabase.
+  InvalidatingWrite(const CacheRef& ref, std::string_view key)
+      : service_(ref.service),
+        invalidation_(
+            service_->BeginInvalidation(*ref.cache, std::string(key))) {}
+  ~InvalidatingWrite();
+  InvalidatingWrite(const InvalidatingWrite&) = delete;
+
+  // Returns the result for the application. Call it at most once.
+  absl::StatusOr<Receipt> End(const absl::StatusOr<Outcome>& outcome);
+
+ private:
+  const std::shared_ptr<CacheService> service_;
+  const Invalidation invalidation_;
+  bool has_ended_ = false;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CACHE_INVALIDATING_WRITE_H_

@@ -1,0 +1,79 @@
+#include "vigil/internal/cache/loader_run.h"
+
+#include <cxxabi.h>
+
+#include <atomic>
+#include <exception>
+#include <string>
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+
+namespace vigil {
+namespace {
+
+struct LoaderRun {
+  ~LoaderRun() {
+    if (has_ended) return;
+    for (const auto& load : loads) ref->service->Abandon(*load);
+  }
+  void End(absl::StatusOr<internal::LoadedEntries> loaded) {
+    if (!has_ended.exchange(true))
+      ref->service->Finish(loads, ref->options, std::move(loaded));
+  }
+
+  std::shared_ptr<const CacheRef> ref;
+  std::vector<std::shared_ptr<Load>> loads;
+  std::vector<std::string> keys;  // as the application has named them
+  std::atomic<bool> has_ended{false};
+  const LoaderRun* outer = nullptr;  // a loader may read other keys
+};
+
+constinit thread_local const LoaderRun* innermost_loader = nullptr;
+
+absl::Status LoaderThrew(const char* what) {
+  return absl::UnknownError(
+      absl::StrCat("the loader threw an exception: ", what));
+}
+
+}  // namespace
+
+void RunLoader(const internal::CacheLoader& loader,
+               std::shared_ptr<const CacheRef> ref,
+               std::vector<std::shared_ptr<Load>> loads) {
+  const auto run = std::make_shared<LoaderRun>();
+  run->ref = std::move(ref);
+  run->loads = std::move(loads);
+  for (const auto& load : run->loads)
+    run->keys.push_back(load->key.substr(load->cache.entry_prefix.size()));
+  Done<internal::LoadedEntries> loaded =
+      [run](absl::StatusOr<internal::LoadedEntries> entries) {
+        run->End(std::move(entries));
+      };
+
+  run->outer = std::exchange(innermost_loader, run.get());
+  const absl::Cleanup leave = [&] { innermost_loader = run->outer; };
+  try {
+    loader(run->keys, std::move(loaded));
+  } catch (const abi::__forced_unwind&) {
+    throw;  // the thread was cancelled, and the process aborts unless this goes on
+  } catch (const std::exception& exception) {
+    run->End(LoaderThrew(exception.what()));
+  } catch (...) {
+    run->End(LoaderThrew("not a std::exception"));
+  }
+}
+
+bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {
+  for (const LoaderRun* run = innermost_loader; run != nullptr;
+       run = run->outer) {
+    if (run->ref->cache != &cache || run->has_ended) continue;
+    for (const auto& load : run->loads) {
+      if (load->key == key) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace vigil

@@ -1,0 +1,142 @@
+#include "vigil/internal/cache/local_invalidations.h"
+
+#include <algorithm>
+
+namespace vigil {
+namespace {
+
+// About what an invalidation takes besides its key.
+constexpr size_t kInvalidationOverheadBytes = 176;
+// Of the effect that stores its mark.
+constexpr size_t kMarkBucketBytesMax = 320;
+
+}  // namespace
+
+void LocalInvalidations::Add(NamedCache& cache,
+                             const Invalidation& invalidation) {
+  Put(cache, invalidation);
+}
+
+LocalInvalidations::Items::iterator LocalInvalidations::Put(
+    NamedCache& cache, const Invalidation& invalidation) {
+  const auto [it, is_new] = items_.try_emplace(
+      {engine::MarkId::Of(invalidation.key).hash, invalidation.key},
+      Item{&cache});
+  cache.local_invalidations += is_new;
+  it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
+  it->second.state = State::kSending;
+  return it;
+}
+
+void LocalInvalidations::OnAnswer(const Invalidation& invalidation,
+                                  std::optional<Position> record,
+                                  const std::optional<LogEnd>& end,
+                                  Removed removed) {
+  const auto it = items_.find(
+      {engine::MarkId::Of(invalidation.key).hash, invalidation.key});
+  if (it == items_.end() || it->second.sequence != invalidation.sequence ||
+      it->second.state != State::kSending)
+    return;
+  Item& item = it->second;
+  if (record) {
+    item.state = State::kDelivered;
+    item.record = *record;
+    if (!end || item.IsIn(*end)) {
+      removed(it->first.first);
+      Remove(it);
+      return;
+    }
+    item.followed = end->epoch;
+  }
+  Keep(it, record ? State::kDelivered : State::kUndelivered);
+  if (kept_bytes_ > kKeptBytesMax) Collapse();
+}
+
+// This node does not know which epoch has written each record of another epoch's log. It is
+// simpler to invalidate once more.
+void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
+  for (auto it = items_.begin(); it != items_.end();) {
+    const Item& item = it->second;
+    if (item.IsIn(end)) {
+      removed(it->first.first);
+      it = Remove(it);
+      continue;
+    }
+    const bool has_moved_on = end.epoch && end.epoch != item.record.epoch &&
+                              end.epoch != item.followed;
+    if (item.state == State::kDelivered && has_moved_on)
+      Keep(it, State::kUndelivered);
+    ++it;
+  }
+}
+
+std::vector<Invalidation> LocalInvalidations::TakeUndelivered(
+    size_t bytes_max) {
+  std::vector<Invalidation> taken;
+  std::vector<Item*> items;
+  size_t bytes = 0;
+  for (auto& [name, item] : items_) {
+    if (item.state != State::kUndelivered) continue;
+    bytes += kMarkBucketBytesMax + name.second.size();
+    if (bytes > bytes_max && !taken.empty()) break;
+    taken.push_back({name.second, item.sequence});
+    items.push_back(&item);
+  }
+  // Only now, when no allocation can fail any more.
+  for (Item* item : items) item->state = State::kSending;
+  return taken;
+}
+
+bool LocalInvalidations::AnyOf(
+    uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const {
+  for (auto it = items_.lower_bound({hash, {}});
+       it != items_.end() && it->first.first == hash; ++it) {
+    if (test(it->second)) return true;
+  }
+  return false;
+}
+
+bool LocalInvalidations::IsLaterThan(uint64_t hash, uint64_t sequence) const {
+  return AnyOf(hash,
+               [&](const Item& item) { return item.sequence > sequence; });
+}
+
+bool LocalInvalidations::IsMissingAt(uint64_t hash, const LogEnd& end) const {
+  return AnyOf(hash, [&](const Item& item) { return !item.IsIn(end); });
+}
+
+void LocalInvalidations::Keep(Items::iterator it, State state) {
+  Item& item = it->second;
+  item.state = state;
+  if (!std::exchange(item.is_kept, true))
+    kept_bytes_ += kInvalidationOverheadBytes + it->first.second.size();
+  const bool has_failed = state == State::kUndelivered;
+  item.cache->status.undelivered_invalidations +=
+      has_failed - std::exchange(item.has_failed, has_failed);
+}
+
+LocalInvalidations::Items::iterator LocalInvalidations::Remove(
+    Items::iterator it) {
+  const Item& item = it->second;
+  if (item.is_kept)
+    kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
+  item.cache->status.undelivered_invalidations -= item.has_failed;
+  --item.cache->local_invalidations;
+  return items_.erase(it);
+}
+
+// Each invalidation goes only after the Clear that covers it is there.
+void LocalInvalidations::Collapse() {
+  for (auto it = items_.begin(); it != items_.end();) {
+    NamedCache& cache = *it->second.cache;
+    if (!it->second.is_kept || it->first.second == cache.clear_key) {
+      ++it;
+      continue;
+    }
+    Keep(Put(cache, {cache.clear_key, it->second.sequence}),
+         State::kUndelivered);
+    it = Remove(it);
+  }
+}
+
+}  // namespace vigil

@@ -1,0 +1,90 @@
+#include "vigil/internal/cache/pending_fills.h"
+
+namespace vigil {
+namespace {
+
+// About what a fill takes besides its key and its entry: six allocations.
+constexpr size_t kFillOverheadBytes = 400;
+
+}  // namespace
+
+const Fill* PendingFills::Find(std::string_view key) const {
+  const auto found = by_key_.find(key);
+  return found == by_key_.end() ? nullptr : &found->second->fill;
+}
+
+void PendingFills::Touch(std::string_view key) {
+  slots_.splice(slots_.end(), slots_, by_key_.at(key));
+}
+
+void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
+  const uint64_t sequence = fill.stamp.sequence;
+  if (const auto earlier = by_key_.find(fill.key); earlier != by_key_.end()) {
+    if (earlier->second->fill.stamp.sequence > sequence) return;
+    Remove(earlier->second, /*counts_as_dropped=*/false);
+  }
+  const size_t bytes =
+      kFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
+  while (!slots_.empty() && bytes_ + bytes > bytes_max)
+    Remove(slots_.begin(), /*counts_as_dropped=*/true);
+
+  // In this order, a failed allocation leaves no slot without its index.
+  Slots added;
+  const auto slot = added.insert(added.end(), {std::move(fill), bytes});
+  by_key_.emplace(slot->fill.key, slot);
+  slots_.splice(slots_.end(), added);
+  bytes_ += bytes;
+  CacheStatus& status = slot->fill.cache->status;
+  ++status.pending_fills;
+  status.pending_bytes += bytes;
+  if (!is_local) unsent_.emplace(sequence, slot);
+}
+
+void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
+  for (auto it = unsent_.begin(); it != unsent_.end();) {
+    const Visit next = visit(it->second->fill);
+    if (next == Visit::kStop) return;
+    it = next == Visit::kKeepLocal ? unsent_.erase(it) : std::next(it);
+  }
+}
+
+void PendingFills::KeepLocal(uint64_t sequence) { unsent_.erase(sequence); }
+
+void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record,
+                               bool is_stored) {
+  const auto found = unsent_.extract(sequence);
+  if (found.empty()) return;
+  awaiting_.emplace(std::pair(record, sequence), found.mapped());
+  found.mapped()->record = record;
+  found.mapped()->is_stored = is_stored;
+}
+
+void PendingFills::RemoveUpTo(uint64_t index,
+                              absl::FunctionRef<void(const Fill&)> removed) {
+  while (!awaiting_.empty() && awaiting_.begin()->first.first <= index) {
+    const Slots::iterator slot = awaiting_.begin()->second;
+    removed(slot->fill);
+    Remove(slot, /*counts_as_dropped=*/true);
+  }
+}
+
+void PendingFills::RemoveWhile(
+    absl::FunctionRef<bool(const Fill&)> is_useless) {
+  while (!slots_.empty() && is_useless(slots_.front().fill))
+    Remove(slots_.begin(), /*counts_as_dropped=*/true);
+}
+
+void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
+  const uint64_t sequence = slot->fill.stamp.sequence;
+  CacheStatus& status = slot->fill.cache->status;
+  --status.pending_fills;
+  status.pending_bytes -= slot->bytes;
+  status.dropped_fills += counts_as_dropped && !slot->is_stored;
+  bytes_ -= slot->bytes;
+  unsent_.erase(sequence);
+  awaiting_.erase({slot->record, sequence});
+  by_key_.erase(slot->fill.key);
+  slots_.erase(slot);
+}
+
+}  // namespace vigil

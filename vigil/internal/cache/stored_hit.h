@@ -1,0 +1,40 @@
+// The path of a hit in a node's stored data. Every read tries it before it makes a CacheCall.
+//
+// Thread-safety: thread-safe. It takes no lock of the core.
+#ifndef VIGIL_INTERNAL_CACHE_STORED_HIT_H_
+#define VIGIL_INTERNAL_CACHE_STORED_HIT_H_
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+
+#include "absl/functional/function_ref.h"
+#include "vigil/internal/cache/cache_call.h"
+
+namespace vigil {
+
+// Returns whether `key` has a fresh value in `data`, and `parse` has taken that value with `index`.
+// `data` is CacheBackend::data().
+[[gnu::always_inline]] inline bool TryStoredHit(
+    const CacheRef& ref, const engine::CacheReader* data, std::string_view key,
+    size_t index, absl::FunctionRef<internal::UntypedCache::Parse> parse) {
+  NamedCache& cache = *ref.cache;
+  // Asked first: an invalidation goes from the core only after the data have it.
+  if (data == nullptr || cache.local_invalidations != 0) return false;
+  internal::SmallBuffer<128> stored_key(cache.entry_prefix);
+  stored_key.append(key);
+  CacheBackend& backend = ref.service->backend();
+  const WallTime now = backend.clock().Wall();
+  std::optional<engine::CacheEntry> entry =
+      data->Find(stored_key.view(), cache.hash, now);
+  if (!entry || entry->kind != engine::CacheEntry::Kind::kValue ||
+      entry->fresh_until <= now || !ParsesAsValue(parse, index, entry->value))
+    return false;
+  cache.answers.Add(NamedCache::kHit);
+  backend.NoteHit(stored_key.view());
+  return true;
+}
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CACHE_STORED_HIT_H_

@@ -1,0 +1,295 @@
+#include "vigil/untyped_cache.h"
+
+#include <utility>
+
+#include "vigil/cache.h"
+#include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/cache/stored_hit.h"
+
+namespace vigil {
+
+// What the copies of a Cache share.
+struct CacheHandle {
+  absl::Status Check() const {
+    return guard.refuses() ? guard.Refusal() : valid;
+  }
+  bool TryHit(std::string_view key, size_t index,
+              absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
+  // Returns the call for the keys that are no such hits; null if all are.
+  absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(
+      absl::Span<const std::string_view> keys,
+      CacheCall::Request request) const;
+  absl::Status Miss(std::string_view key, CacheCall::Request request) const;
+
+  Ack ResolveAck() const;
+  // The command of a Set. kInvalidArgument: the entry cannot be stored.
+  absl::StatusOr<SharedCommand> SetCommand(const KeyName& key,
+                                           internal::LoadedEntry loaded) const;
+  SharedCommand InvalidateCommand(const KeyName& key) const;
+  // Both invalidate `key` in this process, and then send the command, if there is one.
+  absl::StatusOr<Receipt> Write(const KeyName& key,
+                                absl::StatusOr<SharedCommand> command) const;
+  AsyncOperation BeginWrite(const KeyName& key,
+                            absl::StatusOr<SharedCommand> command,
+                            Done<Receipt> done) const;
+
+  Store& store;
+  const std::string name;
+  const CallGuard guard;
+  absl::Status valid = {};
+  // These are set if it is valid.
+  std::shared_ptr<const CacheRef> ref = nullptr;
+  const engine::CacheReader* data = nullptr;  // null in a client
+};
+
+namespace {
+
+absl::Status InvalidateIn(Transaction& transaction, std::string_view name,
+                          const CacheKey& key, Ack ack) {
+  if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
+  Outcome outcome;
+  return internal::Access::Execute(transaction,
+                                   {.rule = "cache.invalidate",
+                                    .key = key,
+                                    .ack = ack,
+                                    .timeout = WriteOptions().timeout},
+                                   outcome);
+}
+
+}  // namespace
+
+// --- Reads
+
+bool CacheHandle::TryHit(
+    std::string_view key, size_t index,
+    absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
+  return TryStoredHit(*ref, data, key, index, parse);
+}
+
+absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
+    absl::Span<const std::string_view> keys, CacheCall::Request request) const {
+  std::vector<size_t> missed;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!TryHit(keys[i], i, request.parse)) missed.push_back(i);
+  }
+  if (missed.empty()) return nullptr;
+  auto call = std::make_shared<CacheCall>(ref, std::move(request));
+  for (const size_t i : missed) {
+    if (absl::Status s = call->AddKey(i, keys[i]); !s.ok()) return s;
+  }
+  return call;
+}
+
+absl::Status CacheHandle::Miss(std::string_view key,
+                               CacheCall::Request request) const {
+  CacheCall call(ref, std::move(request));
+  if (absl::Status s = call.AddKey(0, key); !s.ok()) return s;
+  return call.Run();
+}
+
+// --- Writes
+
+Ack CacheHandle::ResolveAck() const {
+  const bool has_quorum = ref->service->backend().keeps_quorum_acks();
+  return internal::Access::Resolve(store, ref->options.ack,
+                                   has_quorum ? Ack::kQuorum : Ack::kMemory);
+}
+
+SharedCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
+  return CopyCommand({.rule = "cache.invalidate",
+                      .key = key,
+                      .ack = ResolveAck(),
+                      .timeout = ref->options.timeout});
+}
+
+absl::StatusOr<SharedCommand> CacheHandle::SetCommand(
+    const KeyName& key, internal::LoadedEntry loaded) const {
+  if (!loaded.value.ok()) return loaded.value.status();
+  const WallTime now = ref->service->backend().clock().Wall();
+  absl::StatusOr<engine::CacheEntry> entry = ref->service->MakeEntry(
+      *ref->cache, ref->options, std::move(loaded), now);
+  if (!entry.ok()) return entry.status();
+  if (entry->expires_at <= now) return InvalidateCommand(key);
+  entry->position = engine::kOwnIndex;
+  const std::string value = entry->Encode();
+  return CopyCommand(internal::Request({.rule = "cache.set",
+                                        .key = key,
+                                        .value = value,
+                                        .ack = ResolveAck(),
+                                        .timeout = ref->options.timeout},
+                                       entry->cell_expiry().ms)
+                         .command());
+}
+
+absl::StatusOr<Receipt> CacheHandle::Write(
+    const KeyName& key, absl::StatusOr<SharedCommand> command) const {
+  CacheService& service = *ref->service;
+  if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
+    return s;
+  InvalidatingWrite write(*ref, key.name);
+  absl::Status sent =
+      command.ok() ? service.backend().CheckDeliverable() : command.status();
+  Outcome outcome;
+  if (sent.ok()) sent = internal::Access::Execute(store, **command, outcome);
+  if (!sent.ok()) return write.End(sent);
+  return write.End(std::move(outcome));
+}
+
+AsyncOperation CacheHandle::BeginWrite(const KeyName& key,
+                                       absl::StatusOr<SharedCommand> command,
+                                       Done<Receipt> done) const {
+  CacheService& service = *ref->service;
+  if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
+    return OperationOf(s);
+  auto end =
+      [write = std::make_shared<InvalidatingWrite>(*ref, key.name),
+       done = std::move(done)](const absl::StatusOr<Outcome>& outcome) mutable {
+        absl::StatusOr<Receipt> result = write->End(outcome);
+        if (done) done(std::move(result));
+      };
+  const absl::Status may_send =
+      command.ok() ? service.backend().CheckDeliverable() : command.status();
+  if (may_send.ok()) return service.backend().Begin(**command, std::move(end));
+  const absl::StatusOr<HookedAsync::Answer> answer =
+      Hooks(store.async()).Accept(std::move(end));
+  if (answer.ok()) (*answer)(may_send);
+  return OperationOf(answer.status());
+}
+
+// --- The API
+
+CacheKey CacheKey::OfEntry(std::string_view cache, std::string_view key) {
+  return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kEntry, key));
+}
+CacheKey CacheKey::OfTag(std::string_view cache, std::string_view tag) {
+  return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kTag, tag));
+}
+CacheKey CacheKey::OfCache(std::string_view cache) {
+  return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kCache));
+}
+
+absl::Status CacheInTransaction::Invalidate(std::string_view key) const {
+  return InvalidateIn(transaction_, name_, CacheKey::OfEntry(name_, key), ack_);
+}
+absl::Status CacheInTransaction::InvalidateTag(std::string_view tag) const {
+  return InvalidateIn(transaction_, name_, CacheKey::OfTag(name_, tag), ack_);
+}
+absl::Status CacheInTransaction::Clear() const {
+  return InvalidateIn(transaction_, name_, CacheKey::OfCache(name_), ack_);
+}
+
+namespace internal {
+
+UntypedCache::UntypedCache(Store& store, std::string_view name,
+                           const CacheOptions& options) {
+  const std::shared_ptr<CacheService> service = Hooks(store.async()).caches();
+  const auto handle = std::make_shared<CacheHandle>(
+      CacheHandle{store, std::string(name), service->guard()});
+  handle_ = handle;
+  // In a forked child the service's lock may be held for good.
+  handle->valid = handle->guard.forked() ? handle->guard.Refusal()
+                                         : CheckCacheOptions(options);
+  if (!handle->valid.ok()) return;
+  const absl::StatusOr<NamedCache*> cache = service->Register(name);
+  handle->valid = cache.status();
+  if (!cache.ok()) return;
+  handle->ref =
+      std::make_shared<const CacheRef>(CacheRef{service, *cache, options});
+  handle->data = service->backend().data();
+}
+
+absl::Status UntypedCache::Get(
+    std::string_view key, absl::FunctionRef<Parse> parse,
+    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader)
+    const {
+  if (handle_->guard.refuses() || !handle_->valid.ok()) return handle_->Check();
+  if (handle_->TryHit(key, 0, parse)) return absl::OkStatus();
+  return handle_->Miss(
+      key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
+              LoadedEntries entries(1);
+              entries[0].value = loader(entries[0].options);
+              loaded(std::move(entries));
+            }});
+}
+
+absl::Status UntypedCache::GetIfPresent(std::string_view key,
+                                        absl::FunctionRef<Parse> parse) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  if (handle_->TryHit(key, 0, parse)) return absl::OkStatus();
+  return handle_->Miss(key, {parse});
+}
+
+absl::Status UntypedCache::GetMany(Items<std::string_view> keys,
+                                   absl::FunctionRef<Parse> parse,
+                                   CacheLoader loader) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  const auto call =
+      handle_->CallFor(keys, {parse, std::move(loader), /*many=*/true});
+  return call.ok() && *call != nullptr ? (*call)->Run() : call.status();
+}
+
+AsyncOperation UntypedCache::BeginGet(
+    const std::vector<std::string>& keys, bool many, std::function<Parse> parse,
+    CacheLoader loader, absl::AnyInvocable<void(absl::Status)> done) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return OperationOf(s);
+  const std::vector<std::string_view> views(keys.begin(), keys.end());
+  const auto call =
+      handle_->CallFor(views, {std::move(parse), std::move(loader), many});
+  absl::StatusOr<HookedAsync::Answer> answer =
+      Hooks(handle_->store.async()).Accept(std::move(done));
+  if (!answer.ok()) return OperationOf(answer.status());
+  if (!call.ok() || *call == nullptr) {
+    (*answer)(call.status());
+    return {};
+  }
+  (*call)->Begin(*std::move(answer));
+  return OperationOf(*call, 0);
+}
+
+absl::StatusOr<Receipt> UntypedCache::Set(std::string_view key,
+                                          LoadedEntry entry) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  const CacheKey name = CacheKey::OfEntry(handle_->name, key);
+  return handle_->Write(name, handle_->SetCommand(name, std::move(entry)));
+}
+
+absl::StatusOr<Receipt> UntypedCache::Invalidate(const CacheKey& key) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  return handle_->Write(key, handle_->InvalidateCommand(key));
+}
+
+Deferred<Receipt> UntypedCache::DeferSet(std::string_view key,
+                                         LoadedEntry entry) const {
+  return [handle = handle_, name = CacheKey::OfEntry(handle_->name, key),
+          entry = std::move(entry)](Done<Receipt> done) {
+    if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
+    return handle->BeginWrite(name, handle->SetCommand(name, entry),
+                              std::move(done));
+  };
+}
+
+Deferred<Receipt> UntypedCache::DeferInvalidate(const CacheKey& key) const {
+  return [handle = handle_, key](Done<Receipt> done) {
+    if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
+    return handle->BeginWrite(key, handle->InvalidateCommand(key),
+                              std::move(done));
+  };
+}
+
+const std::string& UntypedCache::name() const { return handle_->name; }
+
+// An invalid cache must not let a transaction go on with a weaker Ack.
+Ack UntypedCache::ack() const {
+  return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck()
+                                                         : Ack::kQuorum;
+}
+
+CacheStatus UntypedCache::status() const {
+  if (!handle_->valid.ok() || handle_->guard.forked())
+    return {.name = handle_->name};
+  return handle_->ref->service->StatusOf(*handle_->ref->cache);
+}
+
+}  // namespace internal
+}  // namespace vigil

@@ -1,0 +1,239 @@
+// CACHE.GET, CACHE.INVALIDATE and their kin: vigil::Cache, whose loader is the client.
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "vigil/reason.h"
+#include "vigil/redis/recipes/cache_read.h"
+#include "vigil/redis/recipes/groups.h"
+#include "vigil/redis/recipes/recipe_call.h"
+#include "vigil/redis/resp/text.h"
+
+namespace vigil::redis {
+namespace {
+
+// A command that waits keeps its session, even if the client has left.
+constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
+
+ByteCache CacheOf(Call& call, const CacheOptions& options) {
+  return ByteCache(*call.service().node(), call[1], options);
+}
+
+// --- Reads.
+
+// The options begin at argument `i`.
+void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
+  CacheOptions options;
+  if (!ParseKeywords(call, i,
+                     {{"ttl", &options.ttl},
+                      {"jitter", &options.jitter},
+                      {"swr", &options.stale_while_revalidate},
+                      {"sie", &options.stale_if_error},
+                      {"notfoundttl", &options.not_found_ttl},
+                      {"timeout", &options.timeout},
+                      {"abandon", &options.abandon_load_after},
+                      {"once", &options.once_per_group}}))
+    return;
+  if (options.timeout > kMaxTimeout)
+    return call.reply.Error(absl::StrCat(
+        "ERR TIMEOUT is at most ", absl::ToInt64Milliseconds(kMaxTimeout)));
+  // The command would wait for a CACHE.FILL that can only come after it.
+  if (CacheRead::IsLoading(call.session(), call[1], keys))
+    return call.reply.Error(
+        "ERR this connection is loading the key; send CACHE.FILL or CACHE.FAIL "
+        "first");
+  CacheRead::Start(call.session(), CacheOf(call, options), std::move(keys),
+                   many);
+}
+
+// name key [options]
+void CacheGet(Call& call) {
+  Read(call, 3, {std::string(call[2])}, /*many=*/false);
+}
+
+// name numkeys key [key ...] [options]
+void CacheMGet(Call& call) {
+  uint64_t count = 0;
+  if (!ParseArgument(call, 2, &count)) return;
+  if (count < 1 || count > CacheRead::kMaxKeys)
+    return call.reply.Error(
+        absl::StrCat("ERR numkeys must be from 1 to ", CacheRead::kMaxKeys));
+  if (count > call.size() - 3) return call.reply.Error(kSyntaxError);
+  const Arguments keys = call.arguments.subspan(3, count);
+  Read(call, 3 + count, {keys.begin(), keys.end()}, /*many=*/true);
+}
+
+// name key
+void CacheGetIfPresent(Call& call) {
+  Await(call, CacheOf(call, {}).async().GetIfPresent(call[2]),
+        [](absl::StatusOr<std::string> found) -> WriteReply {
+          if (absl::IsNotFound(found.status())) return &Reply::Null;
+          return ReplyTo(std::move(found), std::mem_fn(&Reply::Bulk));
+        });
+}
+
+// --- The end of a load.
+
+// name token
+CacheRead* FindLoad(Call& call) {
+  CacheRead* const read = CacheRead::Find(call.session(), call[1], call[2]);
+  if (read == nullptr)
+    call.reply.Error(
+        "NOLOAD this connection has no load with that token; end a load on "
+        "the connection that began it");
+  return read;
+}
+
+// Each entry is: VALUE value | NOTFOUND, and then [TTL ms] [TAG tag]...
+std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
+  std::vector<CacheRead::Entry> entries;
+  for (size_t i = 3; i < call.size(); ++i) {
+    const std::string_view keyword = call[i];
+    if (Is(keyword, "notfound")) {
+      entries.emplace_back();
+    } else if (++i == call.size()) {
+      return Refuse(call, kSyntaxError);
+    } else if (Is(keyword, "value")) {
+      entries.push_back({std::string(call[i])});
+    } else if (Is(keyword, "ttl") && !entries.empty()) {
+      if (!ParseArgument(call, i, &entries.back().options.ttl.emplace()))
+        return std::nullopt;
+    } else if (Is(keyword, "tag") && !entries.empty()) {
+      entries.back().options.tags.emplace_back(call[i]);
+    } else {
+      return Refuse(call, kSyntaxError);
+    }
+  }
+  return entries;
+}
+
+// name token entry [entry ...]
+void CacheFill(Call& call) {
+  CacheRead* const read = FindLoad(call);
+  if (read == nullptr) return;
+  auto entries = ParseEntries(call);
+  if (!entries) return;
+  if (entries->size() != read->keys_to_load())
+    return call.reply.Error(
+        absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
+                     read->keys_to_load(), " keys"));
+  // The node of a server on standby may be a master, but not that of the group. It
+  // gets no invalidations, and a write would make it count as a server that has data.
+  if (call.service().refusal() != Reason::kNone) {
+    for (CacheRead::Entry& entry : *entries)
+      entry.options.ttl = absl::ZeroDuration();
+  }
+  read->Fill(*std::move(entries));
+}
+
+// name token message
+void CacheFail(Call& call) {
+  if (CacheRead* const read = FindLoad(call)) read->Fail(call[3]);
+}
+
+// --- Writes.
+
+// `write` takes an AsyncCache. A replica takes the write even if its port forwards no others,
+// because the write must take effect on this node in any case.
+void Write(Call& call, CacheOptions options, auto write) {
+  if (!AdmitUnlessStandby(call)) return;
+  options.ack = call.session().client().AckFor(call.command.flags);
+  options.timeout = call.session().options().write_timeout;
+  // What is returned runs only if the session is still there.
+  Await(call, write(CacheOf(call, options).async()),
+        [state = &call.session().state()](absl::StatusOr<Receipt> written) {
+          return [state, written](Reply& reply) {
+            if (!written.ok())
+              return reply.Error(CacheErrorOf(written.status()));
+            state->last_write = *written;
+            reply.Ok();
+          };
+        });
+}
+
+// name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TAG tag]...
+void CacheSet(Call& call) {
+  CacheOptions options;
+  CacheEntryOptions entry;
+  if (!ParseKeywords(call, 4,
+                     {{"ttl", &entry.ttl.emplace(options.ttl)},
+                      {"jitter", &options.jitter},
+                      {"swr", &options.stale_while_revalidate},
+                      {"sie", &options.stale_if_error},
+                      {"tag", &entry.tags}}))
+    return;
+  Write(call, options, [&](const auto& cache) {
+    return cache.Set(call[2], std::string(call[3]), entry);
+  });
+}
+
+// `invalidate` takes an AsyncCache or a CacheInTransaction.
+void Invalidate(Call& call, auto invalidate) {
+  if (!call.in_transaction()) return Write(call, {}, invalidate);
+  // There the Ack is that of the whole EXEC.
+  const absl::Status status =
+      invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
+  // The other commands must not change the source without the invalidation.
+  if (!call.Check(status)) return call.Abort(ErrorOf(status));
+  call.reply.Ok();
+}
+
+void CacheInvalidate(Call& call) {
+  Invalidate(call,
+             [&](const auto& cache) { return cache.Invalidate(call[2]); });
+}
+
+void CacheInvalidateTag(Call& call) {
+  Invalidate(call,
+             [&](const auto& cache) { return cache.InvalidateTag(call[2]); });
+}
+
+void CacheClear(Call& call) {
+  Invalidate(call, [](const auto& cache) { return cache.Clear(); });
+}
+
+}  // namespace
+
+void AddCacheCommands(CommandTable& table) {
+  constexpr KeySpec kName{1, 1, 1};
+  constexpr uint32_t kAny = kRecipe | kNoScript | kStale;
+  // A client that loads decides what others read, so the ACL counts these commands as writes.
+  // But no caller waits for a fill to be written, so CLIENT PAUSE WRITE does not hold them back.
+  const auto loading = [&](const char* name, int arity, void (*run)(Call&)) {
+    RedisCommand command{name, arity, kAny | kMayWrite | kNoMulti, run, kName};
+    command.only_reads = [](Call&) { return true; };
+    return command;
+  };
+  table.Add("write", {loading("cache.fail", 4, CacheFail),
+                      loading("cache.fill", -4, CacheFill),
+                      loading("cache.get", -3, CacheGet),
+                      loading("cache.mget", -4, CacheMGet)});
+
+  const auto invalidating = [&](const char* name, int arity, void (*run)(Call&),
+                                CacheKey (*key)(Arguments)) {
+    RedisCommand command{name, arity, kAny | kWrite, run, kName};
+    command.cache_key = key;
+    return command;
+  };
+  table.Add(
+      "", {
+              invalidating(
+                  "cache.clear", 2, CacheClear,
+                  [](Arguments words) { return CacheKey::OfCache(words[1]); }),
+              invalidating("cache.invalidate", 3, CacheInvalidate,
+                           [](Arguments words) {
+                             return CacheKey::OfEntry(words[1], words[2]);
+                           }),
+              invalidating("cache.invalidatetag", 3, CacheInvalidateTag,
+                           [](Arguments words) {
+                             return CacheKey::OfTag(words[1], words[2]);
+                           }),
+              {"cache.getifpresent", 3, kAny | kReadOnly | kNoMulti,
+               CacheGetIfPresent, kName},
+              {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
+          });
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,79 @@
+// UntypedCache: what Cache<T> and AsyncCache<T> (cache.h) call, with bytes in place of T. It is
+// not for applications.
+#ifndef VIGIL_UNTYPED_CACHE_H_
+#define VIGIL_UNTYPED_CACHE_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/async.h"
+#include "vigil/cache_options.h"
+#include "vigil/items.h"
+#include "vigil/status.h"
+#include "vigil/store.h"
+
+namespace vigil {
+struct CacheHandle;
+}
+
+#pragma GCC visibility push(default)
+namespace vigil::internal {
+
+struct LoadedEntry {
+  absl::StatusOr<std::string> value;
+  CacheEntryOptions options = {};
+};
+// One for each key that the loader was given, in that order.
+using LoadedEntries = std::vector<LoadedEntry>;
+// `keys` stays valid as long as `loaded`.
+using CacheLoader = std::function<void(const std::vector<std::string>& keys,
+                                       Done<LoadedEntries> loaded)>;
+
+class UntypedCache {
+ public:
+  // Takes the value of the key with this index in the call. Returns false if it does not parse.
+  using Parse = bool(size_t index, std::string& bytes);
+
+  UntypedCache(Store& store, std::string_view name,
+               const CacheOptions& options);
+
+  absl::Status Get(
+      std::string_view key, absl::FunctionRef<Parse> parse,
+      absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader)
+      const;
+  absl::Status GetIfPresent(std::string_view key,
+                            absl::FunctionRef<Parse> parse) const;
+  absl::Status GetMany(Items<std::string_view> keys,
+                       absl::FunctionRef<Parse> parse,
+                       CacheLoader loader) const;
+  // Any of the three. With `many`, kNotFound is no error. Without a loader it is GetIfPresent.
+  AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many,
+                          std::function<Parse> parse, CacheLoader loader,
+                          absl::AnyInvocable<void(absl::Status)> done) const;
+
+  absl::StatusOr<Receipt> Set(std::string_view key, LoadedEntry entry) const;
+  absl::StatusOr<Receipt> Invalidate(const CacheKey& key) const;
+  Deferred<Receipt> DeferSet(std::string_view key, LoadedEntry entry) const;
+  Deferred<Receipt> DeferInvalidate(const CacheKey& key) const;
+
+  const std::string& name() const;
+  // What an invalidation waits for at present.
+  Ack ack() const;
+  CacheStatus status() const;
+
+ private:
+  std::shared_ptr<const CacheHandle> handle_;
+};
+
+}  // namespace vigil::internal
+#pragma GCC visibility pop
+
+#endif  // VIGIL_UNTYPED_CACHE_H_
