@@ -201,7 +201,8 @@ class Admin {
 
   // NodeAdmin::SetOptions and GetOptions with options as text, the way that
   // ParseOptions takes them and FormatOptions gives them. ConfigGet has the group's
-  // databases, max_key_bytes and max_value_bytes, and GetOptions those that the node asks for.
+  // databases, max_key_bytes and max_value_bytes, and the default of eviction that applies in this
+  // group. GetOptions has the values that the node asks for.
   [[nodiscard]] virtual absl::Status ConfigSet(const OptionTexts& options) = 0;
   virtual absl::StatusOr<OptionTexts> ConfigGet() const = 0;
 

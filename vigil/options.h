@@ -260,8 +260,8 @@ struct Options {
   // times the limit + 24 MiB, and by 64 MiB more with a data_dir (see "Memory" in
   // docs/operations.md). A write may exceed the limit by a few KiB, and
   // writes in progress at the same time also by their own size. At the limit
-  // the master evicts keys, whatever their Ack was: for data that must stay,
-  // set `eviction` to kNoEviction. A replica holds what the master holds, even
+  // the master evicts what `eviction` allows, and refuses a write for which that
+  // is not enough. A replica holds what the master holds, even
   // above its own limit. Zero: no limit.
   //
   // The group remembers the limit of its master. A lower one is overruled, with a
@@ -274,13 +274,17 @@ struct Options {
   // sync has ended. Without a data_dir it holds both, so the process needs room for twice the limit.
   size_t max_memory = 0;
 
-  // Which keys are evicted when max_memory is reached; kNoEviction refuses
-  // writes instead. Only the master evicts, and replicas follow through the
+  // What is evicted when max_memory is reached. A policy that evicts keys does so
+  // whatever their Ack was. Only the master evicts, and replicas follow through the
   // log. Replicas tell it, in batches, which keys they have read; under load, a
   // sample of those. Set the same policy on all nodes. One that would
   // evict keys which the group's policy keeps is overruled like a lower
-  // max_memory; meanwhile such a master refuses writes at the limit. Default:
-  // kS3Fifo if the node is opened with a max_memory, else kNoEviction.
+  // max_memory; meanwhile such a master refuses writes at the limit.
+  //
+  // Default: kCacheEntries, so no key is evicted; without a max_memory, kNoEviction. But a group
+  // or a data_dir that remembers a policy that may evict any key, such as the default of version
+  // 0.4, goes on evicting keys: a node that is opened with a max_memory then uses kS3Fifo.
+  // MemoryStatus::policy names the policy in force.
   std::optional<Eviction> eviction = {};
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
@@ -404,7 +408,7 @@ struct Options {
     return group.empty() && node_id.empty() && members.empty();
   }
 
-  // `eviction`, or its default.
+  // `eviction`, or its default in a new group or store.
   Eviction eviction_policy() const;
 
   // kInvalidArgument names an option that is out of range.
@@ -416,8 +420,8 @@ struct Options {
 //
 //   node->admin().SetOptions({.max_memory = 1 << 30, .down_after = absl::Seconds(3)});
 struct OptionChanges {
-  // The policy stays as it is: a node that was opened without a limit and without
-  // a policy refuses writes at its new limit, unless `eviction` is set, too. What
+  // A new limit never begins the eviction of keys: a node that was opened without a limit
+  // and without a policy evicts only entries of caches, unless `eviction` is set, too. What
   // is above a lowered limit is evicted in the background. The log and the
   // buffers keep the sizes that they got from the limit at Open.
   std::optional<size_t> max_memory = {};

@@ -20,9 +20,10 @@ enum class Fsync {
   kAlways = 2,       // every write waits for the disk, whatever its Ack
 };
 
-// Which key is evicted when max_memory is reached. All but the last are
+// What is evicted when max_memory is reached. All but the last two are
 // policies of Redis. The volatile ones evict only keys that have an expiry. A
-// key is used when it is read or written.
+// key is used when it is read or written. Redis' policies and kS3Fifo treat an entry of a
+// Cache (cache.h) like a key.
 enum class Eviction {
   kNoEviction = 0,  // none: writes that need memory get kResourceExhausted
   kAllkeysLru = 1,  // the one used longest ago, of a sample
@@ -33,10 +34,11 @@ enum class Eviction {
   kVolatileRandom = 6,
   kVolatileTtl = 7,  // the one that expires soonest, of a sample
   // A key that was not used again soon after it was added, or not for long.
-  // The default, and the best choice for a cache: a scan over many keys does
+  // The best choice if all keys may be lost: a scan over many keys does
   // not push out the others.
   kS3Fifo = 8,
-  // Only entries of a Cache (cache.h), in the order of kS3Fifo. No key is ever evicted.
+  // Only entries of a Cache, in the order of kS3Fifo. Writes of keys evict entries, too, and
+  // get kResourceExhausted when none are left. This is the default (Options::eviction).
   kCacheEntries = 9,
 };
 

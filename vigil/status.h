@@ -249,7 +249,7 @@ struct BackPressureStatus {
 
 struct MemoryStatus {
   // These two are what is in force: see `warning`.
-  std::string policy;           // of eviction, by its name in Redis
+  std::string policy;           // of eviction, such as "allkeys-lru"
   uint64_t limit_bytes = 0;     // max_memory; 0: no limit
   uint64_t used_bytes = 0;      // what the limit counts: the sum of the next 3
   uint64_t entries_bytes = 0;   // keys, values and their headers
@@ -386,8 +386,9 @@ struct CacheStatus {
   uint64_t hits = 0;
   uint64_t stale_hits = 0;  // by stale_while_revalidate or stale_if_error
   uint64_t misses = 0;
-  uint64_t loads = 0;             // keys for which a loader has ended
-  uint64_t load_errors = 0;       // those of them that failed; kNotFound is no failure
+  uint64_t loads = 0;  // keys for which a loader has ended
+  uint64_t load_errors =
+      0;  // those of them that failed; kNotFound is no failure
   absl::Duration load_time = {};  // the sum over `loads`
   // Loaded values that the group has not stored, because an invalidation or a failover came
   // first, or because there was no room.

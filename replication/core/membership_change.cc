@@ -220,7 +220,8 @@ Policy MembershipChange::DuePolicy() const {
     all_hold &=
         master_.HeldBy(voter.id) >= state_.configurations.newest_index();
   }
-  return NextPolicy(*current().policy, options_.policy, others, all_hold);
+  return NextPolicy(*current().policy, options_.policy, others, all_hold,
+                    options_.inherits_spared);
 }
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {

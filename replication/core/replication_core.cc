@@ -36,7 +36,8 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
        (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
-    next.policy = NextPolicy(*next.policy, options.policy, {}, true);
+    next.policy = NextPolicy(*next.policy, options.policy, {}, true,
+                             options.inherits_spared);
     // A node asks for at least the databases that had keys when it was opened.
     if (is_unchanged) next.policy->limits = options.policy.limits;
   }

@@ -45,6 +45,8 @@ struct Options {
   // for min_replicas_to_write, and are removed after remove_after, too.
   bool await_witness = false;
   Policy policy = {};  // that this node asks for
+  // `policy.spared` only seeds a new group. This node asks for no change of a recorded value.
+  bool inherits_spared = false;
   // The interval of heartbeats on a quiet stream, in both directions. If the two
   // ends differ, the slower one answers the heartbeats of the other.
   absl::Duration heartbeat = absl::Milliseconds(100);

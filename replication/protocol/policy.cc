@@ -33,13 +33,14 @@ GroupLimits GroupLimits::Clamped() const {
 
 Policy NextPolicy(Policy recorded, const Policy& own,
                   const std::vector<std::optional<Policy>>& others,
-                  bool all_hold) {
+                  bool all_hold, bool inherits_spared) {
   const auto all_agree = [&](auto value_in) {
     return std::ranges::all_of(others, [&](const std::optional<Policy>& other) {
       return other && value_in(*other) == value_in(own);
     });
   };
   for (Retention Policy::*setting : {&Policy::max_memory, &Policy::spared}) {
+    if (setting == &Policy::spared && inherits_spared) continue;
     const auto value_in = [&](const Policy& of) { return (of.*setting).value; };
     if (value_in(own) >= value_in(recorded) ||
         (value_in(own) != (recorded.*setting).opened && all_agree(value_in)))

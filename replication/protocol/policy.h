@@ -65,9 +65,11 @@ struct Policy {
 //
 // Each limit changes when all voters ask for the same value. But `databases` never falls here:
 // writes go on, so nobody can tell that the last databases are empty.
+//
+// `inherits_spared`: the master has not chosen an eviction policy, so the recorded `spared` stays.
 Policy NextPolicy(Policy recorded, const Policy& own,
                   const std::vector<std::optional<Policy>>& others,
-                  bool all_hold);
+                  bool all_hold, bool inherits_spared = false);
 
 }  // namespace vigil::replication
 

@@ -48,8 +48,10 @@ inline Options ToOptions(const MemberOptions& o) {
   options.listen = o.listen;
   if (o.unreplicated_mib > 0)
     options.max_unreplicated_bytes = o.unreplicated_mib << 20;
-  if (o.max_memory_mib > 0)
+  if (o.max_memory_mib > 0) {
     options.max_memory = options.log_disk_bytes = o.max_memory_mib << 20;
+    options.eviction = Eviction::kS3Fifo;
+  }
   options.refuse_writes_when_isolated = o.refuses_when_isolated;
   options.forward_writes = o.forwards_writes;
   if (!o.own_address.empty()) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/internal/option_table.h"
 #include "vigil/options.h"
 
 namespace vigil::cli {
@@ -42,12 +43,15 @@ std::string Consequence(const OptionChanges& changes,
                         const MemoryStatus& memory) {
   const uint64_t limit = changes.max_memory.value_or(memory.limit_bytes);
   if (limit == 0) return "";
-  const bool evicted = memory.policy != "noeviction";
+  const auto evicts_keys = [](const std::string& policy) {
+    return policy != "noeviction" && policy != "cache-entries";
+  };
   const bool evicts =
-      changes.eviction ? changes.eviction != Eviction::kNoEviction : evicted;
+      evicts_keys(changes.eviction ? NameOf(*changes.eviction) : memory.policy);
   if (changes.max_memory && limit < memory.used_bytes)
-    return evicts ? "evict keys" : "refuse writes (its eviction is noeviction)";
-  return evicts && !evicted ? "evict keys" : "";
+    return evicts ? "evict keys"
+                  : "refuse writes (its eviction policy spares all keys)";
+  return evicts && !evicts_keys(memory.policy) ? "evict keys" : "";
 }
 
 }  // namespace

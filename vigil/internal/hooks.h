@@ -113,6 +113,8 @@ class HookedNode : public Node {
 
   // They may change at any time. GetOptions has those that this node asks for.
   virtual LimitsInForce limits() const = 0;
+  // Options::eviction, or the default that applies in this group.
+  virtual Eviction eviction() const = 0;
 
  protected:
   explicit HookedNode(Ack default_ack) : Node(default_ack) {}
@@ -128,7 +130,9 @@ inline Options WithLimits(Options options, const LimitsInForce& limits) {
   return options;
 }
 inline Options OptionsInForce(Node& node) {
-  return WithLimits(node.admin().GetOptions(), Hooks(node).limits());
+  Options options = WithLimits(node.admin().GetOptions(), Hooks(node).limits());
+  options.eviction = Hooks(node).eviction();
+  return options;
 }
 
 // As Async::Call, for an argument that has versions of keys. They were read at `read_at`. The

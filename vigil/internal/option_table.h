@@ -110,10 +110,11 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
       .InRedis("maxmemory", as::kBytes, "0"));
   visit(OptionRow("eviction", o.eviction).Live(c.eviction)
       .Where(o.eviction_policy() >= Eviction::kNoEviction &&
-             o.eviction_policy() <= Eviction::kS3Fifo, "a value of Eviction")
+             o.eviction_policy() <= Eviction::kCacheEntries, "a value of Eviction")
       .InRedis("maxmemory-policy",
                as::Choice("volatile-lru, volatile-lfu, volatile-random, volatile-ttl, "
-                          "allkeys-lru, allkeys-lfu, allkeys-random, noeviction, s3-fifo"),
+                          "allkeys-lru, allkeys-lfu, allkeys-random, noeviction, s3-fifo, "
+                          "cache-entries"),
                "noeviction"));
   visit(OptionRow("min_replicas_to_write", o.min_replicas_to_write).Live(c.min_replicas_to_write)
       .In(0, members - 1)
@@ -190,7 +191,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
 // Does not validate.
 Options WithChanges(Options options, OptionChanges changes);
 
-// The name of Redis' maxmemory-policy. Redis does not have the last one.
+// The name of Redis' maxmemory-policy. Redis does not have the last two.
 inline std::string NameOf(Eviction policy) {
   return option_text::Format(policy);
 }

@@ -27,7 +27,8 @@ namespace vigil::option_text {
 inline auto NamesOf(Eviction) {
   return std::array{"noeviction",      "allkeys-lru",  "allkeys-lfu",
                     "allkeys-random",  "volatile-lru", "volatile-lfu",
-                    "volatile-random", "volatile-ttl", "s3-fifo"};
+                    "volatile-random", "volatile-ttl", "s3-fifo",
+                    "cache-entries"};
 }
 inline auto NamesOf(Ack::Level) {
   return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};

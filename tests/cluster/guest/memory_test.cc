@@ -59,6 +59,7 @@ class Store {
   void Open(size_t max_memory) {
     node_.reset();
     options_.max_memory = max_memory;
+    if (max_memory > 0) options_.eviction = Eviction::kS3Fifo;
     node_ = std::make_unique<test::LiveNode>(options_);
     EXPECT_TRUE(node_->AwaitRole(NodeRole::kMaster));
   }

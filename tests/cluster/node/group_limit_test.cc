@@ -14,6 +14,12 @@ constexpr size_t kOldLimit = 1 << 20;
 constexpr size_t kRaisedLimit = 8 << 20;
 constexpr int kKeysBeyondOldLimit = 30;
 
+// The group records the same policy as one of version 0.4 with only a max_memory.
+void EvictKeysAtOldLimit(Options& options) {
+  options.max_memory = kOldLimit;
+  options.eviction = Eviction::kS3Fifo;
+}
+
 absl::Status FillBeyondOldLimit(Node& node) {
   return SetKeys(node, "k", kKeysBeyondOldLimit, std::string(100'000, 'v'),
                  {.ack = Ack::kQuorum});
@@ -49,6 +55,7 @@ class NodeGroupLimit : public testing::TestWithParam<bool> {
  protected:
   Group group_{3, OnDisk([](Options& o) {
                  o.max_memory = kOldLimit;
+                 o.eviction = Eviction::kS3Fifo;
                  o.sentinel.down_after = absl::Seconds(2);
                  if (!GetParam()) o.data_dir.clear();
                })};
@@ -93,7 +100,7 @@ TEST(NodeRaisedLimit, IsInTheReplicasLogWhenTheCallReturns) {
 }
 
 TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
-  Group group(1, OnDisk([](Options& o) { o.max_memory = kOldLimit; }));
+  Group group(1, OnDisk(EvictKeysAtOldLimit));
   ASSERT_TRUE(
       Master(group).admin().SetOptions({.max_memory = kRaisedLimit}).ok());
   ASSERT_EQ(FillBeyondOldLimit(Master(group)), absl::OkStatus());
@@ -110,7 +117,7 @@ TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
 }
 
 TEST(NodeOwnLimit, AnOverruledPolicyRefusesWritesAndEvictsNothing) {
-  Group group(1, OnDisk([](Options& o) { o.max_memory = kOldLimit; }));
+  Group group(1, OnDisk(EvictKeysAtOldLimit));
   ASSERT_TRUE(Master(group)
                   .admin()
                   .SetOptions({.eviction = Eviction::kNoEviction})
@@ -122,6 +129,44 @@ TEST(NodeOwnLimit, AnOverruledPolicyRefusesWritesAndEvictsNothing) {
   EXPECT_EQ(node.status().memory.policy, "noeviction");
   ASSERT_TRUE(node.admin().SetOptions({.eviction = Eviction::kS3Fifo}).ok());
   EXPECT_EQ(FillBeyondOldLimit(node), absl::OkStatus());
+}
+
+void ExpectEvictsKeys(Node& master) {
+  EXPECT_EQ(FillBeyondOldLimit(master), absl::OkStatus());
+  const NodeStatus status = master.status();
+  EXPECT_GT(status.evicted_keys, 0u);
+  EXPECT_EQ(status.memory.policy, "s3-fifo");
+  EXPECT_EQ(status.memory.warning, "");
+  EXPECT_EQ(master.admin().ConfigGet()->at("eviction"), "s3-fifo");
+}
+
+TEST(NodeDefaultEviction, ADirectoryThatEvictedKeysGoesOnUntilAPolicyIsChosen) {
+  Group group(1, OnDisk(EvictKeysAtOldLimit));
+  ASSERT_TRUE(Master(group).Set("k", "v").ok());
+  group.options(0).eviction.reset();
+  group.Restart(0);
+  ASSERT_TRUE(
+      Master(group).admin().SetOptions({.max_memory = 2 * kOldLimit}).ok());
+  ExpectEvictsKeys(Master(group));
+
+  ASSERT_TRUE(Master(group)
+                  .admin()
+                  .SetOptions({.eviction = Eviction::kCacheEntries})
+                  .ok());
+  group.Restart(0);
+  EXPECT_EQ(Master(group).status().memory.policy, "cache-entries");
+}
+
+TEST(NodeDefaultEviction, AnEmptyNodeEvictsKeysIfItsGroupDoes) {
+  Group group(3, {.configure = [](Options& o) {
+                EvictKeysAtOldLimit(o);
+                o.sentinel.down_after = absl::Seconds(2);
+              }});
+  ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  const int empty = group.replicas()[0];
+  group.options(empty).eviction.reset();
+  ASSERT_NO_FATAL_FAILURE(RestartAndPromote(group, empty));
+  ExpectEvictsKeys(group[empty]);
 }
 
 }  // namespace

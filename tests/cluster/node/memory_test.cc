@@ -69,7 +69,10 @@ TEST_F(NodeMemory, LargeValuesAreCountedAsTheyAre) {
 class NodeMemoryWithALimit : public NodeMemory {
  protected:
   NodeMemoryWithALimit()
-      : NodeMemory([](Options& options) { options.max_memory = 100 << 20; }) {}
+      : NodeMemory([](Options& options) {
+          options.max_memory = 100 << 20;
+          options.eviction = Eviction::kS3Fifo;
+        }) {}
 };
 
 TEST_F(NodeMemoryWithALimit, AFullNodeTellsTheTruth) {

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
+#include "vigil/cache.h"
 
 namespace vigil::test {
 namespace {
@@ -68,14 +69,24 @@ INSTANTIATE_TEST_SUITE_P(
                     Eviction::kVolatileLfu, Eviction::kVolatileRandom,
                     Eviction::kVolatileTtl, Eviction::kS3Fifo));
 
-TEST(NodeMemory, WithALimitAndNoPolicyItIsACacheWithS3Fifo) {
-  testing::Group group(
-      1, {.configure = [](Options& o) { o.max_memory = 2 * kMiB; }});
-  Node& node = group[0];
-  ASSERT_TRUE(SetKeys(node, "k", 3000, kValue).ok());
-  EXPECT_GT(node.status().evicted_keys, 1000u);
-  EXPECT_EQ(node.status().memory.policy, "s3-fifo");
-  EXPECT_EQ(node.status().back_pressure.refused.memory, 0u);
+TEST(NodeMemory, ByDefaultEntriesOfCachesAreEvictedAndKeysAreNot) {
+  const auto node = Node::Open({.max_memory = 2 * kMiB}).value();
+  EXPECT_EQ(node->status().memory.policy, "cache-entries");
+  ASSERT_TRUE(
+      SetKeys(*node, "session", 1000, "idle", {.ttl = absl::Hours(1)}).ok());
+  const Cache<std::string> pages(*node, "pages", {.ttl = absl::Hours(1)});
+  const std::string page(10'000, 'p');
+  for (int i = 0; i < 600; ++i)
+    ASSERT_EQ(pages.Set(std::to_string(i), page).status(), absl::OkStatus());
+  EXPECT_GT(node->status().evicted_keys, 300u);
+  EXPECT_EQ(node->KeyCount().value(), 1000u);
+
+  // Keys displace the entries, and then the store is full.
+  ASSERT_EQ(SetKeys(*node, "a", 100, page), absl::OkStatus());
+  const absl::Status full = SetKeys(*node, "b", 200, page);
+  EXPECT_EQ(full.code(), StatusCode::kResourceExhausted);
+  EXPECT_THAT(full.message(), HasSubstr("Only entries of caches are evicted"));
+  EXPECT_EQ(node->Keys("session").value().size(), 1000u);
 }
 
 TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {

@@ -46,5 +46,12 @@ TEST(Policy, ALimitFallsOnlyWhenAllVotersMeanIt) {
   EXPECT_EQ(NextPolicy(raised, four, {four}, true), four);
 }
 
+TEST(Policy, AMasterThatHasChosenNoEvictionPolicyLeavesTheRecordedOne) {
+  const Policy evicts{.spared = {0, 0}}, spares{.spared = {2, 2}};
+  EXPECT_EQ(NextPolicy(evicts, spares, {}, true), spares);
+  EXPECT_EQ(NextPolicy(evicts, spares, {}, true, /*inherits_spared=*/true),
+            evicts);
+}
+
 }  // namespace
 }  // namespace vigil::replication

@@ -35,12 +35,9 @@ TEST(OptionTable, EachChangeableOptionIsReadAndWrittenByItsName) {
 }
 
 // Regression test: a store that got a limit became a cache, and evicted.
-TEST(OptionTable, ANewLimitLeavesThePolicyAsItIs) {
+TEST(OptionTable, ANewLimitLeavesAllKeys) {
   EXPECT_EQ(WithChanges({}, {.max_memory = 1 << 20}).eviction_policy(),
-            Eviction::kNoEviction);
-  EXPECT_EQ(
-      WithChanges({.max_memory = 1 << 20}, {.max_memory = 0}).eviction_policy(),
-      Eviction::kS3Fifo);
+            Eviction::kCacheEntries);
 }
 
 TEST(OptionTable, UnitsAreThoseOfRedis) {

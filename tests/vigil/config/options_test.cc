@@ -63,11 +63,11 @@ TEST(Options, AnErrorDoesNotShowAKeyOrASecret) {
   EXPECT_THAT(std::string(o.Validate().message()), Not(HasSubstr("PRIVATE")));
 }
 
-TEST(Options, WithALimitTheDefaultPolicyIsThatOfACache) {
+TEST(Options, WithALimitTheDefaultPolicyEvictsOnlyEntriesOfCaches) {
   Options o = Valid();
   EXPECT_EQ(o.eviction_policy(), Eviction::kNoEviction);
   o.max_memory = 1 << 20;
-  EXPECT_EQ(o.eviction_policy(), Eviction::kS3Fifo);
+  EXPECT_EQ(o.eviction_policy(), Eviction::kCacheEntries);
   for (const Eviction chosen : {Eviction::kNoEviction, Eviction::kAllkeysLru}) {
     o.eviction = chosen;
     EXPECT_EQ(o.eviction_policy(), chosen);

@@ -420,6 +420,11 @@ TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {
   EXPECT_TRUE(has("memory_evicts", "0"));
   s.memory.policy = "s3-fifo";
   EXPECT_TRUE(has("memory_evicts", "1"));
+  s.memory.policy = "cache-entries";
+  s.cache_entries = 0;
+  EXPECT_TRUE(has("memory_evicts", "0"));
+  s.cache_entries = 1;
+  EXPECT_TRUE(has("memory_evicts", "1"));
 }
 
 TEST(Metrics, GiveCertificatesAndBackupsAsTimestampsWhereTheyApply) {

@@ -15,6 +15,7 @@ namespace {
 TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
   const auto cache = [](Options& o) {
     o.max_memory = 2 << 20;
+    o.eviction = Eviction::kS3Fifo;
     o.sentinel.down_after = o.sentinel.failover_timeout = absl::Seconds(20);
   };
   testing::Group group(2, {.configure = cache});

@@ -98,7 +98,7 @@ TEST_F(ServerCommands, ConfigIsTheOptionsOfTheNodeAndOfThePort) {
       "+OK\r\n");
   EXPECT_EQ(node_->admin().GetOptions().max_memory, 10u << 20);
   EXPECT_EQ(node_->admin().GetOptions().eviction_policy(),
-            Eviction::kNoEviction);
+            Eviction::kCacheEntries);
   EXPECT_EQ(service_.options()->idle_timeout, absl::Seconds(7));
   ASSERT_TRUE(node_->admin().SetOptions({.priority = 5}).ok());
   EXPECT_EQ(

@@ -80,7 +80,8 @@ TEST_F(RedisSession, ScanOfASmallDatabaseEndsInOneCallBesideALargeOne) {
 
 TEST_F(RedisSession, AboveMaxMemoryWhatMayGrowIsRefusedBeforeItRuns) {
   client_("mset a 1 b 1");
-  EXPECT_EQ(client_("config set maxmemory 1"), "+OK\r\n");
+  EXPECT_EQ(client_("config set maxmemory 1 maxmemory-policy noeviction"),
+            "+OK\r\n");
   for (const char* line : {"set a 2", "setnx a 2", "incrby a x"})
     EXPECT_THAT(client_(line), StartsWith("-OOM ")) << line;
   for (const char* line : {"multi", "del b", "incr a"}) client_(line);

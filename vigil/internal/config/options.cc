@@ -24,12 +24,10 @@ Options Options::ForCache(size_t max_memory) {
 
 Eviction Options::eviction_policy() const {
   if (eviction) return *eviction;
-  return max_memory > 0 ? Eviction::kS3Fifo : Eviction::kNoEviction;
+  return max_memory > 0 ? Eviction::kCacheEntries : Eviction::kNoEviction;
 }
 
 Options WithChanges(Options options, OptionChanges changes) {
-  // The default policy depends on the limit, and must not change with it.
-  if (changes.max_memory) options.eviction = options.eviction_policy();
   ForEachOption(options, changes, [](const auto& row) {
     if (row.change && row.change->has_value()) row.member = **row.change;
   });

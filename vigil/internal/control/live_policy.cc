@@ -31,7 +31,8 @@ uint64_t BytesIn(const Options& options) {
 
 uint64_t SparedIn(const Options& options) {
   const Eviction policy = options.eviction_policy();
-  if (policy == Eviction::kNoEviction) return kSparesAll;
+  if (policy == Eviction::kNoEviction || policy == Eviction::kCacheEntries)
+    return kSparesAll;
   return engine::IsVolatile(policy) ? kSparesPersistent : kSparesNone;
 }
 
@@ -52,14 +53,16 @@ Policy PolicyOf(const Options& options, const Options& opened) {
           .limits = ToLimits(options)};
 }
 
-LivePolicy::LivePolicy(const Policy& own, const GroupLimits& configured,
+LivePolicy::LivePolicy(const Policy& own, const Options& opened,
                        engine::Engine& engine,
                        const replication::MemberPort& member, Logger logger)
     : asked_(*own.limits),
-      configured_(configured),
+      opened_(opened),
       engine_(engine),
       member_(member),
-      logger_(std::move(logger)) {
+      logger_(std::move(logger)),
+      engine_options_(MakeEngineOptions(opened)),
+      inherits_(InheritsEviction(opened, opened)) {
   SetOwn(own);
   Update();
 }
@@ -67,6 +70,12 @@ LivePolicy::LivePolicy(const Policy& own, const GroupLimits& configured,
 // The engine is told under the lock, so that the newest values arrive last.
 void LivePolicy::Update() {
   const replication::Configuration recorded = member_.view().configuration;
+  const bool evicts_keys =
+      recorded.policy && recorded.policy->spared.value == kSparesNone;
+  if (group_evicts_keys_.exchange(evicts_keys) != evicts_keys && inherits_) {
+    const MutexLock turn(turn_);
+    ConfigureEngine();
+  }
   const MutexLock lock(mu_);
   const auto before = InForce(own_, group_);
   group_ = recorded.policy.value_or(Policy{.mode = own_.mode});
@@ -77,6 +86,25 @@ void LivePolicy::Update() {
       static_cast<int>(limits.databases), limits.max_key_bytes,
       limits.max_value_bytes,
       {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
+}
+
+// The engine gets its new policy first, so that it is never allowed to evict with the old one.
+void LivePolicy::SetOptions(const Options& options) {
+  {
+    const MutexLock turn(turn_);
+    engine_options_ = MakeEngineOptions(options);
+    inherits_ = InheritsEviction(options, opened_);
+    ConfigureEngine();
+  }
+  SetOwn(PolicyOf(options, opened_));
+}
+
+void LivePolicy::ConfigureEngine() {
+  if (inherits_) {
+    engine_options_.eviction =
+        group_evicts_keys_ ? Eviction::kS3Fifo : Eviction::kCacheEntries;
+  }
+  engine_.SetOptions(engine_options_);
 }
 
 void LivePolicy::SetOwn(const Policy& own) {
@@ -104,8 +132,9 @@ void LivePolicy::Tick() {
 
 void LivePolicy::Report(NodeStatus& status) const {
   const MutexLock lock(mu_);
-  if (own_.spared.value < group_.spared.value)
-    status.memory.policy = NameOf(Eviction::kNoEviction);
+  const bool is_overruled = own_.spared.value < group_.spared.value;
+  status.memory.policy =
+      NameOf(is_overruled ? Eviction::kNoEviction : engine_.eviction());
   status.memory.warning = MemoryWarning();
   status.failover_mode_warning = ModeWarning();
   status.limits_warning = LimitsWarning();
@@ -123,7 +152,8 @@ std::string LivePolicy::MemoryWarning() const {
   if (!evicts) {
     lines.push_back(absl::StrCat(
         "this node's eviction policy takes keys that its group spares (",
-        group_.spared.value == kSparesAll ? "noeviction" : "a volatile policy",
+        group_.spared.value == kSparesAll ? "noeviction or cache-entries"
+                                          : "a volatile policy",
         "), so as master it would refuse writes at the limit"));
   }
   if (lines.empty()) return {};
@@ -145,6 +175,7 @@ std::string LivePolicy::ModeWarning() const {
 
 std::string LivePolicy::LimitsWarning() const {
   const engine::WriteLimits& in_force = engine_.limits();
+  const GroupLimits configured = ToLimits(opened_);
   const auto databases = static_cast<uint64_t>(in_force.databases);
   std::vector<std::string> lines;
   const auto compare = [&](const char* name, uint64_t own, uint64_t group) {
@@ -153,16 +184,16 @@ std::string LivePolicy::LimitsWarning() const {
                                  " in this node's options, but ", group,
                                  " in its group"));
   };
-  compare("databases", configured_.databases, databases);
-  compare("max_key_bytes", configured_.max_key_bytes, in_force.max_key_bytes);
-  compare("max_value_bytes", configured_.max_value_bytes,
+  compare("databases", configured.databases, databases);
+  compare("max_key_bytes", configured.max_key_bytes, in_force.max_key_bytes);
+  compare("max_value_bytes", configured.max_value_bytes,
           in_force.max_value_bytes);
   if (lines.empty()) return {};
   return absl::StrCat(
       absl::StrJoin(lines, "; "),
       ". The group's value stays in force until all members ask for the same "
       "one",
-      configured_.databases < databases
+      configured.databases < databases
           ? ". But databases is lowered only when a node starts alone in its "
             "group, and the databases that would go have no keys"
           : "");

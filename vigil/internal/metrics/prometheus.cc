@@ -88,9 +88,12 @@ void ExposeNode(const NodeStatus& s, Exposition& out) {
   out.Add(Gauge("storage_healthy", "Whether the disk works and has room."),
           s.health.ok());
   const std::string& policy = s.memory.policy;
-  out.Add(
-      Gauge("memory_evicts", "Whether any key may be evicted to make room."),
-      policy != "noeviction" && !policy.starts_with("volatile-"));
+  out.Add(Gauge("memory_evicts",
+                "Whether any key may be evicted to make room, or there are "
+                "entries of caches to evict in place of keys."),
+          policy == "cache-entries"
+              ? s.cache_entries > 0
+              : policy != "noeviction" && !policy.starts_with("volatile-"));
   if (s.certificate_expiry.has_value()) {
     out.Add(
         Gauge("certificate_expiry_timestamp_seconds",

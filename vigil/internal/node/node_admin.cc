@@ -193,8 +193,10 @@ absl::Status NodeAdminImpl::ConfigSet(const OptionTexts& options) {
 
 absl::StatusOr<OptionTexts> NodeAdminImpl::ConfigGet() const {
   if (guard_.forked()) return guard_.Refusal();
-  return FormatOptions(
-      WithLimits(GetOptions(), ToLimitsInForce(parts_.engine->limits())));
+  Options shown =
+      WithLimits(GetOptions(), ToLimitsInForce(parts_.engine->limits()));
+  shown.eviction = parts_.engine->eviction();
+  return FormatOptions(shown);
 }
 
 }  // namespace vigil

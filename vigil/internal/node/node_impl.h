@@ -109,6 +109,7 @@ class NodeImpl final : public HookedNode {
     const absl::Status health = parts_->engine->health();
     return parts_->engine->owes_failure_mark() ? absl::OkStatus() : health;
   }
+  Eviction eviction() const override { return parts_->engine->eviction(); }
   LimitsInForce limits() const override {
     return ToLimitsInForce(parts_->engine->limits());
   }

@@ -421,7 +421,7 @@ absl::Status NodeParts::OpenReplicator() {
       [this](std::string_view attachment) {
         commands->forwarder().OnAttachment(attachment);
       });
-  policy.emplace(opened.policy, ToLimits(options), *engine, *replicator,
+  policy.emplace(opened.policy, options, *engine, *replicator,
                  callbacks.logger);
   if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();
@@ -489,6 +489,7 @@ replication::Options NodeParts::ReplicationOptionsOf(
   to.await_witness =
       shared_port && from.sentinel.takeover_after;  // a server (hooks.h)
   to.policy = PolicyOf(from, options);
+  to.inherits_spared = InheritsEviction(from, options);
   // Keys in a database that does not exist would be missed by flushes and exports.
   to.policy.limits->databases = std::max(from.databases, databases_in_use_);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
@@ -579,8 +580,7 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
 }
 
 void NodeParts::ApplyOptions(const Options& changed) {
-  engine->SetOptions(MakeEngineOptions(changed));
-  policy->SetOwn(PolicyOf(changed, options));
+  policy->SetOptions(changed);
   commands->writer().set_sync_all(changed.fsync == Fsync::kAlways);
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.

@@ -253,7 +253,6 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportRecipes(*parts.engine, internal::kLockPrefix, "lock.status", to.locks);
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
-  to.memory.policy = NameOf(options->eviction_policy());
   to.formed = from.view.formed && !from.view.observer;
   const replication::WriteTerms terms = parts.replicator->write_terms();
   to.accepts_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
