@@ -39,8 +39,8 @@ std::string Metrics(const NodeStatus& status);
 // Returns all sections, or the one of this name, in upper or lower case:
 // Server, Memory, Persistence, Stats, Replication, Forwarding, Sentinel,
 // Watchers (subscribers to changes), Errorstats (refused writes), Commandstats,
-// Latencystats, Latencyhistogram, Keyspace, Slowlog, Hotkeys, Bigkeys. Empty if
-// there is no such section.
+// Latencystats, Latencyhistogram, Keyspace, Caches, Slowlog, Hotkeys, Bigkeys.
+// Empty if there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 
 // The lines of one of these sections.

@@ -118,6 +118,19 @@ NodeStatus Master() {
   s.watchers = {{.index = 100, .behind = 20, .gaps = 1}};
   s.hot_keys = {{.database = 1, .key = "h", .share = 0.25, .max_share = 0.26}};
   s.big_keys = {{.key = "b", .bytes = 1 << 20}};
+  s.caches = {{.name = "pages",
+               .hits = 80,
+               .stale_hits = 5,
+               .misses = 15,
+               .loads = 12,
+               .load_errors = 2,
+               .load_time = absl::Milliseconds(1500),
+               .dropped_fills = 3,
+               .pending_fills = 4,
+               .pending_bytes = 400,
+               .undelivered_invalidations = 1},
+              {.name = "\"\xff"}};
+  s.cache_entries = 6;
   return s;
 }
 
@@ -248,6 +261,11 @@ latency_histogram_usec_get:0.256=5,1.024=7,2.048=8
 # Keyspace
 db0:keys=10,expires=2
 db7:keys=1,expires=0
+
+# Caches
+cache_entries:6
+cache0:hits=80,stale_hits=5,misses=15,loads=12,load_errors=2,load_usec=1500000,dropped_fills=3,pending_fills=4,pending_bytes=400,undelivered_invalidations=1,name="pages"
+cache1:hits=0,stale_hits=0,misses=0,loads=0,load_errors=0,load_usec=0,dropped_fills=0,pending_fills=0,pending_bytes=0,undelivered_invalidations=0,name="\"\xff"
 
 # Slowlog
 slow8:time=1700000000,usec=12000,command=set,key_bytes=5,value_bytes=9,key="a\n\"b\""
@@ -391,6 +409,27 @@ TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {
         "operation=\"get\",le=\"+Inf\"} 8\n",
         "_sum{group=\"orders\",node=\"a\",operation=\"get\"} 2e-06\n"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part << text;
+  }
+}
+
+TEST(Metrics, OfACacheHaveItsEscapedNameAsALabel) {
+  NodeStatus s = Master();
+  s.server.group.clear();
+  const std::string text = Metrics(s);
+  for (const std::string line :
+       {R"(entries 6)", R"(requests_total{result="hit",cache="pages"} 80)",
+        R"(requests_total{result="stale_hit",cache="pages"} 5)",
+        R"(requests_total{result="miss",cache="pages"} 15)",
+        R"(load_duration_seconds_sum{cache="pages"} 1.5)",
+        R"(load_duration_seconds_count{cache="pages"} 12)",
+        R"(load_errors_total{cache="pages"} 2)",
+        R"(dropped_fills_total{cache="pages"} 3)",
+        R"(pending_fills{cache="pages"} 4)",
+        R"(pending_bytes{cache="pages"} 400)",
+        R"(undelivered_invalidations{cache="pages"} 1)",
+        R"(pending_fills{cache="\\\"\\xff"} 0)"}) {
+    EXPECT_NE(text.find("\nvigil_cache_" + line + "\n"), std::string::npos)
+        << line;
   }
 }
 

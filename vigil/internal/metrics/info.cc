@@ -314,6 +314,22 @@ void Keyspace(const NodeStatus& s, Lines& lines) {
   }
 }
 
+void Caches(const NodeStatus& s, Lines& lines) {
+  lines.AddRows(s, metrics::kCaches);
+  for (size_t i = 0; i < s.caches.size(); ++i) {
+    const CacheStatus& cache = s.caches[i];
+    lines.Add(Sprintf("cache%d", i), "hits=", cache.hits,
+              ",stale_hits=", cache.stale_hits, ",misses=", cache.misses,
+              ",loads=", cache.loads, ",load_errors=", cache.load_errors,
+              ",load_usec=", absl::ToInt64Microseconds(cache.load_time),
+              ",dropped_fills=", cache.dropped_fills,
+              ",pending_fills=", cache.pending_fills,
+              ",pending_bytes=", cache.pending_bytes,
+              ",undelivered_invalidations=", cache.undelivered_invalidations,
+              ",name=", Quoted(cache.name));
+  }
+}
+
 void Slowlog(const NodeStatus& s, Lines& lines) {
   for (const SlowOperation& slow : s.slow_log) {
     lines.Add(Sprintf("slow%d", slow.id),
@@ -363,6 +379,7 @@ constexpr Section kSections[] = {
     {"Latencystats", Latencystats},
     {"Latencyhistogram", Latencyhistogram},
     {"Keyspace", Keyspace},
+    {"Caches", Caches},
     {"Slowlog", Slowlog},
     {"Hotkeys", Hotkeys},
     {"Bigkeys", Bigkeys},

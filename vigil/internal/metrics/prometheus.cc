@@ -175,6 +175,38 @@ void ExposeRecipes(const NodeStatus& s, Exposition& out) {
   }
 }
 
+void ExposeCaches(const NodeStatus& s, Exposition& out) {
+  const auto of_each = [&](const Metric& metric, auto member) {
+    for (const CacheStatus& each : s.caches)
+      out.Add(metric, each.*member, {{"cache", LabelOf(each.name)}});
+  };
+  const Metric requests =
+      Counter("cache_requests_total", "Keys that a cache was asked for.");
+  of_each(requests.Where("result", "hit"), &CacheStatus::hits);
+  of_each(requests.Where("result", "stale_hit"), &CacheStatus::stale_hits);
+  of_each(requests.Where("result", "miss"), &CacheStatus::misses);
+  // The lines of one summary must follow each other.
+  const Metric loads{"summary", "cache_load_duration_seconds",
+                     "Time in the loader, for each key that was loaded."};
+  for (const CacheStatus& each : s.caches) {
+    out.Add(loads, each.load_time, {{"cache", LabelOf(each.name)}}, "_sum");
+    out.Add(loads, each.loads, {{"cache", LabelOf(each.name)}}, "_count");
+  }
+  of_each(Counter("cache_load_errors_total", "Keys whose load has failed."),
+          &CacheStatus::load_errors);
+  of_each(Counter("cache_dropped_fills_total",
+                  "Loaded values that the group has not stored."),
+          &CacheStatus::dropped_fills);
+  of_each(
+      Gauge("cache_pending_fills", "Loaded values that only this node has."),
+      &CacheStatus::pending_fills);
+  of_each(Gauge("cache_pending_bytes", "The memory of the pending fills."),
+          &CacheStatus::pending_bytes);
+  of_each(Gauge("cache_undelivered_invalidations",
+                "Invalidations that the group has not taken yet."),
+          &CacheStatus::undelivered_invalidations);
+}
+
 void ExposeSentinel(const NodeStatus& s, Exposition& out) {
   if (s.server.group.empty()) return;
   out.Add(Gauge("members", "Members that vote."),
@@ -245,6 +277,7 @@ std::string Metrics(const NodeStatus& status) {
   ExposeData(status, out);
   ExposeOperations(status, out);
   ExposeRecipes(status, out);
+  ExposeCaches(status, out);
   ExposeSentinel(status, out);
   ExposeUpgrade(status, out);
   return out.Take();

@@ -31,6 +31,7 @@ enum Section {
   kReplication,
   kForwarding,
   kErrorstats,
+  kCaches,
 };
 enum MetricUnit {
   kNumber,
@@ -229,6 +230,9 @@ void VisitActivity(auto& s, auto&& row) {
   row("watchers", s.watchers);
   row("queues", s.queues);
   row("locks", s.locks);
+  row("caches", s.caches);
+  row("cache_entries", s.cache_entries, Info{kCaches, "cache_entries"},
+      Gauge("cache_entries", "Stored entries of all caches."));
 }
 
 void VisitGroup(auto& s, auto&& row) {

@@ -356,6 +356,7 @@ constexpr struct InfoSection {
     {"Keyspace", "keyspace", kOfServer, KeyspaceSection},
     {"Sentinel", "sentinel", kOfSentinel, SentinelSection},
     {"Forwarding", "forwarding", kOfServer | kWithNode | kOnlyByName},
+    {"Caches", "caches", kOfServer | kWithNode | kOnlyByName},
     {"Hotkeys", "hotkeys", kOfServer | kWithNode | kOnlyByName},
     {"Bigkeys", "bigkeys", kOfServer | kWithNode | kOnlyByName},
 };
