@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "vigil/internal/dashboard/remedies.h"
+#include "vigil/internal/dashboard/status_page.h"
 
 namespace vigil::dashboard {
 namespace {
@@ -89,6 +90,40 @@ Survey GroupOfTwo() {
   b.role.role = NodeRole::kReplica;
   b.linked = true;
   return survey;
+}
+
+TEST(Survey, NamesTheNodeAndTheCacheOfUndeliveredInvalidations) {
+  Survey survey = GroupOfTwo();
+  survey.nodes["b"]->caches = {
+      {.name = "pages", .undelivered_invalidations = 2}, {.name = "users"}};
+  EXPECT_THAT(survey.Remarks(),
+              ElementsAre(HasSubstr(
+                  "b: the cache 'pages' has undelivered invalidations (2)")));
+}
+
+TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
+  Survey survey = GroupOfTwo();
+  const CacheStatus users{.name = "users",
+                          .hits = 40,
+                          .stale_hits = 3,
+                          .misses = 7,
+                          .loads = 5,
+                          .load_errors = 1,
+                          .load_time = absl::Milliseconds(20),
+                          .dropped_fills = 2};
+  survey.nodes["a"]->caches = {users};
+  survey.nodes["b"]->caches = {{.name = "pages"}, users};
+  survey.nodes["c"] = absl::UnavailableError("down");
+  StatusPage page([&] { return survey; });
+  EXPECT_THAT(
+      page.Answer({.path = "/status.json"}).body,
+      HasSubstr(
+          R"("caches":[{"name":"pages","hit ratio":"-","hits":0,)"
+          R"("stale hits":0,"misses":0,"loads":0,"mean load time":"-",)"
+          R"("load errors":0,"dropped fills":0},)"
+          R"({"name":"users","hit ratio":"86.0 %","hits":80,)"
+          R"("stale hits":6,"misses":14,"loads":10,"mean load time":"4ms",)"
+          R"("load errors":2,"dropped fills":4}])"));
 }
 
 TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {

@@ -94,6 +94,23 @@ Json LockJson(const LockStatus& lock) {
                        {"waiters", lock.waiters}});
 }
 
+Json CacheJson(const CacheStatus& cache) {
+  const std::string mean_load_time =
+      cache.loads == 0
+          ? "-"
+          : absl::FormatDuration(absl::Trunc(cache.load_time / cache.loads,
+                                             absl::Microseconds(1)));
+  return Json::Object({{"name", cache.name},
+                       {"hit ratio", HitRatioOf(cache)},
+                       {"hits", cache.hits},
+                       {"stale hits", cache.stale_hits},
+                       {"misses", cache.misses},
+                       {"loads", cache.loads},
+                       {"mean load time", mean_load_time},
+                       {"load errors", cache.load_errors},
+                       {"dropped fills", cache.dropped_fills}});
+}
+
 Json FailoverJson(const FailoverReport& report) {
   return Json::Object({{"epoch", report.epoch},
                        {"from", report.old_master},
@@ -147,6 +164,7 @@ void StatusPage::Refresh() {
                     {"refused", survey.Refused()},
                     {"remarks", Json::Array(survey.Remarks(), std::identity())},
                     {"nodes", Json::Array(group.nodes, node)},
+                    {"caches", Json::Array(survey.Caches(), CacheJson)},
                     {"queues", Json::Array(master->queues, QueueJson)},
                     {"locks", Json::Array(master->locks, LockJson)},
                     {"failovers", Json::Array(failovers_, failover)}});

@@ -18,6 +18,20 @@ bool IsVoter(const TopologyNode& node) {
          node.kind != MemberKind::kNewcomer;
 }
 
+void AddTo(CacheStatus& sum, const CacheStatus& cache) {
+  sum.name = cache.name;
+  sum.hits += cache.hits;
+  sum.stale_hits += cache.stale_hits;
+  sum.misses += cache.misses;
+  sum.loads += cache.loads;
+  sum.load_errors += cache.load_errors;
+  sum.load_time += cache.load_time;
+  sum.dropped_fills += cache.dropped_fills;
+  sum.pending_fills += cache.pending_fills;
+  sum.pending_bytes += cache.pending_bytes;
+  sum.undelivered_invalidations += cache.undelivered_invalidations;
+}
+
 }  // namespace
 
 Survey::Survey(const Client& client) {
@@ -205,6 +219,18 @@ std::string Survey::Protocol() const {
       absl::StrJoin(holds, "; "));
 }
 
+std::vector<CacheStatus> Survey::Caches() const {
+  std::map<std::string, CacheStatus> by_name;
+  for (const auto& [name, status] : nodes) {
+    if (!status.ok()) continue;
+    for (const CacheStatus& cache : status->caches)
+      AddTo(by_name[cache.name], cache);
+  }
+  std::vector<CacheStatus> sums;
+  for (auto& [name, sum] : by_name) sums.push_back(std::move(sum));
+  return sums;
+}
+
 std::vector<std::string> Survey::Remarks() const {
   std::vector<std::string> lines;
   std::set<std::string> losses;  // every node knows of the same
@@ -237,6 +263,12 @@ std::vector<std::string> Survey::Remarks() const {
     if (status->dropped_writes != 0)
       remark(status->dropped_writes,
              " writes were dropped; see `vigil-cli dropped`");
+    for (const CacheStatus& cache : status->caches) {
+      if (cache.undelivered_invalidations == 0) continue;
+      remark("the cache '", cache.name, "' has undelivered invalidations (",
+             cache.undelivered_invalidations,
+             "), so other nodes may serve old values");
+    }
     if (status->repairs != 0)
       remark("had damaged data, and took those of its group");
     if (status->missing_records != 0)
@@ -277,6 +309,15 @@ std::string HolderOf(const LockStatus& lock) {
   return lock.heartbeat_age < lock.ttl
              ? lock.holder
              : lock.holder + " (silent for " + Age(lock.heartbeat_age) + ")";
+}
+
+std::string HitRatioOf(const CacheStatus& cache) {
+  const uint64_t hits = cache.hits + cache.stale_hits;
+  const uint64_t requests = hits + cache.misses;
+  if (requests == 0) return "-";
+  return Sprintf("%.1f", 100 * static_cast<double>(hits) /
+                             static_cast<double>(requests)) +
+         " %";
 }
 
 std::string JsonString(const std::string& text) {

@@ -40,6 +40,8 @@ struct Survey {
   std::string StateOf(const TopologyNode& node) const;
   // The group's protocol, and who holds back an upgrade. Empty: the master does not answer.
   std::string Protocol() const;
+  // Each cache, summed over the nodes that have answered, and ordered by name.
+  std::vector<CacheStatus> Caches() const;
   // What needs attention, a line each.
   std::vector<std::string> Remarks() const;
 
@@ -53,6 +55,8 @@ std::string Bytes(uint64_t bytes);    // "12.3 MiB"
 std::string Age(absl::Duration age);  // "1m3s"
 // "b", "b (silent for 12s)" or "-".
 std::string HolderOf(const LockStatus& lock);
+// "85.0 %", with stale hits as hits; "-" before the first request.
+std::string HitRatioOf(const CacheStatus& cache);
 // With its quotes. The result is ASCII, and has nothing that HTML takes for markup.
 std::string JsonString(const std::string& text);
 
