@@ -48,6 +48,9 @@ CASES = {
                          {"memory_used_bytes": "95x60", "memory_limit_bytes": NEVER, "memory_evicts": NEVER}),
     "DeadLetters": ({"queue_jobs queue=q state=dead": JUST_NOW},
                     {"queue_jobs queue=q state=dead": NEVER, "queue_jobs queue=q state=ready": ALWAYS}),
+    "UndeliveredInvalidations": ({"cache_undelivered_invalidations cache=c": "0x57 1x2"},
+                                 {"cache_undelivered_invalidations cache=c": JUST_NOW},
+                                 {"cache_undelivered_invalidations cache=c": "1x59 0"}),
 }
 # The same, but with a value an hour. The rules are asked at 60 hours after the start of 1970.
 HOUR = 3600

@@ -27,7 +27,7 @@ def get(port, path):
 
 
 class Monitored(Test):
-    """Three members after a handover and a write, with a job, a lock and a certificate, which some metrics wait for."""
+    """Three members after a handover and a write, with a job, a lock, a cache and a certificate, which some metrics wait for."""
 
     def setUp(self):
         super().setUp()
@@ -48,6 +48,7 @@ class Monitored(Test):
         master = until(lambda: next((each for each in self.servers if each.redis.role()[0] == "master"), None))
         master.redis.execute_command("QUEUE.PUSH", "mail", "job")
         master.redis.execute_command("LOCK.ACQUIRE", "report", "TTL", 3_600_000)
+        master.redis.execute_command("CACHE.GETIFPRESENT", "pages", "home")
 
 
 class Names(Monitored):

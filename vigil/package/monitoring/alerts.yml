@@ -67,6 +67,10 @@ groups:
       - alert: VigilDeadLetters
         expr: max by (job, namespace, group, queue) (vigil_queue_jobs{state="dead"}) > 0
         annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
+      - alert: VigilUndeliveredInvalidations
+        expr: vigil_cache_undelivered_invalidations > 0
+        for: 1m
+        annotations: {summary: "{{ $labels.node }} cannot invalidate {{ $labels.cache }} on other nodes: see vigil-cli status"}
       - alert: VigilCertificateExpiresSoon  # shorten the time if yours are renewed later than that
         expr: vigil_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         annotations: {summary: "The certificate of {{ $labels.node }}, or its authority, ends within a week"}
