@@ -1,4 +1,4 @@
-"""The queue, the lock, the rate limiter, the loader and asyncio of the Python module.
+"""The queue, the lock, the rate limiter, the cache and asyncio of the Python module.
 
     python_recipes_test.py LIBRARY PUSH_JOBS
 """
@@ -239,28 +239,56 @@ class Lock(NodeTest):
         self.assertEqual((first.result(), second.result()), (None, "finished"))
 
 
+class Caches(NodeTest):
+    def test_callers_that_miss_together_share_one_load(self):
+        cache, loads = vigil.Cache(self.node, "c", timeout=60), []
+
+        def load():
+            loads.append(1)
+            until(lambda: self.node.redis().info("commandstats")["cmdstat_cache.mget"]["calls"] >= 4)
+            return "value"
+
+        results = self.threads.map(lambda _: cache.get("k", load), range(4))
+        self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
+
+    def test_a_loader_gets_the_missing_keys_and_sets_their_options(self):
+        cache, asked = vigil.Cache(self.node, "c", not_found_ttl=3600), []
+
+        def load(keys):
+            asked.append(sorted(keys))
+            return {"tagged": vigil.CacheEntry("t", tags=["x"]), "brief": vigil.CacheEntry(b"", ttl=0)}
+
+        cache.set("set", "s")
+        for _ in range(2):
+            self.assertEqual(cache.get_many(["set", "tagged", "none", "brief"], load), [b"s", b"t", None, b""])
+        self.assertEqual(asked, [["brief", "none", "tagged"], ["brief"]])
+        cache.invalidate_tag("x")
+        self.assertEqual((cache.get_if_present("tagged"), cache.get_if_present("set")), (None, b"s"))
+        pipeline = self.node.redis().pipeline()
+        cache.clear(pipeline=pipeline)
+        self.assertEqual(cache.get_if_present("set"), b"s")
+        pipeline.execute()
+        self.assertIsNone(cache.get_if_present("set"))
+        cache.set("set", "s")
+        cache.invalidate("set")
+        self.assertIsNone(cache.get_if_present("set"))
+
+    def test_the_exception_of_a_loader_is_raised_unless_there_is_a_stale_value(self):
+        cache = vigil.Cache(self.node, "c", stale_if_error=3600)
+        self.assertRaises(redis.ResponseError, cache.get, "a", lambda: self.node.redis().execute_command("NONSENSE"))
+        self.assertRaisesRegex(vigil.Error, "is loading", cache.get, "b", lambda: cache.get("b", str))
+        self.assertRaises(SystemExit, cache.get, "c", sys.exit)
+        self.assertEqual(cache.get("c", lambda: "next"), b"next")
+        cache.set("d", "stale", ttl=0.001)
+        until(lambda: cache.get_if_present("d") is None)
+        self.assertEqual(cache.get("d", lambda: 1 / 0), b"stale")
+
+
 class Others(NodeTest):
     def test_a_limiter_refuses_beyond_its_limit(self):
         limiter = vigil.RateLimiter(self.node, "logins", limit=2, window=3600)
         self.assertEqual([bool(limiter.take(user)) for user in "aaab"], [True, True, False, True])
         self.assertGreater(limiter.take("a").retry_after, 3000)
-
-    def test_callers_that_miss_together_share_one_load(self):
-        loads = []
-
-        def load():
-            loads.append(1)
-            until(lambda: self.node.redis().info("commandstats")["cmdstat_load.claim"]["calls"] >= 4)
-            return "value"
-
-        results = self.threads.map(lambda _: self.node.get_or_load("k", load, 100, timeout=60), range(4))
-        self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
-        self.assertGreater(self.node.redis().ttl("k"), 0)
-        self.assertRaises(ZeroDivisionError, self.node.get_or_load, "other", lambda: 1 / 0)
-        self.node.get_or_load("other", lambda: self.node.set("other", "newer"), timeout=60)
-        self.assertEqual(self.node.get("other"), b"newer")
-        self.assertEqual(self.node.get_or_load("stale", lambda: str(self.node.delete("stale"))), b"False")
-        self.assertIsNone(self.node.get("stale"))
 
     def test_the_example_of_the_readme_runs(self):
         [code] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)

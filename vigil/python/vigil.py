@@ -14,6 +14,7 @@ import asyncio
 import atexit
 import concurrent.futures
 import contextlib
+import contextvars
 import ctypes
 import ctypes.util
 import dataclasses
@@ -39,14 +40,14 @@ if typing.TYPE_CHECKING:
     import redis
     from redis.asyncio import Redis as _AsyncRedis
 
-__all__ = ["Decision", "Error", "Job", "Lock", "Node", "Queue", "RateLimiter", "__version__"]
+__all__ = ["Cache", "CacheEntry", "Decision", "Error", "Job", "Lock", "Node", "Queue", "RateLimiter", "__version__"]
 
 _Bytes = typing.Union[str, bytes, bytearray, memoryview]  # or any other buffer
 _Time = typing.Union[float, datetime.timedelta]  # a number is in seconds
 _Default = typing.TypeVar("_Default")
 _Result = typing.TypeVar("_Result")
 
-_CANCELLED, _INVALID, _TIMED_OUT, _NOT_FOUND = 1, 3, 4, 5
+_CANCELLED, _UNKNOWN, _INVALID, _TIMED_OUT, _NOT_FOUND = 1, 2, 3, 4, 5
 _EXHAUSTED, _REFUSED, _ABORTED, _INTERNAL, _UNAVAILABLE = 8, 9, 10, 13, 14
 _SOCKET_PATH_BYTES_MAX = 107
 
@@ -314,37 +315,6 @@ class Node:
         key = _bytes(key)
         return _call_and_wait(_delete, self._node, _options(database, timeout, ack), key, len(key), None)
 
-    def get_or_load(self, key: _Bytes, loader: typing.Callable[[], _Bytes], ttl: _Time | None = None,
-                    *, timeout: _Time = 5) -> bytes:
-        """After a miss, returns what `loader` returns, and stores it unless the key was set or deleted
-        meanwhile. Callers in the whole group wait for one loader; after half of `timeout`, the next loads."""
-        if (value := self.get(key)) is not None:
-            return value
-        if not 0 <= _seconds(timeout) <= 60 or (ttl is not None and _seconds(ttl) <= 0):
-            raise ValueError("ttl must be positive, and timeout from 0 to 60 seconds")
-        key, end = _bytes(key), _now() + _seconds(timeout)
-
-        def send(verb, *words):
-            with contextlib.suppress(Error):  # a cache must answer even without its group
-                return _command(self, "LOAD." + verb, key, *words)
-            return None
-
-        while claim := _fields(send("CLAIM", "TIMEOUT", _ms(timeout)) or []):
-            if claim["granted"] or _now() >= end:
-                break
-            time.sleep(_POLL_SECONDS)
-            if (value := self.get(key)) is not None:
-                return value
-        ending: tuple = ("RELEASE",)
-        try:
-            if (value := self.get(key)) is None:
-                value = _bytes(loader())
-                ending = ("FILL", value, *(() if ttl is None else ("TTL", _ms(ttl))))
-            return value
-        finally:
-            if claim:
-                send(ending[0], claim["lease"], *ending[1:])
-
     async def get_async(self, key: _Bytes, default: _Default | None = None,
                         **options: typing.Any) -> bytes | _Default | None:
         """As get(). Unless that reads local memory, it runs in the loop's executor."""
@@ -450,7 +420,7 @@ _BACK_OFF_SECONDS = 0.1  # a fraction of a failover
 _TRANSIENT = _TIMED_OUT, _EXHAUSTED, _UNAVAILABLE
 # By the first word of an error, or by the class that a version of redis-py has for it.
 _CODES = {"TIMEOUT": _TIMED_OUT, "ConnectionError": _TIMED_OUT, "TimeoutError": _TIMED_OUT,
-          "NOJOB": _NOT_FOUND, "OOM": _EXHAUSTED, "OutOfMemoryError": _EXHAUSTED,
+          "NOJOB": _NOT_FOUND, "LOADFAILED": _UNKNOWN, "OOM": _EXHAUSTED, "OutOfMemoryError": _EXHAUSTED,
           "ReadOnlyError": _REFUSED, "MISCONF": _INTERNAL, "NOREPLICAS": _UNAVAILABLE,
           "TRYAGAIN": _UNAVAILABLE, "TryAgainError": _UNAVAILABLE, "BusyLoadingError": _UNAVAILABLE}
 
@@ -463,36 +433,12 @@ def _ms(period):
     return math.ceil(min(round(_seconds(period) * 1000, 3), 1e12))  # 30 years stand for infinity
 
 
-def _command(node, *words, wait=0.0, stop=None):
-    """Never sends it twice. `wait`: the seconds that it may take, beyond those of any command.
-    Once `stop` is set, it returns None, unless the reply is on its way."""
+@contextlib.contextmanager
+def _translating_errors(node):
+    """Raises an Error in place of an exception of redis-py."""
     import redis  # pylint: disable=import-outside-toplevel,redefined-outer-name
-    end, stopped = _now() + wait + _REPLY_SECONDS, False
     try:
-        with node._recipes_client.client() as client:  # pylint: disable=protected-access
-            connection = client.connection
-            try:
-                connection.send_command(*words)
-                # Not can_read(), which takes a signal handler's TimeoutError for its own, and may drop the reply.
-                reply = select.poll()
-                reply.register(connection._sock, select.POLLIN)  # pylint: disable=protected-access
-                while not stopped and not reply.poll(1000 * (_POLL_SECONDS if stop else 1)):
-                    if _now() >= end:
-                        raise redis.TimeoutError("the node has not answered in time; the outcome is unknown")
-                    if stopped := stop is not None and stop.is_set():
-                        # The port then sends its reply, or gives back what it has taken.
-                        connection._sock.shutdown(socket.SHUT_WR)  # pylint: disable=protected-access
-                return connection.read_response()
-            except redis.ResponseError:
-                raise
-            except BaseException as error:
-                connection.disconnect()  # or the next command would get this one's reply
-                if stopped and isinstance(error, (redis.RedisError, OSError)):
-                    return None
-                raise
-            finally:
-                if stopped:
-                    connection.disconnect()
+        yield
     except redis.RedisError as error:
         if node not in _open_nodes:
             raise Error(_CANCELLED, "the node is closed") from error
@@ -500,6 +446,46 @@ def _command(node, *words, wait=0.0, stop=None):
             raise unsent from None  # of Node.connect
         code = _CODES.get(type(error).__name__) or _CODES.get(str(error).partition(" ")[0], _INVALID)
         raise Error(code, str(error)) from error
+
+
+def _exchange(connection, *words, wait=0.0, stop=None):
+    """Sends a command, never twice, and returns its reply. `wait`: the seconds that it may take, beyond those of
+    any command. Once `stop` is set, it returns None, unless the reply is on its way."""
+    import redis  # pylint: disable=import-outside-toplevel,redefined-outer-name
+    end, stopped = _now() + wait + _REPLY_SECONDS, False
+    try:
+        connection.send_command(*words)
+        # Not can_read(), which takes a signal handler's TimeoutError for its own, and may drop the reply.
+        reply = select.poll()
+        reply.register(connection._sock, select.POLLIN)  # pylint: disable=protected-access
+        while not stopped and not reply.poll(1000 * (_POLL_SECONDS if stop else 1)):
+            if _now() >= end:
+                raise redis.TimeoutError("the node has not answered in time; the outcome is unknown")
+            if stopped := stop is not None and stop.is_set():
+                # The port then sends its reply, or gives back what it has taken.
+                connection._sock.shutdown(socket.SHUT_WR)  # pylint: disable=protected-access
+        return connection.read_response()
+    except redis.ResponseError:
+        raise
+    except BaseException as error:
+        connection.disconnect()  # or the next command would get this one's reply
+        if stopped and isinstance(error, (redis.RedisError, OSError)):
+            return None
+        raise
+    finally:
+        if stopped:
+            connection.disconnect()
+
+
+def _command(node, *words, pipeline=None, **waiting):
+    """As _exchange, on any connection. With a `pipeline`, it adds the command to that transaction, and returns True."""
+    if pipeline is None:
+        with _translating_errors(node), node._recipes_client.client() as client:  # pylint: disable=protected-access
+            return _exchange(client.connection, *words, **waiting)
+    if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
+        raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
+    pipeline.execute_command(*words)
+    return True
 
 
 def _fields(reply):
@@ -748,14 +734,9 @@ class Queue:
         self._node, self._name, self._lease, self._max_attempts = node, _bytes(name), lease, max_attempts
         self._backoff, self._max_backoff = _seconds(backoff), _seconds(max_backoff)
 
-    def _send(self, verb, *words, pipeline=None, **waiting):
+    def _send(self, verb, *words, **options):
         words = [each.encode(errors="surrogateescape") if isinstance(each, str) else each for each in words]
-        if pipeline is None:
-            return _command(self._node, "QUEUE." + verb, self._name, *words, **waiting)
-        if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
-            raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
-        pipeline.execute_command("QUEUE." + verb, self._name, *words)
-        return True
+        return _command(self._node, "QUEUE." + verb, self._name, *words, **options)
 
     def push(self, data: _Bytes, *, id: str | None = None,  # pylint: disable=redefined-builtin
              delay: _Time = 0, priority: int = 0, pipeline: redis.client.Pipeline | None = None) -> str | None:
@@ -886,3 +867,122 @@ class RateLimiter:
 
     async def take_async(self, key: _Bytes, cost: int = 1) -> Decision:
         return await _in_executor(self.take, key, cost)
+
+
+@dataclasses.dataclass(frozen=True)
+class CacheEntry:
+    """What a loader returns in place of a plain value, to give its entry a time to live or tags."""
+
+    value: _Bytes | None  # None: not found
+    ttl: _Time | None = None  # replaces the cache's ttl or not_found_ttl; 0: it is not cached
+    tags: typing.Sequence[_Bytes] = ()
+
+
+_Key = typing.TypeVar("_Key", bound=typing.Union[str, bytes])
+_Loaded = typing.Union[_Bytes, CacheEntry, None]
+# The node, the cache's name and the key of each load that this thread or task is running.
+_loading: contextvars.ContextVar[frozenset] = contextvars.ContextVar("vigil_loading", default=frozenset())
+
+
+def _entry_options(ttl, tags):
+    if isinstance(tags, (str, bytes)):
+        raise TypeError("tags must be a list of tags")
+    return [*(() if ttl is None else ("TTL", _ms(ttl))), *(word for tag in tags for word in ("TAG", _bytes(tag)))]
+
+
+class Cache:
+    """A read-through cache that the nodes of a group share, also with C++. No read waits for the group, unless
+    once_per_group is set. The options are those of CacheOptions in vigil/cache_options.h. Thread-safe."""
+
+    def __init__(self, node: Node, name: _Bytes, *, ttl: _Time = 300, jitter: float = 0,
+                 stale_while_revalidate: _Time = 0, stale_if_error: _Time = 0, not_found_ttl: _Time = 0,
+                 timeout: _Time = 5, abandon_load_after: _Time = 60, once_per_group: bool = False):
+        self._node, self._name, self._timeout = node, _bytes(name), _seconds(timeout)
+        self._lifetime = ("TTL", _ms(ttl), "JITTER", jitter, "SWR", _ms(stale_while_revalidate),
+                          "SIE", _ms(stale_if_error))
+        self._load_options = ("NOTFOUNDTTL", _ms(not_found_ttl), "TIMEOUT", _ms(timeout),
+                              "ABANDON", _ms(abandon_load_after), *(("ONCE",) if once_per_group else ()))
+
+    def get(self, key: str | bytes, loader: typing.Callable[[], _Loaded]) -> bytes | None:
+        """Returns the value, or None if it is not found. After a miss it calls `loader` on this thread. Callers that
+        miss the key on this node meanwhile wait for that load. If the loader raises an exception, so does this call,
+        and those callers raise Error, unless the cache has a stale value to serve."""
+        return self.get_many([key], lambda _: {key: _refuse_coroutine(loader(), "use a plain function")})[0]
+
+    def get_many(self, keys: typing.Iterable[_Key],
+                 loader: typing.Callable[[list[_Key]], typing.Mapping[_Key, _Loaded]]) -> list[bytes | None]:
+        """As get(), for up to 10,000 keys. `loader` gets the keys that nobody else is loading. A key that it leaves
+        out is not found. It is called once more if a load of another caller turns out to be outdated."""
+        keys = list(keys)
+        if not keys:
+            return []
+        names = [_bytes(key) for key in keys]
+        if not _loading.get().isdisjoint((self._node, self._name, name) for name in names):
+            raise Error(_REFUSED, "a loader has asked the cache for a key that it is loading")
+        with _translating_errors(self._node):
+            client = self._node._recipes_client.client()  # pylint: disable=protected-access
+        with client:  # a load belongs to its connection
+            def send(verb, *words):
+                with _translating_errors(self._node):
+                    return _fields(_exchange(client.connection, "CACHE." + verb, self._name, *words,
+                                             wait=2 * self._timeout))
+
+            try:
+                reply = send("MGET", len(names), *names, *self._lifetime, *self._load_options)
+                while "token" in reply:
+                    reply = self._load(send, reply, names, dict(zip(names, keys)), loader)
+                return reply["values"]
+            except BaseException:
+                client.connection.disconnect()  # if the load has not ended, another caller takes it over
+                raise
+
+    def _load(self, send, load, names, keys_by_name, loader):
+        """Calls the loader, and returns the port's next reply."""
+        outer = _loading.set(_loading.get() | {(self._node, self._name, name) for name in load["keys"]})
+        try:
+            loaded = _refuse_coroutine(loader([keys_by_name[name] for name in load["keys"]]), "use a plain function")
+            values, words = {}, []
+            for name in load["keys"]:
+                found = loaded.get(keys_by_name[name])
+                entry = found if isinstance(found, CacheEntry) else CacheEntry(found)
+                values[name] = None if entry.value is None else _bytes(entry.value)
+                words += ["NOTFOUND"] if entry.value is None else ["VALUE", values[name]]
+                words += _entry_options(entry.ttl, entry.tags)
+        except Exception as failure:  # pylint: disable=broad-except
+            with contextlib.suppress(Error):
+                reply = send("FAIL", load["token"], repr(failure).encode(errors="replace")[:1024])
+                logging.getLogger("vigil").warning("a loader of the cache %r has failed: %r", self._name, failure)
+                return reply
+            raise
+        finally:
+            _loading.reset(outer)
+        try:
+            return send("FILL", load["token"], *words)
+        except Error as error:
+            # The directory's owner may have ended during the load. The values are good all the same.
+            if error.code not in _TRANSIENT or len(values) < len(keys_by_name):
+                raise
+            return {"values": [values[name] for name in names]}
+
+    def get_if_present(self, key: _Bytes) -> bytes | None:
+        """Returns the value if the cache has one that is not stale. It neither loads nor waits for a load."""
+        return _command(self._node, "CACHE.GETIFPRESENT", self._name, _bytes(key))
+
+    def set(self, key: _Bytes, value: _Bytes, *, ttl: _Time | None = None, tags: typing.Sequence[_Bytes] = ()) -> None:
+        """Replaces the value, and discards the loads of the key that have begun on any node."""
+        _command(self._node, "CACHE.SET", self._name, _bytes(key), _bytes(value), *self._lifetime,
+                 *_entry_options(ttl, tags))
+
+    def invalidate(self, key: _Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
+        """Call it after the source has changed. If the group cannot take the invalidation, it raises Error; the node
+        has then applied the invalidation, and delivers it later. With a `pipeline` of node.redis(), the invalidation
+        takes effect with that transaction's other writes, or not at all."""
+        _command(self._node, "CACHE.INVALIDATE", self._name, _bytes(key), pipeline=pipeline)
+
+    def invalidate_tag(self, tag: _Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
+        """As invalidate(), for all entries with this tag."""
+        _command(self._node, "CACHE.INVALIDATETAG", self._name, _bytes(tag), pipeline=pipeline)
+
+    def clear(self, *, pipeline: redis.client.Pipeline | None = None) -> None:
+        """As invalidate(), for all entries."""
+        _command(self._node, "CACHE.CLEAR", self._name, pipeline=pipeline)
