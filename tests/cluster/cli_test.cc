@@ -68,6 +68,29 @@ TEST_F(Cli, PrintsEveryTypeToItsEnd) {
   EXPECT_THAT(Run({"get", "list", "--details"}), Ends(0, ", ttl 2h"));
 }
 
+TEST_F(Cli, ListsAndInvalidatesCaches) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  const Cache<std::string> cache(group.master(), "pages");
+  for (const char* key : {"a", "b", "c"})
+    ASSERT_TRUE(cache.Set(key, "v", {.tags = {std::string("of-") + key}}).ok());
+  const auto present = [&] {
+    std::string keys;
+    for (const char* key : {"a", "b", "c"})
+      keys += cache.GetIfPresent(key).ok() ? key : "";
+    return keys;
+  };
+  EXPECT_THAT(Run({"cache", "invalidate", "pages"}), Ends(2, "--tag"));
+  EXPECT_THAT(Run({"cache", "invalidate", "pages", "a"}), Ends(0, "OK"));
+  EXPECT_EQ(present(), "bc");
+  EXPECT_THAT(Run({"cache", "invalidate", "pages", "--tag", "of-b"}), Ends(0));
+  EXPECT_EQ(present(), "c");
+  EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(0));
+  EXPECT_EQ(present(), "");
+  EXPECT_THAT(Run({"cache", "list"}),
+              AllOf(Ends(0), testing::ContainsRegex("pages +3 +0 +6 ")));
+}
+
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   // A master that hears no replica for half of this refuses quorum writes.
   LiveGroup group(3,
@@ -118,6 +141,7 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
   EXPECT_TRUE(master.Set("k", "v").ok());
   EXPECT_THAT(Run({"explain"}), Ends(0, "TAKES NO QUORUM WRITES"));
   EXPECT_THAT(Run({"explain"}), Ends(0, "run `vigil-cli recover`"));
+  EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(3, "repeat the command"));
 }
 
 TEST_F(Cli, ChangesMembers) {

@@ -51,6 +51,10 @@ struct Arguments {
   bool raw = false;
   bool details = false;
   bool if_absent = false;
+
+  std::string cache;
+  std::optional<std::string> cache_key;
+  std::optional<std::string> tag;
 };
 
 using Answer = absl::StatusOr<bool>;
@@ -79,6 +83,11 @@ Answer GetKey(Client& client, const Arguments& arguments);
 Answer SetKey(Client& client, const Arguments& arguments);
 Answer DeleteKeys(Client& client, const Arguments& arguments);
 Answer ScanKeys(Client& client, const Arguments& arguments);
+
+// cache_commands.cc
+Answer ListCaches(Client& client, const Arguments& arguments);
+Answer InvalidateCache(Client& client, const Arguments& arguments);
+Answer ClearCache(Client& client, const Arguments& arguments);
 
 // change_commands.cc
 Answer AddMember(Client& client, const Arguments& arguments);

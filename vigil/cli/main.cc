@@ -34,7 +34,7 @@ constexpr char kFooter[] =
 Exit status:
   0  done
   1  no: the key is missing, nothing was applied, (status) the group or a node takes no
-     writes or needs an operator, or (config) some node was left out
+     writes or needs an operator, or (config, cache list) some node was left out
   2  a bad argument, or --yes is needed
   3  no node or no master was in reach, or it was busy; nothing was changed; try again
   4  the secret or certificate was refused, or does not allow this
@@ -141,6 +141,7 @@ class CommandLine {
     AddConnection();
     AddViews();
     AddKeys();
+    AddCaches();
     AddChanges();
     AddConfig();
     AddRdbFiles();
@@ -308,19 +309,39 @@ class CommandLine {
 
     for (CLI::App* const each : {&get, &set, &del, &scan})
       each->add_option("--db", a_.database, "The database; default: 0");
+    for (CLI::App* const each : {&set, &del}) AddAck(*each);
+  }
+
+  void AddAck(CLI::App& to) {
     static const std::map<std::string, Ack::Level> acks = {
         {"memory", Ack::kMemory},
         {"disk", Ack::kDisk},
         {"quorum", Ack::kQuorum},
         {"quorum-durable", Ack::kQuorumDurable}};
-    for (CLI::App* const each : {&set, &del}) {
-      each->add_option_function<std::string>(
-              "--ack",
-              [this](const std::string& name) { a_.ack = acks.at(name); },
-              "What to wait for; default: quorum, or memory in the available "
-              "mode")
-          ->check(CLI::IsMember(&acks));
+    to.add_option_function<std::string>(
+          "--ack", [this](const std::string& name) { a_.ack = acks.at(name); },
+          "What to wait for; default: quorum, or memory in the available mode")
+        ->check(CLI::IsMember(&acks));
+  }
+
+  void AddCaches() {
+    CLI::App& cache = AddGroup("cache", "List caches, or invalidate entries");
+    Add(cache, "list",
+        "Show the statistics of each cache, summed over all nodes", ListCaches);
+    CLI::App& invalidate =
+        Add(cache, "invalidate", "Discard one entry, or all entries with a tag",
+            InvalidateCache);
+    CLI::App& clear =
+        Add(cache, "clear", "Discard all entries of a cache", ClearCache);
+    for (CLI::App* const each : {&invalidate, &clear}) {
+      each->add_option("NAME", a_.cache, "Of the cache")->required();
+      AddAck(*each);
     }
+    invalidate.add_option_function<std::string>(
+        "KEY", [this](const std::string& key) { a_.cache_key = key; });
+    invalidate.add_option_function<std::string>(
+        "--tag", [this](const std::string& tag) { a_.tag = tag; },
+        "In place of a KEY");
   }
 
   void AddChanges() {
