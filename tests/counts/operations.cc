@@ -82,6 +82,15 @@ void Strings(Node& node) {
   Use("get", [&](size_t i) { return node.Get(kNames[i]).ok(); });
 }
 
+// A hit without tags. Set stores each entry before it returns, so no hit is that of a pending fill.
+void Caches(Node& node) {
+  const Cache<std::string> cache(node, "cache", {.ttl = absl::Hours(1)});
+  Repeat(0, kCalls,
+         [&](size_t i) { return cache.Set(kNames[i], kValue).ok(); });
+  const auto miss = [] { return absl::InternalError("a miss"); };
+  Use("cache_get", [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
+}
+
 void Hashes(Node& node) {
   const auto hash = node.Hash("hash"), small = node.Hash("small");
   Grow("hash_set",
@@ -219,5 +228,6 @@ int main(int argc, char** argv) {
   vigil::Hashes(*node);
   vigil::OtherCollections(*node);
   vigil::Port(*node, dir);
+  vigil::Caches(*node);
   vigil::Replica();
 }
