@@ -12,8 +12,10 @@
 #include <iostream>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 std::string Render(std::string_view path);
 void WriteReport(uint64_t fencing_token);
@@ -32,7 +34,18 @@ struct Session {
   void set_visits(int visits);
 };
 
-absl::StatusOr<Session> ReadSession(std::string_view id);
+struct Product {
+  bool IsInitialized() const;
+  bool SerializeToString(std::string* bytes) const;
+  bool ParseFromString(const std::string& bytes);
+};
+
+extern vigil::Cache<Product> products;
+absl::StatusOr<Product> ReadProduct(std::string_view id);
+absl::StatusOr<std::map<std::string, Product>> ReadProducts(
+    const std::vector<std::string>& ids);
+void BeginReadProduct(std::string_view id, vigil::Done<Product> done);
+void UpdateProduct(std::string_view id);
 
 vigil::LogPosition LoadPosition();
 void SavePosition(const vigil::LogPosition& position);
