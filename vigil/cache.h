@@ -23,7 +23,7 @@
 //
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
 // entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store
-// has at most 1,024 names. If the name or an option is out of range, each call is
+// has at most 1,024 names in use. If the name or an option is out of range, each call is
 // kInvalidArgument. Entries are not keys: no Get, Scan or Watch of the store finds them.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives every call.
@@ -57,7 +57,7 @@
 namespace vigil {
 
 // The invalidations of one cache, as writes of a transaction or procedure. Each takes effect if
-// and when the transaction does. The transaction must declare the CacheKey of each.
+// and when the transaction does, also in this process, and none is kept after an error. The transaction must declare the CacheKey of each.
 //
 //   node->Update({"price:42", products.key("42")}, [&](vigil::Transaction& t) {
 //     t.Set("price:42", "990").IgnoreError();
@@ -172,9 +172,9 @@ class Cache {
   // and delivers it when it can. The call does not wait if the store knows that too few members
   // are in reach. A Set that fails is kept as an invalidation of its key.
 
-  // Replaces the value, and discards the loads of the key that have begun on any node. If two
-  // processes can change the source of a key at the same time, use Invalidate: their Sets may
-  // arrive in the other order.
+  // Replaces the value, and discards the loads of the key that have begun on any node. A Set may
+  // arrive after a later write that begins before the Set has returned OK. So if the source of a key
+  // can change twice at about the same time, use Invalidate.
   absl::StatusOr<Receipt> Set(std::string_view key, const T& value,
                               const CacheEntryOptions& entry = {}) const {
     return cache_.Set(key, {Codec::Encode(value), entry});
@@ -232,10 +232,11 @@ class Cache {
     internal::LoadedEntries all;
     for (const std::string& key : keys) {
       const auto found = loaded->find(key);
-      all.push_back({found == loaded->end()
-                         ? absl::NotFoundError("the loader has not found the key")
-                         : Encode(std::move(found->second)),
-                     std::move(entries[key])});
+      all.push_back(
+          {found == loaded->end()
+               ? absl::NotFoundError("the loader has not found the key")
+               : Encode(std::move(found->second)),
+           std::move(entries[key])});
     }
     return all;
   }
@@ -271,11 +272,11 @@ class AsyncCache {
                            const std::vector<std::string>&,
                            Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
-      Done<T> encode = [entry, loaded = std::move(loaded)](
-                           absl::StatusOr<T> value) mutable {
-        loaded(internal::LoadedEntries{
-            {Blocking::Encode(std::move(value)), *entry}});
-      };
+      Done<T> encode =
+          [entry, loaded = std::move(loaded)](absl::StatusOr<T> value) mutable {
+            loaded(internal::LoadedEntries{
+                {Blocking::Encode(std::move(value)), *entry}});
+          };
       if constexpr (std::invocable<Loader&, CacheEntryOptions&, Done<T>>) {
         loader(*entry, std::move(encode));
       } else {
@@ -347,7 +348,8 @@ class AsyncCache {
             return Blocking::Parse(bytes, (*values)[i]);
           },
           loader,
-          [values, convert, done = std::move(done)](absl::Status status) mutable {
+          [values, convert,
+           done = std::move(done)](absl::Status status) mutable {
             if (!done) return;
             if (!status.ok()) return done(std::move(status));
             done(convert(*values));

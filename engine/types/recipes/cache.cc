@@ -50,6 +50,16 @@ std::optional<CacheEntry> EntryToStore(Invocation& op) {
   return entry;
 }
 
+// Under kNoEviction an entry keeps its memory until it expires.
+bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
+  const size_t limit = op.workspace().max_memory();
+  return limit != 0 &&
+         key.stored.shard->options().eviction == Eviction::kNoEviction &&
+         op.value().size() > op.draft().SizeOf(key) &&
+         op.workspace().locks().data().used_bytes() + op.value().size() >
+             limit / 4 * 3;
+}
+
 // The keys name entries, tags or whole caches. ─▶
 void CacheInvalidate(Invocation& op) {
   if (!MayUseCaches(op)) return;
@@ -83,6 +93,12 @@ void CacheFill(Invocation& op) {
   if (!MayUseCaches(op)) return;
   const std::optional<CacheEntry> fill = EntryToStore(op);
   if (!fill) return;
+  if (WouldDisplaceKeys(op, key)) {
+    return op.Fail(WithReason(
+        Reason::kOutOfMemory,
+        absl::ResourceExhaustedError("nothing could evict the entry, and the "
+                                     "rest of max_memory is left to keys")));
+  }
   CacheEntry present;
   const bool invalidated = MarkOfKey(op, key) > fill->position;
   const bool superseded =
@@ -104,6 +120,8 @@ void CacheClaim(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyRef entry = op.Locate(1);
   if (!MayUseCaches(op)) return;
+  if (key.key.size() > op.limits().max_key_bytes + 1)
+    return op.Fail(op.limits().CheckKey(key.key));
   const KeyState claim = op.Peek(key);
   TupleReader stored(claim.value);
   const uint64_t holder = stored.Unsigned(), held_since = stored.Unsigned();

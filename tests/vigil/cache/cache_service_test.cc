@@ -23,16 +23,6 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-internal::Request FillRequest(const EncodedFill& fill) {
-  internal::Request request({.rule = "cache.fill",
-                             .key = {fill.key, {engine::kCacheDatabase}},
-                             .value = fill.entry},
-                            fill.expires_at_ms);
-  if (fill.ends_claim)
-    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
-  return request;
-}
-
 // Its engine stands for the data of both this node and the master.
 class VirtualNode final : public CacheBackend {
  public:
@@ -202,7 +192,7 @@ class CacheInVirtualTime : public testing::Test {
   VirtualNode node_;
   const std::shared_ptr<CacheService> service_ =
       std::make_shared<CacheService>(node_, 1);
-  NamedCache* const cache_ = service_->Register("c").value();
+  const std::shared_ptr<NamedCache> cache_ = service_->Register("c").value();
   std::deque<Done<internal::LoadedEntries>> loads_;
 };
 
@@ -381,6 +371,29 @@ TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
   node_.AnswerAll();
   EXPECT_EQ(status().undelivered_invalidations, 0u);
   EXPECT_GT(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
+}
+
+TEST_F(CacheInVirtualTime,
+       AnInvalidationThatALaterMasterConfirmsDoesNotHideItsKeyForEver) {
+  const CacheKey key = CacheKey::OfEntry("c", "k");
+  InvalidatingWrite write(Ref(), KeyName(key).name);
+  const Outcome of_old_master =
+      node_.Execute({.rule = "cache.invalidate", .key = key});
+  ++node_.epoch.number;
+  ASSERT_TRUE(write.End(of_old_master).ok());
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(cache_->local_invalidations, 0u);
+}
+
+TEST_F(CacheInVirtualTime, OnlyTheNamesThatAreInUseCountTowardsTheirLimit) {
+  std::vector<std::shared_ptr<NamedCache>> in_use;
+  while (in_use.size() + 1 < CacheService::kCachesMax)
+    in_use.push_back(service_->Register(absl::StrCat(in_use.size())).value());
+  EXPECT_TRUE(absl::IsInvalidArgument(service_->Register("one more").status()));
+  in_use.pop_back();
+  EXPECT_TRUE(service_->Register("one more").ok());
+  EXPECT_EQ(service_->Register("c").value(), cache_);
 }
 
 // --- Shared loads

@@ -328,6 +328,33 @@ TEST(CacheInAGroup, TheLastNodeAndAClientGoOnAsLocalCaches) {
   EXPECT_EQ(Load(on_node, "before", "2"), "2");
 }
 
+TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnInvalidation) {
+  Group group(1);
+  Client& client = group.Connect();
+  const Pages pages(client, "pages", kPatientCache);
+  group.Isolate(0);
+  EXPECT_EQ(Load(pages, "k", "old"), "old");
+  group.Heal();
+  ASSERT_TRUE(
+      client
+          .Update({pages.key("k")},
+                  [&](Transaction& t) { return pages.In(t).Invalidate("k"); },
+                  {.timeout = absl::Seconds(30)})
+          .ok());
+  EXPECT_EQ(Load(pages, "k", "new"), "new");
+}
+
+TEST(CacheInAGroup, EntriesThatNothingEvictsLeaveRoomForKeys) {
+  const auto node =
+      Node::Open({.max_memory = 4 << 20, .eviction = Eviction::kNoEviction})
+          .value();
+  const Pages pages(*node, "pages");
+  const std::string value(10'000, 'v');
+  for (int i = 0; i < 500; ++i) Load(pages, std::to_string(i), value);
+  EXPECT_GT(node->status().cache_entries, 200u);
+  EXPECT_EQ(SetKeys(*node, "key", 50, value), absl::OkStatus());
+}
+
 TEST(CacheInAGroup, AValueThatWasLoadedInAnEarlierEpochIsNotStored) {
   Group group(3);
   const Pages pages(Replica(group), "pages");

@@ -10,7 +10,7 @@
 // An optional LogEnd is the end of this node's log. A client has none.
 //
 // Pure: no thread, lock or clock. Time: passed by the caller. Thread-safety: thread-compatible.
-// Lifetime: each NamedCache outlives it.
+// Lifetime: a NamedCache outlives its reads, loads, fills and invalidations.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_CORE_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_CORE_H_
 

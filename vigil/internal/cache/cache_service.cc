@@ -26,30 +26,39 @@ KeyName InCacheDatabase(std::string_view key) {
 }  // namespace
 
 void CacheService::Stop() {
-  std::vector<std::function<void()>> wakes;
   {
     const MutexLock lock(mu_);
     stopped_ = true;
-    for (const auto& [number, call] : calls_) wakes.push_back(call.wake);
   }
-  for (const auto& wake : wakes) wake();
+  for (uint64_t call = NextCallAfter(0); call != 0; call = NextCallAfter(call))
+    HadMemory([&] { Wake(call); });
   gate_.Close();
 }
 
 // --- Names
 
-absl::StatusOr<NamedCache*> CacheService::Register(std::string_view name) {
+absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(
+    std::string_view name) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
   const MutexLock lock(mu_);
   if (const auto known = caches_.find(name); known != caches_.end())
-    return &known->second;
+    return known->second;
+  if (caches_.size() == kCachesMax) {
+    // The core refers to a cache by its fills and invalidations. Each load has a caller or a loader.
+    std::erase_if(caches_, [](const auto& each) {
+      const std::shared_ptr<NamedCache>& cache = each.second;
+      return cache.use_count() == 1 && cache->status.pending_fills == 0 &&
+             cache->local_invalidations == 0;
+    });
+  }
   if (caches_.size() == kCachesMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat("this store has ", kCachesMax,
+        absl::StrCat("this process uses ", kCachesMax,
                      " caches already; use fewer names, and tell entries apart "
                      "by keys or tags"));
   }
-  return &caches_.try_emplace(std::string(name), name).first->second;
+  return caches_.emplace(name, std::make_shared<NamedCache>(name))
+      .first->second;
 }
 
 CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
@@ -62,13 +71,13 @@ CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
 }
 
 std::vector<CacheStatus> CacheService::status() const {
-  std::vector<const NamedCache*> caches;
+  std::vector<std::shared_ptr<const NamedCache>> caches;
   {
     const MutexLock lock(mu_);
-    for (const auto& [name, cache] : caches_) caches.push_back(&cache);
+    for (const auto& [name, cache] : caches_) caches.push_back(cache);
   }
   std::vector<CacheStatus> all;
-  for (const NamedCache* cache : caches) all.push_back(StatusOf(*cache));
+  for (const auto& cache : caches) all.push_back(StatusOf(*cache));
   return all;
 }
 
@@ -116,6 +125,12 @@ void CacheService::RemoveCall(uint64_t call) {
   wake = std::move(found->second.wake);
   wake_times_.erase({found->second.wake_at, call});
   calls_.erase(found);
+}
+
+uint64_t CacheService::NextCallAfter(uint64_t call) const {
+  const MutexLock lock(mu_);
+  const auto next = calls_.upper_bound(call);
+  return next == calls_.end() ? 0 : next->first;
 }
 
 void CacheService::Wake(uint64_t call) {
@@ -172,6 +187,7 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     SendFills();
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
   };
+  if (guard_.forked()) return;
   bool finished = false;
   HadMemory([&] { finished = WithBackend(finish); });
   for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
@@ -196,6 +212,7 @@ void CacheService::FinishOne(Load& load, const CacheOptions& options,
 }
 
 void CacheService::Abandon(Load& load) {
+  if (guard_.forked()) return;
   uint64_t unused_claim = 0;
   {
     const MutexLock lock(mu_);
@@ -247,6 +264,7 @@ void CacheService::SendClaim(const Load& load, uint64_t owner,
                             owner, load.stamp.end.index, length, renews);
   request.AddKey(InCacheDatabase(load.key));
   if (!done) done = [](const auto&) {};
+  if (guard_.refuses()) return done(guard_.Refusal());
   WithBackend([&](CacheBackend& backend) {
     backend.Send(request.command(), std::move(done));
   });
@@ -258,7 +276,8 @@ void CacheService::SendClaim(const Load& load, uint64_t owner,
 // have gathered meanwhile go with the next load, or else with a tick in a moment.
 void CacheService::SendFills() {
   static constinit thread_local bool is_sending = false;
-  if (is_sending || !backend_.reaches_master()) return;
+  // The body of a transaction may end a load, and holds locks that a fill needs.
+  if (is_sending || guard_.refuses() || !backend_.reaches_master()) return;
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
@@ -300,7 +319,8 @@ void CacheService::OnFillsAnswered(size_t count,
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
     // It would be in vain to send them again, and they would hold up the others.
     if (absl::IsInvalidArgument(outcome.status()) ||
-        absl::IsPermissionDenied(outcome.status()))
+        absl::IsPermissionDenied(outcome.status()) ||
+        absl::IsFailedPrecondition(outcome.status()))
       results.assign(count, FillResult::kRefused);
   });
   const std::optional<LogEnd> end = backend_.log_end();

@@ -63,9 +63,9 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   // For a caller that knows the store to be alive.
   CacheBackend& backend() const { return backend_; }
 
-  // The result lives as long as the service. kInvalidArgument: the name is not valid, or there
-  // are too many.
-  absl::StatusOr<NamedCache*> Register(std::string_view name);
+  // If there are too many names, it forgets those that are not in use, with their statistics.
+  // kInvalidArgument: the name is not valid, or all are in use.
+  absl::StatusOr<std::shared_ptr<NamedCache>> Register(std::string_view name);
   CacheStatus StatusOf(const NamedCache& cache) const;
   std::vector<CacheStatus> status() const;
   // A node's answer to a read that names kObserveRule. kUnimplemented: the group does not share
@@ -114,6 +114,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void FinishOne(Load& load, const CacheOptions& options,
                  internal::LoadedEntry loaded, const CacheLimits& limits);
   void WakeCallersOf(Load& load);
+  uint64_t NextCallAfter(uint64_t call) const;  // 0: none
   void SendClaim(const Load& load, uint64_t owner, absl::Duration length,
                  bool renews, Done<Outcome> done);
   void SendFills();
@@ -132,7 +133,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   std::atomic<bool> stopped_{false};  // set under mu_
 
   mutable Mutex mu_;
-  std::map<std::string, NamedCache, std::less<>> caches_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_
+      ABSL_GUARDED_BY(mu_);
   CacheCore core_ ABSL_GUARDED_BY(mu_);
   Random random_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);

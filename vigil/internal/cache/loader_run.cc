@@ -68,7 +68,7 @@ void RunLoader(const internal::CacheLoader& loader,
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {
   for (const LoaderRun* run = innermost_loader; run != nullptr;
        run = run->outer) {
-    if (run->ref->cache != &cache || run->has_ended) continue;
+    if (run->ref->cache.get() != &cache || run->has_ended) continue;
     for (const auto& load : run->loads) {
       if (load->key == key) return true;
     }

@@ -17,7 +17,7 @@ namespace vigil {
 // A cache with its options. It is what a Cache object keeps.
 struct CacheRef {
   std::shared_ptr<CacheService> service;
-  NamedCache* cache = nullptr;
+  std::shared_ptr<NamedCache> cache;
   CacheOptions options;
 };
 

@@ -46,7 +46,8 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation,
       Remove(it);
       return;
     }
-    item.followed = end->epoch;
+    // A later master may answer with the record of an earlier one.
+    item.followed = end->epoch < record->epoch ? end->epoch : Epoch{};
   }
   Keep(it, record ? State::kDelivered : State::kUndelivered);
   if (kept_bytes_ > kKeptBytesMax) Collapse();

@@ -71,7 +71,8 @@ class LocalInvalidations {
     bool is_kept = false;  // it has outlived its call
     bool has_failed = false;
     Position record = {};  // if kDelivered
-    Epoch followed = {};   // likewise: this node's epoch at that time
+    Epoch followed =
+        {};  // likewise: the earlier epoch that this node was still in
   };
   // By hash and key.
   using Items = std::map<std::pair<uint64_t, std::string>, Item>;

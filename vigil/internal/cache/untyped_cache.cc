@@ -191,7 +191,8 @@ UntypedCache::UntypedCache(Store& store, std::string_view name,
   handle->valid = handle->guard.forked() ? handle->guard.Refusal()
                                          : CheckCacheOptions(options);
   if (!handle->valid.ok()) return;
-  const absl::StatusOr<NamedCache*> cache = service->Register(name);
+  const absl::StatusOr<std::shared_ptr<NamedCache>> cache =
+      service->Register(name);
   handle->valid = cache.status();
   if (!cache.ok()) return;
   handle->ref =

@@ -39,44 +39,49 @@ void ClientCacheBackend::Post(absl::Duration delay,
 
 void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries,
                                  bool may_block, Observed done) {
+  if (!MayAsk()) return done({queries.size(), WithoutMaster()});
   if (may_block) return done(AskMaster(queries));
   struct Task {
+    void Answer(std::vector<Observation> seen) {
+      if (!is_answered.exchange(true))
+        std::exchange(done, nullptr)(std::move(seen));
+    }
+
     std::vector<CacheQuery> queries;
-    std::vector<Observation> seen;
     Observed done;
+    std::atomic<bool> is_answered{false};
   };
-  const auto task =
-      std::make_shared<Task>(Task{{queries.begin(), queries.end()},
-                                  {queries.size(), WithoutMaster()},
-                                  std::move(done)});
-  const auto answer = [task] {
-    HadMemory([&] { task->done(std::move(task->seen)); });
-  };
-  const absl::Status posted = parts_.async().RunOnPool([this, task, answer] {
-    HadMemory([&] { task->seen = AskMaster(task->queries); });
-    answer();
+  const auto task = std::make_shared<Task>();
+  task->queries.assign(queries.begin(), queries.end());
+  task->done = std::move(done);
+  // Other reads may keep the threads of the pool busy for longer.
+  Post(kObserveTimeout, [this, task] {
+    HadMemory([&] { task->Answer({task->queries.size(), WithoutMaster()}); });
   });
-  if (!posted.ok()) answer();
+  parts_.async()
+      .RunOnPool([this, task] {
+        if (!task->is_answered)
+          HadMemory([&] { task->Answer(AskMaster(task->queries)); });
+      })
+      .IgnoreError();
 }
 
 std::vector<Observation> ClientCacheBackend::AskMaster(
     absl::Span<const CacheQuery> queries) {
   std::vector<Observation> seen;
-  if (MayAsk()) {
-    absl::Status asked;
-    while (asked.ok() && seen.size() < queries.size())
-      asked = AskOnce(queries.subspan(seen.size()), seen);
-    // The first is the answer of version 0.4.
-    if (asked.ok() || absl::IsInvalidArgument(asked) ||
-        absl::IsUnimplemented(asked))
-      is_shared_ = asked.ok();
-    if (!asked.ok()) ask_again_ns_ = (clock_.Mono() + kObserveTimeout).ns;
-    if (!is_cut_off_.exchange(!asked.ok()) && !asked.ok() && is_shared_ &&
-        !absl::IsCancelled(asked))
-      Warn(absl::StrCat(
-          "the caches of this client work without the group for now: ",
-          asked.message()));
-  }
+  absl::Status asked;
+  while (asked.ok() && seen.size() < queries.size())
+    asked = AskOnce(queries.subspan(seen.size()), seen);
+  // A master of version 0.4 answers with kInvalidArgument.
+  if (asked.ok() || absl::IsInvalidArgument(asked) ||
+      absl::IsUnimplemented(asked))
+    is_shared_ = asked.ok();
+  if (!asked.ok()) ask_again_ns_ = (clock_.Mono() + kObserveTimeout).ns;
+  const bool was_cut_off = is_cut_off_.exchange(!asked.ok());
+  if (!was_cut_off && !asked.ok() && is_shared_ && !absl::IsCancelled(asked))
+    Warn(absl::StrCat(
+        "the caches of this client work without the group for now: ",
+        asked.message()));
   seen.resize(queries.size(), WithoutMaster());
   return seen;
 }

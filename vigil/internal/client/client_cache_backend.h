@@ -38,6 +38,9 @@ class ClientCacheBackend final : public CacheBackend {
   void Send(const Command& command, Done<Outcome> done) override;
   AsyncOperation Begin(const Command& command, Done<Outcome> done) override;
 
+  // Call it when the master has confirmed a write that names a key of a cache.
+  void OnInvalidated() { ++contacts_; }
+
  private:
   // Blocks.
   std::vector<Observation> AskMaster(absl::Span<const CacheQuery> queries);
@@ -49,7 +52,7 @@ class ClientCacheBackend final : public CacheBackend {
 
   ClientParts& parts_;
   const SystemClock clock_;
-  // How often the master has answered. The client may have learned of an invalidation each time,
+  // How often the master has answered a read or an invalidation. The client may have learned of an invalidation each time,
   // so a load without a position is good only until this changes.
   std::atomic<uint64_t> contacts_{0};
   std::atomic<bool> is_cut_off_{false};

@@ -153,6 +153,17 @@ AsyncOperation ClientParts::BeginWrite(const Command& command,
     done(valid);
     return {};
   }
+  bool may_invalidate = false;
+  ForEachKey(command, [&](const KeyName& key) {
+    may_invalidate |= key.database == engine::kCacheDatabase;
+  });
+  if (may_invalidate) {
+    done = [this,
+            inner = std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
+      if (outcome.ok()) cache_backend_.OnInvalidated();
+      inner(std::move(outcome));
+    };
+  }
   return OperationOf(
       forwarder_, forwarder_->Begin(command, OnFull::kWait, std::move(done)));
 }

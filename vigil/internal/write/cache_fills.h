@@ -54,6 +54,17 @@ inline std::string ClaimKeyOf(std::string_view key) {
                             key.substr(name.size()));
 }
 
+// The write that stores one fill. It refers to `fill`'s bytes.
+inline internal::Request FillRequest(const EncodedFill& fill) {
+  internal::Request request({.rule = "cache.fill",
+                             .key = {fill.key, {engine::kCacheDatabase}},
+                             .value = fill.entry},
+                            fill.expires_at_ms);
+  if (fill.ends_claim)
+    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
+  return request;
+}
+
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_WRITE_CACHE_FILLS_H_

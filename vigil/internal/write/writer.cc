@@ -251,12 +251,13 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack,
 absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill,
                                            const Admitted& admitted,
                                            uint64_t& last) {
-  internal::Request request({.rule = "cache.fill",
-                             .key = {fill.key, {engine::kCacheDatabase}},
-                             .value = fill.entry},
-                            fill.expires_at_ms);
-  if (fill.ends_claim)
-    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
+  // No later invalidation could outdate an entry with a position beyond the log.
+  engine::CacheEntry header;
+  if (!header.DecodeHeader(
+          {.value = fill.entry, .version = engine::kOwnIndex}) ||
+      header.position > engine_.last_index())
+    return FillResult::kRefused;
+  internal::Request request = FillRequest(fill);
   Outcome outcome;
   const absl::StatusOr<uint64_t> index = engine_.Execute(
       request.command(), outcome, {.gate = admitted.gate}, admitted.deadline);

@@ -23,8 +23,13 @@ CacheRead::CacheRead(Session& session, ByteCache cache,
     : session_(session),
       cache_(std::move(cache)),
       keys_(std::move(keys)),
-      many_(many),
-      asked_(keys_) {}
+      many_(many) {
+  // Each key is read once. Otherwise a short request could ask for many copies of a large value.
+  std::set<std::string_view> seen;
+  for (const std::string& key : keys_) {
+    if (seen.insert(key).second) asked_.push_back(key);
+  }
+}
 
 void CacheRead::Start(Session& session, ByteCache cache,
                       std::vector<std::string> keys, bool many) {
