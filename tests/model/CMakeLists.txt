@@ -4,7 +4,7 @@ vigil_program(model_search SOURCES model_main.cc LINK vigil_model)
 
 # Every scope and variant of the table, and that the model decides as the product does.
 # Sanitizers have nothing to find in the long searches, which run none of the product.
-set(tests *_test.cc branches/*_test.cc)
+set(tests *_test.cc */*_test.cc)
 if(VIGIL_SANITIZE)
   set(tests faithful_test.cc)
 endif()
