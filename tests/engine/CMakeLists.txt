@@ -20,7 +20,7 @@ endif()
 vigil_test(engine_test unit
   SOURCES *.cc */*.cc
   EXCEPT "/engine/rocksdb/[^/]+$|/model_(compare|mutations|store|transaction).cc$"
-  TOGETHER keyspace+base+concurrency+memory+record+stats log+storage+snapshot+draft+tree+types
+  TOGETHER keyspace+base+concurrency+memory+record+stats log+storage+snapshot+draft+tree+types+cache
   LINK vigil_engine_model vigil_memory_storage
   MODEL EngineModel.* ExternalReplicaModel.* CollectionModel.* CRASH ${all_seeds}
   EXHAUSTIVE ${long_cases})

@@ -4,7 +4,7 @@
 //
 // A third of the writes are transactions. They change several keys of two
 // databases, publish messages, and now and then flush or swap the databases. Each
-// begins with a call on a collection.
+// begins with a call on a collection. Some steps write entries and marks of a cache.
 //
 // The engine must do no housekeeping, which would add records.
 #ifndef VIGIL_TESTS_ENGINE_WORKLOAD_H_
@@ -22,6 +22,7 @@
 #include "engine/base/random.h"
 #include "engine/engine.h"
 #include "engine/transaction/transaction.h"
+#include "tests/engine/cache/cache_workload.h"
 #include "tests/engine/records.h"
 #include "tests/support/collections/forest.h"
 #include "tests/support/collections/reference_store.h"
@@ -31,16 +32,25 @@ namespace vigil::engine {
 
 class Workload {
  public:
-  using Databases = std::array<Content, 2>;
+  using Databases = std::array<Content, 3>;  // the last one is the cache
 
   // There are few keys, so most are overwritten and deleted repeatedly.
   explicit Workload(uint64_t seed) : random_(seed) {}
 
   struct Step {
-    enum Kind { kSet, kDelete, kAppend, kPublish, kFlush, kSwap } kind = kSet;
+    enum Kind {
+      kSet,
+      kDelete,
+      kAppend,
+      kPublish,
+      kFlush,
+      kSwap,
+      kCache
+    } kind = kSet;
     uint8_t database = 0;
     std::string key;
     std::string value;
+    CacheWrite of_cache;
   };
   struct Write {
     uint64_t index = 0;
@@ -79,20 +89,17 @@ class Workload {
   static Databases ContentIn(const Engine& engine) {
     const Forest forest(CellsOf(engine));
     EXPECT_EQ(forest.defect, "");
-    return With(forest.values, {ContentOf(engine, 0), ContentOf(engine, 1)});
+    return With(forest.values, {ContentOf(engine, 0), ContentOf(engine, 1),
+                                CacheWorkload::ContentIn(engine)});
   }
 
   // Applies a write to `engine`, and checks its index. Returns false if the
   // engine refuses it because its storage failed.
   static bool Perform(const Write& write, Engine& engine) {
-    constexpr MonoTime kNoDeadline = MonoTime::InfiniteFuture();
     if (!write.is_transaction) {
-      const auto result =
-          Mutate(engine, MutationOf(write.steps[0]), kNoDeadline);
-      if (result.ok()) {
-        EXPECT_EQ(result->index, write.index);
-      }
-      return result.ok();
+      const absl::StatusOr<uint64_t> index = DoAlone(write.steps[0], engine);
+      EXPECT_EQ(index.value_or(write.index), write.index);
+      return index.ok();
     }
     // First it is given up, which must leave nothing behind.
     absl::StatusOr<uint64_t> index;
@@ -113,6 +120,8 @@ class Workload {
   }
 
  private:
+  static constexpr MonoTime kNoDeadline = MonoTime::InfiniteFuture();
+
   static Databases With(const PlainValues& values, Databases strings) {
     for (const auto& [key, value] : values) {
       if (value.type != ValueType::kString)
@@ -132,6 +141,9 @@ class Workload {
       step.kind = kind < 35 ? Step::kAppend : Step::kPublish;
     } else if (kind < 43 && in_transaction) {
       step.kind = kind == 40 ? Step::kFlush : Step::kSwap;
+    } else if (kind >= 85) {
+      step.kind = Step::kCache;
+      step.of_cache = cache_.Next(random_, index_);
     }
     // Most values are small, and some are larger than a block of any file.
     const size_t bytes =
@@ -165,10 +177,13 @@ class Workload {
         std::swap(content_[0], content_[1]);
         collections_.SwapFirstTwoDatabases();
         break;
+      case Step::kCache:
+        content_[2] = cache_.content();
+        break;
     }
   }
 
-  // REQUIRES: it is neither a flush nor a swap.
+  // REQUIRES: it is a step on one key or channel of the application.
   static Mutation MutationOf(const Step& step) {
     using Kind = Mutation::Kind;
     constexpr Kind kKinds[] = {Kind::kSet, Kind::kDelete, Kind::kAppend,
@@ -179,7 +194,18 @@ class Workload {
             .value = step.value};
   }
 
+  static absl::StatusOr<uint64_t> DoAlone(const Step& step, Engine& engine) {
+    internal::Outcome outcome;
+    if (step.kind == Step::kCache)
+      return engine.Execute(step.of_cache.command(), outcome, kPlainWrite,
+                            kNoDeadline);
+    return engine.Execute(RequestOf(MutationOf(step)).command(), outcome,
+                          kPlainWrite, kNoDeadline);
+  }
+
   static absl::Status Do(const Step& step, Transaction& t) {
+    if (internal::Outcome outcome; step.kind == Step::kCache)
+      return t.Execute(step.of_cache.command(), outcome);
     if (step.kind == Step::kFlush) return Flush(t, {int{step.database}});
     if (step.kind == Step::kSwap) return SwapDatabases(t, 0, 1);
     return Mutate(t, MutationOf(step)).status();
@@ -187,7 +213,8 @@ class Workload {
 
   Random random_;
   uint64_t index_ = 0;
-  Databases content_;  // the strings
+  Databases content_;  // without the collections
+  CacheWorkload cache_;
   ReferenceStore collections_;
 };
 

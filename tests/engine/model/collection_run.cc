@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "tests/engine/cache/cache_workload.h"
 #include "tests/engine/engine_fixture.h"
 
 namespace vigil::engine {
@@ -20,6 +21,13 @@ EngineOptions TinyPageOptions(Random& random) {
     options.eviction = Eviction::kS3Fifo;
   }
   return options;
+}
+
+absl::StatusOr<uint64_t> WriteCache(Engine& engine, Random& random) {
+  const CacheWrite write =
+      CacheWorkload().Next(random, engine.last_index() + 1);
+  internal::Outcome outcome;
+  return engine.Execute(write.command(), outcome, kPlainWrite, kAtOnce);
 }
 
 // Trailing zeros of a tuple need not be written.
@@ -61,7 +69,7 @@ std::string CollectionRun::Run(int steps) {
 }
 
 void CollectionRun::Step() {
-  const uint64_t kind = random_.Uniform(200);
+  const uint64_t kind = random_.Uniform(220);
   if (kind < 70) {
     CallOne();
   } else if (kind < 100) {
@@ -79,8 +87,11 @@ void CollectionRun::Step() {
     const absl::Status s =
         kind < 194 ? engine_->Checkpoint() : engine_->Persist();
     Check("disk", s.ok() ? "" : s.ToString());
-  } else {
+  } else if (kind < 200) {
     Crash();
+  } else {
+    // No key of the application may change. The mirror checks the entries and marks.
+    Judge({}, clock_.Wall(), WriteCache(*engine_, random_));
   }
 }
 
@@ -274,11 +285,12 @@ void CollectionRun::Crash() {
   forest_ = mirror_.Read();
   log_.resize(last);
   replica_.MasterReturns(last);
-  Check("crash", mirror_.Compare(*engine_));
+  Check("crash", Compare(*engine_));
 }
 
 std::string CollectionRun::Compare(const Engine& replica) const {
-  return MirrorAt(replica.last_index()).Compare(replica);
+  const std::string wrong = MirrorAt(replica.last_index()).Compare(replica);
+  return wrong.empty() ? CacheWorkload::FindInvalidEntry(replica) : wrong;
 }
 
 // Under its seed, pages are rarely in the shard of their head.
@@ -286,6 +298,7 @@ void CollectionRun::WriteAnything(Engine& replica) {
   const absl::Status s =
       Mutate(replica, maker_.Next(clock_.Wall()).mutation(), kAtOnce).status();
   if (absl::IsDataLoss(s)) Check("replica", s.ToString());
+  if (random_.Uniform(4) == 0) WriteCache(replica, random_).IgnoreError();
   if (random_.Uniform(20) == 0) replica.DeleteExpired();
 }
 

@@ -51,7 +51,7 @@ TEST(CollectionModel, AgreesWithTheEngine) {
   const auto [first, last] = ChosenSeeds(kRuns);
   CollectionRun::Tally sum;
   for (uint64_t seed = first; seed <= last; ++seed)
-    ASSERT_EQ(CollectionRun(seed, sum).Run(/*steps=*/600), "") << Repeat(seed);
+    ASSERT_EQ(CollectionRun(seed, sum).Run(/*steps=*/660), "") << Repeat(seed);
   for (const auto& [what, count] : sum)
     RecordProperty("of_" + what, static_cast<int>(count));
   if (last - first + 1 < kRuns) return;
@@ -88,6 +88,10 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
         "key.delete", "key.expire", "key.rename", "string.set",
         "string.increment", "string.increment_float", "string.append",
         "string.set_range"})
+    idle.erase(name);
+  // CacheWorkload calls these.
+  for (const char* name :
+       {"cache.invalidate", "cache.set", "cache.fill", "cache.claim"})
     idle.erase(name);
   ManualClock clock;
   const auto engine =

@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "engine/record/cache_entry.h"
+#include "engine/record/cache_marks.h"
 #include "engine/record/digest.h"
 #include "engine/record/element_effect.h"
 #include "engine/record/head.h"
@@ -36,6 +39,53 @@ TEST(GoldenBytes, OfPagesAndTheirKeys) {
     entry.AppendTo(leaf);
   EXPECT_EQ(absl::BytesToHexString(std::string(leaf.view())),
             "046105620676067705631f");
+}
+
+// The formats of caches are those of protocol 8.
+TEST(GoldenBytes, OfAnEntryOfACache) {
+  using Kind = CacheEntry::Kind;
+  EXPECT_EQ(absl::BytesToHexString(
+                CacheEntry{Kind::kValue, 3, {4}, {5}, {6, 7}, "v"}.Encode()),
+            "0102"
+            "0300000000000000"
+            "0400000000000000"
+            "0600000000000000"
+            "0700000000000000"
+            "76");
+  EXPECT_EQ(
+      absl::BytesToHexString(
+          CacheEntry{Kind::kNotFound, kOwnIndex, CacheEntry::kNever}.Encode()),
+      "0200"
+      "ffffffffffffffff"
+      "ffffffffffffff7f");
+  EXPECT_EQ(CacheEntry{Kind::kTombstone}.Encode()[0], 3);
+}
+
+TEST(GoldenBytes, OfMarksAndTheirBuckets) {
+  const auto describe = [](CacheScope scope, std::string_view rest) {
+    const std::string key = CacheKeyOf("c", scope, rest);
+    const MarkId mark = MarkId::Of(key);
+    const std::string bucket(std::string_view{BucketKey(mark)});
+    return absl::StrCat(absl::BytesToHexString(key), " ", absl::Hex(mark.hash),
+                        " ", absl::BytesToHexString(bucket));
+  };
+  EXPECT_EQ(describe(CacheScope::kEntry, "k"),
+            "63006b 4af79f57b6dae452 6d61726b2f005200");
+  EXPECT_EQ(describe(CacheScope::kTag, "t"),
+            "630174 9c4e8bc342f67c24 6d61726b2f012400");
+  EXPECT_EQ(describe(CacheScope::kCache, ""),
+            "6302 2f87a75e6d1ce774 6d61726b2f023400");
+  EXPECT_EQ(describe(CacheScope::kClaim, "k"),
+            "63036b 221dfe16d7d69944 6d61726b2f034401");
+
+  const std::string first = WithMark({}, {CacheScope::kEntry, 1});
+  EXPECT_EQ(absl::BytesToHexString(WithMark({.value = first, .version = 9},
+                                            {CacheScope::kEntry, 2})),
+            "0000000000000000"
+            "0100000000000000"
+            "0900000000000000"
+            "0200000000000000"
+            "ffffffffffffffff");
 }
 
 TEST(GoldenBytes, OfABatch) {

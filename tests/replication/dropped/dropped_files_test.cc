@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/record/record.h"
 #include "gtest/gtest.h"
+#include "tests/engine/cache/cache_writes.h"
 #include "tests/engine/records.h"
 #include "tests/replication/core/core_test_values.h"
 #include "tests/support/fakes/memory_storage.h"
@@ -117,6 +118,31 @@ TEST_F(DroppedFilesTest, WhatIsDroppedIsToldWhenItIsSettled) {
   EXPECT_EQ(files_->counters().dropped_file, reports_[0].source.path);
   files_->Settle(group_);
   EXPECT_EQ(reports_.size(), 1u) << "once";
+}
+
+TEST_F(DroppedFilesTest, EntriesAndMarksOfCachesAreNoDroppedWrites) {
+  using engine::CacheWrite;
+  engine_->OpenGate({});
+  for (const CacheWrite& write :
+       {CacheWrite::Claim("k", 1, 20, 60'000),
+        CacheWrite::Fill(
+            "k", {.position = 20, .expires_at = engine::CacheEntry::kNever},
+            true),
+        CacheWrite::Invalidate({engine::EntryKey("k"), engine::ClearKey()})}) {
+    internal::Outcome outcome;
+    ASSERT_TRUE(engine_->Execute(write.command(), outcome).ok());
+  }
+  ASSERT_EQ(engine_->CloseGate(), 23u);
+  KeepAndSwitch(19);
+  files_->Settle(H({{1, 1}, {2, 15}, {3, 20}}));
+  EXPECT_EQ(files_->counters().dropped_writes, 1u) << "record 20";
+
+  const auto is_write = [](uint8_t flushed) {
+    return IsWrite(
+        {.key = engine::FlushKey(flushed), .database = engine::kOwnDatabase});
+  };
+  EXPECT_TRUE(is_write(0));
+  EXPECT_FALSE(is_write(engine::kCacheDatabase));
 }
 
 TEST_F(DroppedFilesTest, APassingFileErrorOnlyDelaysTheReport) {

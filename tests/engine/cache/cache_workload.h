@@ -1,0 +1,114 @@
+// CacheWorkload: random writes of one cache, and what a reader must find after them.
+//
+// It has so few keys that no bucket of marks overflows. No entry expires.
+#ifndef VIGIL_TESTS_ENGINE_CACHE_CACHE_WORKLOAD_H_
+#define VIGIL_TESTS_ENGINE_CACHE_CACHE_WORKLOAD_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
+#include "engine/engine.h"
+#include "tests/engine/cache/cache_writes.h"
+#include "tests/engine/records.h"
+
+namespace vigil::engine {
+
+class CacheWorkload {
+ public:
+  // Makes a write for record `index`, and applies it to content(). It changes something if the
+  // engine has had all earlier ones.
+  CacheWrite Next(Random& random, uint64_t index) {
+    const std::string name = std::to_string(random.Uniform(kKeys));
+    const std::string key = EntryKey(name);
+    const uint64_t kind = random.Uniform(20);
+    if (kind == 0)
+      return CacheWrite::Claim(name, /*owner=*/1, UINT64_MAX,
+                               kClaimMs + static_cast<int64_t>(index));
+    if (kind < 7) {
+      const std::string target = kind < 3   ? ClearKey()
+                                 : kind < 5 ? TagKey("t")
+                                            : key;
+      marks_[target] = index;
+      entries_.erase(target);
+      return CacheWrite::Invalidate({target});
+    }
+    CacheEntry entry{
+        .position = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
+        .value = std::to_string(index)};
+    if (random.Uniform(2) == 0) entry.tags = {MarkId::Of(TagKey("t")).hash};
+    const bool fills =
+        kind < 17 &&
+        std::max(MarkOf(key), entries_[key].position) <= entry.position;
+    if (!fills) entry.position = marks_[key] = index;
+    entries_[key] = entry;
+    return fills ? CacheWrite::Fill(name, entry, /*ends_claim=*/true)
+                 : CacheWrite::Set(name, entry);
+  }
+
+  // The valid entries, and all marks.
+  Content content() const {
+    Content content;
+    for (const auto& [key, entry] : entries_) {
+      const uint64_t tag = entry.tags.empty() ? 0 : MarkOf(TagKey("t"));
+      if (std::max(tag, MarkOf(ClearKey())) <= entry.position)
+        content[key] = TextOf(entry);
+    }
+    for (const auto& [key, index] : marks_)
+      content["mark of " + key] = std::to_string(index);
+    return content;
+  }
+  static Content ContentIn(const Engine& engine) {
+    Content content;
+    for (const std::string& key : AllKeys()) {
+      if (const auto entry = Find(engine, key)) content[key] = TextOf(*entry);
+      if (const uint64_t index = engine.caches().Mark(MarkId::Of(key)))
+        content["mark of " + key] = std::to_string(index);
+    }
+    return content;
+  }
+
+  // Describes an entry that `engine` serves although its own marks have a later Clear. Returns
+  // an empty string if there is none.
+  static std::string FindInvalidEntry(const Engine& engine) {
+    for (const std::string& key : AllKeys()) {
+      const auto entry = Find(engine, key);
+      if (entry &&
+          entry->position < engine.caches().Mark(MarkId::Of(ClearKey())))
+        return "the entry " + TextOf(*entry) + " has survived a Clear";
+    }
+    return "";
+  }
+
+ private:
+  static constexpr int kKeys = 4;
+  static constexpr int64_t kClaimMs = 3'600'000;
+
+  static std::vector<std::string> AllKeys() {
+    std::vector<std::string> keys = {TagKey("t"), ClearKey()};
+    for (int i = 0; i < kKeys; ++i) keys.push_back(EntryKey(std::to_string(i)));
+    return keys;
+  }
+  static std::optional<CacheEntry> Find(const Engine& engine,
+                                        const std::string& key) {
+    return engine.caches().Find(key, MarkId::Of(ClearKey()).hash, {});
+  }
+  static std::string TextOf(const CacheEntry& entry) {
+    return absl::StrCat(entry.value, "@", entry.position);
+  }
+  uint64_t MarkOf(const std::string& key) const {
+    return marks_.contains(key) ? marks_.at(key) : 0;
+  }
+
+  std::map<std::string, CacheEntry> entries_;
+  std::map<std::string, uint64_t> marks_;
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_TESTS_ENGINE_CACHE_CACHE_WORKLOAD_H_

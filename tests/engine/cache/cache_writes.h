@@ -1,0 +1,82 @@
+// CacheWrite: a call of one of the rules of caches, with its bytes. All are on one cache.
+#ifndef VIGIL_TESTS_ENGINE_CACHE_CACHE_WRITES_H_
+#define VIGIL_TESTS_ENGINE_CACHE_CACHE_WRITES_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/command/command.h"
+#include "engine/record/cache_entry.h"
+#include "engine/record/cache_marks.h"
+#include "engine/record/databases.h"
+#include "engine/types/invocation.h"
+
+namespace vigil::engine {
+
+inline constexpr std::string_view kCacheName = "pages";
+
+// The keys in kCacheDatabase.
+inline std::string EntryKey(std::string_view key) {
+  return CacheKeyOf(kCacheName, CacheScope::kEntry, key);
+}
+inline std::string ClaimKey(std::string_view key) {
+  return CacheKeyOf(kCacheName, CacheScope::kClaim, key);
+}
+inline std::string TagKey(std::string_view tag) {
+  return CacheKeyOf(kCacheName, CacheScope::kTag, tag);
+}
+inline std::string ClearKey() {
+  return CacheKeyOf(kCacheName, CacheScope::kCache);
+}
+
+struct CacheWrite {
+  // `keys` are in kCacheDatabase. The other functions take the application's key.
+  static CacheWrite Invalidate(const std::vector<std::string>& keys) {
+    CacheWrite write{"cache.invalidate", keys[0]};
+    for (size_t i = 1; i < keys.size(); ++i) write.AddKey(keys[i]);
+    return write;
+  }
+  static CacheWrite Set(std::string_view key, CacheEntry entry) {
+    entry.position = kOwnIndex;
+    return {"cache.set", EntryKey(key), TupleOf(entry.cell_expiry().ms),
+            entry.Encode()};
+  }
+  static CacheWrite Fill(std::string_view key, const CacheEntry& entry,
+                         bool ends_claim = false) {
+    CacheWrite write{"cache.fill", EntryKey(key),
+                     TupleOf(entry.cell_expiry().ms), entry.Encode()};
+    if (ends_claim) write.AddKey(ClaimKey(key));
+    return write;
+  }
+  static CacheWrite Claim(std::string_view key, uint64_t owner, uint64_t seen,
+                          int64_t length_ms, bool renews = false) {
+    CacheWrite write{"cache.claim", ClaimKey(key),
+                     TupleOf(owner, seen, length_ms, renews)};
+    write.AddKey(EntryKey(key));
+    return write;
+  }
+
+  void AddKey(std::string_view name, int database = kCacheDatabase) {
+    more_keys += TupleOf(name, database);
+  }
+  // It refers to this write's bytes.
+  internal::Command command() const {
+    return {.rule = rule,
+            .key = {key, {kCacheDatabase}},
+            .more_keys = more_keys,
+            .arguments = arguments,
+            .value = value};
+  }
+
+  internal::RuleId rule = {};
+  std::string key = {};
+  std::string arguments = {};
+  std::string value = {};
+  std::string more_keys = {};
+};
+
+}  // namespace vigil::engine
+
+#endif  // VIGIL_TESTS_ENGINE_CACHE_CACHE_WRITES_H_
