@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "engine/types/signature.h"
+#include "tests/engine/cache/cache_writes.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/workbench.h"
 #include "vigil/internal/access.h"
@@ -39,6 +40,11 @@ class Recorder final : public WriteCommands {
     if (command.key.name == "lock") request.AddKey({"owner"});
     internal::Outcome outcome;
     ExecuteCommand(request.command(), outcome).IgnoreError();
+  }
+
+  void RunOnCache(const engine::CacheWrite& write) {
+    internal::Outcome outcome;
+    ExecuteCommand(write.command(), outcome).IgnoreError();
   }
 
   std::vector<std::string> lines;
@@ -336,9 +342,27 @@ void CallRecipes(Recorder& store) {
   store.Run({.rule = "rate.take", .key = {"rate"}}, 2, 5, kTtl);
 }
 
+void CallCaches(Recorder& store) {
+  using engine::CacheWrite;
+  const WallTime expiry{ManualClock().Wall().ms + 50'000};
+  engine::CacheEntry entry{.position = 1000,
+                           .fresh_until = {5},
+                           .expires_at = expiry,
+                           .tags = {6},
+                           .value = "v"};
+  store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 50'000));
+  store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 60'000,
+                                     /*renews=*/true));
+  store.RunOnCache(CacheWrite::Fill("k", entry, /*ends_claim=*/true));
+  store.RunOnCache(CacheWrite::Invalidate(
+      {engine::EntryKey("k"), engine::TagKey("t"), engine::ClearKey()}));
+  store.RunOnCache(CacheWrite::Set("k", entry));
+}
+
 void CallAll(Recorder& store) {
-  for (const auto call : {CallStringsAndKeys, CallBitmaps, CallHashes, CallSets,
-                          CallLists, CallSortedSets, CallStreams, CallRecipes})
+  for (const auto call :
+       {CallStringsAndKeys, CallBitmaps, CallHashes, CallSets, CallLists,
+        CallSortedSets, CallStreams, CallRecipes, CallCaches})
     call(store);
 }
 
