@@ -2,9 +2,11 @@
 // reads, changes nothing. After any other, the trees are well formed and as reported.
 //
 // The input is a tuple: the first key, and then the value of a Mutation::kRule. The
-// arguments are the value of the command, too.
+// arguments are the value of the command, too. If the first key begins with the name of the cache,
+// it is of kCacheDatabase, and the value is what follows the first argument.
 #include <map>
 
+#include "tests/engine/cache/cache_writes.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/support/collections/call_maker.h"
 #include "tests/support/collections/log_mirror.h"
@@ -31,6 +33,11 @@ class Data {
     internal::Request request = engine::RequestOf(mutation);
     internal::Command& command = request.command();
     command.value = command.arguments;
+    if (mutation.database == engine::kCacheDatabase) {
+      engine::TupleReader arguments(command.arguments);
+      arguments.Integer();
+      command.value = arguments.rest();
+    }
     command.seed = 1;
     std::string effects;
     bench_.With([&](engine::Workspace& workspace) {
@@ -68,6 +75,35 @@ class Data {
   engine::Workbench bench_{kLimits, clock_};
 };
 
+// An input as a write.
+engine::Mutation MutationOf(std::string_view bytes) {
+  engine::TupleReader in(bytes);
+  const std::string_view key = in.String();
+  const bool is_of_cache = key.starts_with(engine::kCacheName);
+  return {.kind = engine::Mutation::Kind::kRule,
+          .database =
+              static_cast<uint8_t>(is_of_cache ? engine::kCacheDatabase : 0),
+          .key = key,
+          .value = in.rest()};
+}
+
+// Each of these changes something, one after the other.
+std::vector<std::string> CacheInputs() {
+  using engine::EntryKey, engine::TupleOf;
+  const auto keys = [](const auto&... names) {
+    return std::vector<std::pair<std::string, int>>{
+        {names, engine::kCacheDatabase}...};
+  };
+  const std::string claim = engine::ClaimKey("a");
+  const std::string entry =
+      engine::CacheEntry{.position = 1000, .tags = {1}, .value = "v"}.Encode();
+  return {TupleOf(EntryKey("a"), "cache.invalidate",
+                  keys(engine::TagKey("t"), engine::ClearKey())),
+          TupleOf(EntryKey("b"), "cache.set", keys(), 0) + entry,
+          TupleOf(EntryKey("a"), "cache.fill", keys(claim), 0) + entry,
+          TupleOf(claim, "cache.claim", keys(EntryKey("a")), 1, 1000, 5000)};
+}
+
 // Only calls that add, each to a key of its own type.
 Data* Filled() {
   const std::map<std::string_view, char> fills = {
@@ -91,6 +127,10 @@ Data* Filled() {
     if (calls == (call.key[1] == '0' ? 5 : 1)) continue;
     calls += !data->Run(call.mutation(), /*commits=*/true).empty();
   }
+  for (const std::string& input : CacheInputs()) {
+    Require(!data->Run(MutationOf(input), /*commits=*/true).empty(),
+            "the inputs reach the rules of caches");
+  }
   return data;
 }
 
@@ -98,17 +138,18 @@ Data* Filled() {
 
 void TryOne(std::string_view bytes) {
   static Data* const filled = Filled();
-  engine::TupleReader in(bytes);
-  const std::string effects =
-      filled->Run({.kind = engine::Mutation::Kind::kRule,
-                   .key = in.String(),
-                   .value = in.rest()},
-                  /*commits=*/false);
+  const engine::Mutation mutation = MutationOf(bytes);
+  const std::string effects = filled->Run(mutation, /*commits=*/false);
   if (effects.empty()) return;
   LogMirror data = filled->mirror;
   filled->Commit(effects, data);
-  const std::string defect = data.Read().defect;
-  Require(defect.empty(), defect.c_str());
+  const engine::Forest forest = data.Read();
+  Require(forest.defect.empty(), forest.defect.c_str());
+  static const engine::PlainValues* const before =
+      new auto(filled->mirror.Read().values);
+  Require(
+      mutation.database != engine::kCacheDatabase || forest.values == *before,
+      "a call on a cache changes no key of the application");
 }
 
 // The shortest call of each rule that CallMaker has. Other rules get a key of their family.
@@ -121,7 +162,7 @@ std::vector<std::string> Seeds() {
     engine::MadeCall& known = calls.emplace(call.rule(), call).first->second;
     if (call.value.size() < known.value.size()) known = call;
   }
-  std::vector<std::string> seeds;
+  std::vector<std::string> seeds = CacheInputs();
   for (const engine::Rule& rule : engine::AllRules()) {
     std::string& seed = seeds.emplace_back();
     engine::TupleWriter out(seed);
