@@ -6,9 +6,9 @@
 
 namespace vigil::engine {
 
-std::optional<CacheEntry> CacheReader::Find(std::string_view key,
-                                            uint64_t cache,
-                                            WallTime now) const {
+// Calls would be a fifth of a hit, so all is inlined here but the lookups of marks.
+[[gnu::flatten]] std::optional<CacheEntry> CacheReader::Find(
+    std::string_view key, uint64_t cache, WallTime now) const {
   std::optional<CacheEntry> entry;
   CellPin large;
   std::string_view large_value;  // copied after the lock is released
@@ -22,7 +22,7 @@ std::optional<CacheEntry> CacheReader::Find(std::string_view key,
     shard.Touch(*cell);
     may_be_cleared = data_.LastClearBound(cache) > entry->position;
     if (value->size() <= kCopiedLockedMax) {
-      entry->value = *value;
+      entry->value = std::string(*value);
     } else {
       large = CellPin(*cell);
       large_value = *value;
@@ -39,7 +39,7 @@ std::optional<CacheEntry> CacheReader::Find(std::string_view key,
   return entry;
 }
 
-uint64_t CacheReader::Mark(const MarkId& mark) const {
+[[gnu::noinline]] uint64_t CacheReader::Mark(const MarkId& mark) const {
   const BucketKey key(mark);
   const uint64_t hash = data_.Hash(kOwnDatabase, key);
   return data_.ReadHash(hash, [&](const Shard& shard) {

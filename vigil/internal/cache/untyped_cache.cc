@@ -81,8 +81,8 @@ absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
   return call;
 }
 
-absl::Status CacheHandle::Miss(std::string_view key,
-                               CacheCall::Request request) const {
+[[gnu::noinline]] absl::Status CacheHandle::Miss(
+    std::string_view key, CacheCall::Request request) const {
   CacheCall call(ref, std::move(request));
   if (absl::Status s = call.AddKey(0, key); !s.ok()) return s;
   return call.Run();
@@ -200,7 +200,7 @@ UntypedCache::UntypedCache(Store& store, std::string_view name,
   handle->data = service->backend().data();
 }
 
-absl::Status UntypedCache::Get(
+[[gnu::flatten]] absl::Status UntypedCache::Get(
     std::string_view key, absl::FunctionRef<Parse> parse,
     absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader)
     const {
