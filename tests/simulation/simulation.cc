@@ -61,6 +61,7 @@ Outcome Simulation::Run() {
   clients_.Start(3);
   if (world_.profile.collections) collection_clients_.Start();
   if (world_.profile.collections) recipe_clients_.Start();
+  if (world_.profile.caches) cache_clients_.Start();
   subscribers_.Start(4);
   if (world_.profile.script != Script::kNone) {
     Scripts(world_, processes_, clients_, witnesses_).Play();
@@ -74,6 +75,7 @@ Outcome Simulation::Run() {
     RunFor(kSafety + world_.random.Between({}, absl::Seconds(4)));
   }
   if (!Violated()) Heal();
+  if (!Violated() && world_.profile.caches) cache_clients_.CheckAtEnd();
   if (!Violated()) CheckAtEnd();
   Outcome outcome{
       .violation = world_.checks.violation(),

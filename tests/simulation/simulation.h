@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "tests/simulation/node/process.h"
+#include "tests/simulation/world/cache_clients.h"
 #include "tests/simulation/world/calls.h"
 #include "tests/simulation/world/clients.h"
 #include "tests/simulation/world/collection_clients.h"
@@ -107,6 +108,7 @@ class Simulation {
   Clients clients_{world_, processes_};
   CollectionClients collection_clients_{world_, processes_};
   RecipeClients recipe_clients_{world_, processes_, collection_clients_};
+  CacheClients cache_clients_{world_, processes_, clients_};
   Subscribers subscribers_{world_, processes_};
   RogueLeaders rogue_leaders_{world_, processes_};
   int storm_ = 0;  // faults of this storm that are still to come

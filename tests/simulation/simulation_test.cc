@@ -134,6 +134,31 @@ TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   EXPECT_GT(rewinds, 0u);
 }
 
+TEST(Simulation, CachesServeNoInvalidatedValueAndWaitForLoadsOnly) {
+  constexpr uint64_t kRuns = 10;  // the bounds below are averages
+  std::map<std::string, uint64_t> seen = {{"cache_stored_hit", 0},
+                                          {"cache_pending_hit", 0},
+                                          {"cache_stale_hit", 0},
+                                          {"cache_dropped_fill", 0},
+                                          {"cache_redelivery", 0}};
+  RunSeeds(kRuns, {"caches", "partitions"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, kRuns) << kind;
+}
+
+TEST(Simulation, LoadsAndInvalidationsMayOutliveTheirEpoch) {
+  RunSeeds(2, {"caches_over_failovers"}, [](const Outcome&) {});
+}
+
+TEST(Simulation, CachesShareNothingUntilTheUpgradeHasEnded) {
+  uint64_t redeliveries = 0;
+  RunSeeds(2, {"rolling_upgrade", "caches"}, [&](const Outcome& outcome) {
+    redeliveries += Count(outcome, "cache_redelivery");
+  });
+  EXPECT_GT(redeliveries, 0u);
+}
+
 TEST(Simulation, TheAutopilotFindsRemovesAndRestoresMembers) {
   uint64_t moves = 0;
   uint64_t removals = 0;
@@ -332,6 +357,7 @@ TEST(Simulation, APromotionMayOutliveItsFailedSync) {
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
   for (const uint64_t seed : {3, 17, 42}) {
     Simulation::Options options;
+    if (seed == 17) options.faults = {"caches"};
     if (seed == 42) options.faults = {"collections", "little_memory"};
     const Outcome one = Simulation(seed, options).Run();
     const Outcome two = Simulation(seed, options).Run();

@@ -93,8 +93,8 @@ class AccountedWrites {
     return {};
   }
 
-  // Checks that the log has no write that nobody made. (Expiries, evictions
-  // and refusals are records, but not writes.)
+  // Checks that the log has no write that nobody made. (Expiries, evictions,
+  // refusals and what caches store are records, but not writes.)
   static std::string CheckRecords(const std::vector<const Operation*>& applied,
                                   const LogTree& tree, const Branch& branch) {
     std::set<Position> written;
@@ -108,7 +108,8 @@ class AccountedWrites {
           of_a_client = of_a_client || effect.database == 0;
         });
       }
-      if (of_a_client && wrong.empty() && !written.contains(at))
+      if (of_a_client && !IsOfCache(record) && wrong.empty() &&
+          !written.contains(at))
         wrong = absl::StrCat("7: nobody wrote the record at ", ToString(at));
     });
     return wrong;

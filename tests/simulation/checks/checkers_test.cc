@@ -8,6 +8,7 @@
 #include "engine/log/log_ring.h"
 #include "tests/simulation/checks/delivered_jobs.h"
 #include "tests/simulation/checks/formed_promoted.h"
+#include "tests/simulation/checks/fresh_values.h"
 #include "tests/simulation/checks/held_by.h"
 #include "tests/simulation/checks/log_tap.h"
 #include "tests/simulation/checks/one_master.h"
@@ -45,6 +46,35 @@ TEST(FormedPromoted, FindsAnUnformedMasterUnlessAllChoseTheGreatestLog) {
   EXPECT_NE(promoted(10, /*by_all=*/true), "");
   checker.OnState(1, /*formed=*/true, {{kTwo.number + 1, kTwo.leader}, 10});
   EXPECT_EQ(promoted(10, /*by_all=*/true), "") << "of a later epoch";
+}
+
+TEST(FreshValues, ExcusesOnlyALostInvalidationAndASetThatWasStillInFlight) {
+  bool is_excused = false;
+  FreshValues checker([&](const Position&) { return is_excused; });
+  const FreshValues::ProcessId writer(0, 1), other(1, 1);
+  const Branch behind{.history = History({{kOne, 1}}), .last = 4};
+  const Branch level{.history = behind.history, .last = 5};
+  const auto allows = [&](const FreshValues::ProcessId& in, const Branch& data,
+                          uint64_t version, bool is_of_set = false) {
+    return checker
+        .OnValue({in, data, checker.Tick()}, data, "k", version, is_of_set)
+        .empty();
+  };
+  checker.OnSetAcked(1);
+  checker.OnCalled({writer, "k", {{"k", 3}}, checker.Tick()});
+  EXPECT_FALSE(allows(writer, behind, 2));
+  EXPECT_FALSE(checker.HasDeliveredAll(writer));
+  checker.OnAcked({writer, "k", {{"k", 3}}, checker.Tick()}, {kOne, 5},
+                  /*by_quorum=*/true);
+  EXPECT_TRUE(checker.HasDeliveredAll(writer));
+  EXPECT_TRUE(allows(other, behind, 2));
+  EXPECT_FALSE(allows(other, level, 2));
+  EXPECT_TRUE(allows(other, level, 2, /*is_of_set=*/true));
+  EXPECT_FALSE(allows(other, level, 1, /*is_of_set=*/true));
+  EXPECT_FALSE(allows(writer, behind, 2));
+  is_excused = true;
+  EXPECT_TRUE(allows(writer, behind, 2));
+  EXPECT_FALSE(allows(writer, level, 2));
 }
 
 TEST(HeldBy, ANewcomerCountsOnceTheMasterNamesIt) {

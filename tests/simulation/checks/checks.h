@@ -8,6 +8,7 @@
 //   changes: DeliveredChanges                  once: AppliedOnce
 //   messages: DeliveredMessages                serial: SerialTransactions
 //   jobs: DeliveredJobs, WaitPath, RecipeClients  lock: RecipeClients
+//   cache: FreshValues, CacheClients, CachePath
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/record/cache_marks.h"
 #include "engine/record/patch.h"
 #include "tests/support/collections/log_mirror.h"
 
@@ -42,6 +43,12 @@ void ApplyEffect(const engine::RecordView& effect, Value& value) {
   } else {
     value = {};
   }
+}
+
+bool IsOfCache(const engine::RecordView& effect) {
+  return effect.database == engine::kCacheDatabase ||
+         (effect.database == engine::kOwnDatabase &&
+          effect.key.starts_with(engine::kMarkPrefix));
 }
 
 std::optional<size_t> LogTree::IndexOf(const Lineage& lineage,

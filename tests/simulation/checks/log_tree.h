@@ -50,6 +50,9 @@ using Content = std::map<std::string, Value>;
 // applied whatever its base is: the log must have made exactly that.
 void ApplyEffect(const engine::RecordView& effect, Value& value);
 
+// Whether `effect` writes an entry, a claim or a mark of a cache.
+bool IsOfCache(const engine::RecordView& effect);
+
 class LogTree {
  public:
   // Learn and Compare return what is wrong; empty: nothing.

@@ -9,6 +9,24 @@
 
 namespace vigil::simulation {
 
+absl::StatusOr<internal::Outcome> Concluded(
+    const Command& command, const absl::StatusOr<Receipt>& receipt,
+    internal::Outcome outcome) {
+  if (absl::Status s = Conclude(command, receipt, outcome); !s.ok()) return s;
+  return outcome;
+}
+
+absl::StatusOr<internal::Outcome> ForwardedOutcome(
+    const Command& command, const absl::StatusOr<ForwardReply>& reply) {
+  if (!reply.ok()) return reply.status();
+  absl::StatusOr<Receipt> receipt = reply->receipt;
+  if (!reply->status.ok()) receipt = reply->status;
+  internal::Outcome outcome;
+  outcome.tuple.assign(reply->outcome);
+  outcome.popped = reply->popped;
+  return Concluded(command, receipt, std::move(outcome));
+}
+
 // Few slots: each is soon used again, while copies of its last write may still
 // be under way. Pops hold theirs for long.
 ForwardPath::ForwardPath(const Surroundings& surroundings)

@@ -22,6 +22,14 @@
 
 namespace vigil::simulation {
 
+// What the caller of a write gets when the wait for its Ack has ended with `receipt`.
+absl::StatusOr<internal::Outcome> Concluded(
+    const Command& command, const absl::StatusOr<Receipt>& receipt,
+    internal::Outcome outcome);
+// Likewise for a forwarded write, as in vigil/internal/forward/forwarder.cc.
+absl::StatusOr<internal::Outcome> ForwardedOutcome(
+    const Command& command, const absl::StatusOr<ForwardReply>& reply);
+
 class ForwardPath {
  public:
   using Done = std::function<void(absl::StatusOr<ForwardReply>)>;

@@ -103,6 +103,10 @@ class Member final : public replication::MemberPort,
   replication::LogFacts log_facts() const {
     return publisher_.snapshot().log_facts();
   }
+  // A switch to other data takes no time here, so no caller meets one.
+  LogEnd log_end() const {
+    return publisher_.snapshot().EndAt(engine_.last_index());
+  }
 
   // For operators; answered likewise.
   void ChangeMembers(const replication::ChangeRequest& request,

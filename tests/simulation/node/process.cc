@@ -133,6 +133,11 @@ void Process::Start() {
       VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
                                    *parts_->member, clock_, machine_at},
       MonitorOptions());
+  if (profile.caches) {
+    parts_->caches = std::make_unique<CachePath>(CachePath::Surroundings{
+        world_, *this, *parts_->engine, *parts_->member, *parts_->writes,
+        *parts_->forwards, *parts_->monitor, clock_});
+  }
   opening_ = false;
   world_.checks.writes.OnRecovered(machine_, member().branch());
   OnDataReplaced();
@@ -245,6 +250,7 @@ void Process::Wipe() {
 void Process::Resume() {
   if (!paused_) return;
   paused_ = false;
+  resumed_at_ = world_.scheduler.now();
   for (auto& run : std::exchange(held_, {}))
     world_.scheduler.After({}, std::move(run));
 }
@@ -403,6 +409,7 @@ void Process::OnDropped(const replication::DroppedReport& report) {
 
 void Process::OnRoleChanged() {
   if (opening_) return;
+  if (parts_->caches) parts_->caches->OnRoleChanged();
   parts_->monitor->MemberChanged();
   parts_->forwards->OnRoleChanged();
 }

@@ -19,6 +19,7 @@
 
 #include "replication/protocol/configuration.h"
 #include "tests/simulation/checks/log_tap.h"
+#include "tests/simulation/node/cache_path.h"
 #include "tests/simulation/node/forward_path.h"
 #include "tests/simulation/node/host.h"
 #include "tests/simulation/node/member.h"
@@ -79,6 +80,8 @@ class Process final : public Host {
   bool IsRecordedBy(Process& master) const;
   // How often the process was started.
   uint64_t starts() const { return starts_; }
+  // When its last pause ended.
+  MonoTime resumed_at() const { return resumed_at_; }
   // REQUIRES: alive.
   Member& member() { return *parts_->member; }
   WritePath& writes() { return *parts_->writes; }
@@ -87,6 +90,7 @@ class Process final : public Host {
   TransactionPath& transactions() { return *parts_->transactions; }
   WaitPath& waits() { return *parts_->waits; }
   VirtualMonitor& monitor() { return *parts_->monitor; }
+  CachePath& caches() { return *parts_->caches; }  // if the profile has them
   engine::Engine& engine() { return *parts_->engine; }
   const NodeClock& clock() const { return clock_; }
   // Checks that the log and the data are what LogTree has for this position.
@@ -141,6 +145,7 @@ class Process final : public Host {
     std::unique_ptr<TransactionPath> transactions;
     std::unique_ptr<WaitPath> waits;
     std::unique_ptr<VirtualMonitor> monitor;
+    std::unique_ptr<CachePath> caches;
     std::set<Position> reported_dropped;  // by this process
   };
   // Its machine, or that of its original.
@@ -175,6 +180,7 @@ class Process final : public Host {
   bool rejoins_ = false;  // see FaultProfile::rejoins
 
   bool paused_ = false;
+  MonoTime resumed_at_;
   bool opening_ = false;
   std::deque<std::function<void()>> held_;  // what is due while it is paused
   std::unique_ptr<Parts> parts_;

@@ -22,6 +22,10 @@ constexpr uint64_t kStreamIsBusy = 4;
 Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
+  // The writes of caches may be applied twice, and get no value. FreshValues checks them.
+  if (command.kind == Command::Kind::kCacheFills ||
+      command.key.database == engine::kCacheDatabase)
+    return op;
   if (command.kind == Command::Kind::kCall) {
     const bool books =
         engine::TupleReader(command.arguments).String() == kBookProcedure;

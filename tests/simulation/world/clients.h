@@ -32,6 +32,7 @@ class Clients {
 
   void Start(int clients);
   void Stop() { stopped_ = true; }
+  bool stopped() const { return stopped_; }
   void Burst(int operations);
   // One more operation, on this node.
   void WriteTo(Process& process);

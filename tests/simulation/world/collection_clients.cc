@@ -18,25 +18,6 @@ engine::MadeCall CallOnJobs(std::string_view rule,
   return call;
 }
 
-absl::StatusOr<Outcome> Concluded(const Command& command,
-                                  const absl::StatusOr<Receipt>& receipt,
-                                  Outcome outcome) {
-  if (absl::Status s = Conclude(command, receipt, outcome); !s.ok()) return s;
-  return outcome;
-}
-
-// As in vigil/internal/forward/forwarder.cc.
-absl::StatusOr<Outcome> ForwardedOutcome(
-    const Command& command, const absl::StatusOr<ForwardReply>& reply) {
-  if (!reply.ok()) return reply.status();
-  absl::StatusOr<Receipt> receipt = reply->receipt;
-  if (!reply->status.ok()) receipt = reply->status;
-  Outcome outcome;
-  outcome.tuple.assign(reply->outcome);
-  outcome.popped = reply->popped;
-  return Concluded(command, receipt, std::move(outcome));
-}
-
 constexpr auto kIgnoreAnswer = [](const auto&) {};
 
 }  // namespace

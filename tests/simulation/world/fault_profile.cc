@@ -42,6 +42,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"slow_disks", &FaultProfile::slow_disks},
     {"failing_disks", &FaultProfile::failing_disks},
     {"collections", &FaultProfile::collections},
+    {"caches", &FaultProfile::caches},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},
@@ -168,6 +169,8 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .breaks_in_syncs = drawn.breaks_in_syncs,
                         .collections = drawn.storms};
   }
+  if (name == "caches_over_failovers")
+    return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
   if (name == "external_replica")
     return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
@@ -342,6 +345,8 @@ FaultProfile FaultProfile::Draw(Random& random,
   // These would undo some of the other kinds. From a copy of `random`, so that
   // `--faults` changes nothing else about a seed.
   Random rare = random;
+  // Whatever the kinds are. The other draws use the low bits of this number.
+  const bool caches = Random(random).Next() >> 62 == 0;
   for (const char* kind :
        {"black_holes", "lulls", "memory_only", "replayed_welcomes", "relapses",
         "damaged_messages", "rogue_leaders", "write_bounds"}) {
@@ -375,6 +380,7 @@ FaultProfile FaultProfile::Draw(Random& random,
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }
+  profile.caches |= caches || std::ranges::count(kinds, "caches") > 0;
   return profile;
 }
 

@@ -42,6 +42,7 @@ enum class Script {
   kFailedPromotion,
   kModeChange,
   kMasterReturns,
+  kCachesOverFailovers,
   kDamage
 };
 
@@ -130,6 +131,7 @@ struct FaultProfile {
 
   // CollectionClients and RecipeClients run, too. Transactions use a list.
   bool collections = false;
+  bool caches = false;    // CacheClients run, too
   bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;    // of load
   // For a while there are reads, but no writes.

@@ -62,6 +62,8 @@ void Scripts::Play() {
       return ChangeMode(*master);
     case Script::kMasterReturns:
       return ReturnAhead(*master);
+    case Script::kCachesOverFailovers:
+      return FailOverUnderCaches(*master);
     case Script::kDamage:
       return Damage(*master);
   }

@@ -59,6 +59,7 @@ class Scripts {
   void UpgradeInTurn(Process& master);
   bool ChangeLimitsInTurn();
   void FollowOverFailovers(Process& first);
+  void FailOverUnderCaches(Process& first);
   void FailPromotion();
   void ChangeMode(Process& master);
   void ReturnAhead(Process& master);

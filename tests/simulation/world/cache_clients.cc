@@ -1,0 +1,408 @@
+#include "tests/simulation/world/cache_clients.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "tests/simulation/checks/convergence.h"
+#include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/cache/stored_hit.h"
+#include "vigil/internal/write/log_position.h"
+
+namespace vigil::simulation {
+
+// Its keys are its name and a digit.
+struct CacheClients::CacheShape {
+  static const std::vector<CacheShape>& All() {
+    static const std::vector<CacheShape> all = {{"p", 9, false},
+                                                {"o", 3, true}};
+    return all;
+  }
+  std::string Key(uint64_t nth) const { return absl::StrCat(name, nth); }
+  std::vector<std::string> AllKeys() const {
+    std::vector<std::string> all;
+    for (uint64_t i = 0; i < keys; ++i) all.push_back(Key(i));
+    return all;
+  }
+
+  std::string name;
+  uint64_t keys;
+  bool once_per_group;
+};
+
+struct CacheClients::Call {
+  Application& application;
+  const CacheShape& cache;
+  const std::vector<std::string> keys;
+  const FreshValues::Call checked;
+  const MonoTime began;
+  std::vector<std::string> values;  // for each key; empty: none
+};
+
+namespace {
+
+constexpr absl::Duration kCacheTimeout = absl::Milliseconds(400);
+// With this time-out an invalidation may go on over a failover.
+constexpr absl::Duration kFailoverTimeout = absl::Seconds(3);
+// A value that a Set has stored ends with this.
+constexpr char kSetSuffix[] = " set";
+
+absl::Status SourceIsDown() { return absl::UnknownError("the source is down"); }
+
+// One key in three has no tag.
+std::vector<std::string> TagsOf(const std::string& key) {
+  const int tag = (key.back() - '0') % 3;
+  if (tag == 0) return {};
+  return {absl::StrCat("t", tag)};
+}
+
+}  // namespace
+
+void CacheClients::Start() {
+  for (const CacheShape& cache : CacheShape::All()) {
+    for (const std::string& key : cache.AllKeys()) source_[key] = 0;
+  }
+  Next();
+}
+
+void CacheClients::Next() {
+  const absl::Duration pause =
+      world_.random.Between({}, absl::Milliseconds(20));
+  world_.scheduler.After(pause, [this] {
+    if (others_.stopped()) return;
+    Random& random = world_.random;
+    const Process* const chosen =
+        processes_[random.Uniform(processes_.size())].get();
+    for (const auto& process : processes_) {
+      if (!process->alive() || process->paused()) continue;
+      Application& application = ApplicationIn(*process);
+      // Fills and loads from before such a change are soon gone, so all keys are read at once.
+      const std::pair state(process->member().log_end().epoch,
+                            process->engine().loading());
+      if (std::exchange(application.state, state) != state) {
+        for (const CacheShape& cache : CacheShape::All())
+          Read(application, cache, cache.AllKeys());
+      }
+      if (process.get() != chosen) continue;
+      if (random.Uniform(6) == 0) ChangeSource(application);
+      const CacheShape& cache = AnyCache();
+      std::vector<std::string> keys = {AnyKey(cache)};
+      while (random.Uniform(4) == 0) keys.push_back(AnyKey(cache));
+      Read(application, cache, std::move(keys));
+    }
+    Next();
+  });
+}
+
+CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
+  const FreshValues::ProcessId id(process.machine(), process.starts());
+  if (const auto known = applications_.find(id); known != applications_.end())
+    return known->second;
+  Application& application =
+      applications_.emplace(id, Application{process, id}).first->second;
+  const std::shared_ptr<CacheService>& service = process.caches().service();
+  for (const CacheShape& cache : CacheShape::All()) {
+    application.caches[cache.name] = std::make_shared<const CacheRef>(
+        CacheRef{service,
+                 *service->Register(cache.name),
+                 {.ttl = absl::Minutes(1),
+                  .stale_while_revalidate = absl::Milliseconds(300),
+                  .stale_if_error = absl::Seconds(2),
+                  .timeout = kCacheTimeout,
+                  .abandon_load_after = 2 * kCacheTimeout,
+                  .once_per_group = cache.once_per_group}});
+  }
+  process.caches().on_begin = [this, &application](const Command& command) {
+    return OnSent(application, command);
+  };
+  return application;
+}
+
+const CacheClients::CacheShape& CacheClients::AnyCache() {
+  return CacheShape::All()[world_.random.Uniform(5) == 0];
+}
+
+// Callers meet on the first keys. The last ones keep their fills for long.
+std::string CacheClients::AnyKey(const CacheShape& cache) {
+  return cache.Key(
+      world_.random.Uniform(1 + world_.random.Uniform(cache.keys)));
+}
+
+// --- Reads
+
+// As UntypedCache::BeginGet.
+void CacheClients::Read(Application& application, const CacheShape& cache,
+                        std::vector<std::string> keys) {
+  Process& process = application.process;
+  const std::shared_ptr<const CacheRef>& ref = application.caches[cache.name];
+  const auto call = std::make_shared<Call>(Call{
+      application,
+      cache,
+      std::move(keys),
+      {application.id, process.member().branch(), fresh_.Tick(), has_healed_},
+      world_.scheduler.now()});
+  call->values.resize(call->keys.size());
+  last_calls_ += has_healed_;
+  const auto parse = [call](size_t index, std::string& bytes) {
+    call->values[index] = bytes;
+    return true;
+  };
+  const auto misses = std::make_shared<CacheCall>(
+      ref, CacheCall::Request{parse,
+                              [this, call](const auto& missing, auto loaded) {
+                                Load(*call, missing, std::move(loaded));
+                              },
+                              /*many=*/call->keys.size() > 1});
+  const engine::CacheReader* const data = process.caches().data();
+  uint64_t not_stored = 0;
+  for (size_t i = 0; i < call->keys.size(); ++i) {
+    const std::string& key = call->keys[i];
+    if (TryStoredHit(*ref, data, key, i, parse)) {
+      ++world_.faults["cache_stored_hit"];
+      continue;
+    }
+    misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
+    not_stored += !data->Find(ref->cache->entry_prefix + key, ref->cache->hash,
+                              process.clock().Wall());
+  }
+  misses->Begin([this, call, ref, not_stored](const absl::Status& status) {
+    if (ref->service->stopped()) return;
+    const MonoTime now = world_.scheduler.now();
+    if (now == call->began) world_.faults["cache_pending_hit"] += not_stored;
+    OnAnswer(*call, status);
+  });
+}
+
+// The source is read at the beginning, which makes the value as old as it can be.
+void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
+                        Done<internal::LoadedEntries> loaded) {
+  CheckInstant(call);
+  Application& application = call.application;
+  Random& random = world_.random;
+  absl::StatusOr<internal::LoadedEntries> entries = internal::LoadedEntries();
+  for (const std::string& key : keys) {
+    ++application.loads_running[key];
+    world_.trace.Say(application.process.name(),
+                     absl::StrCat("loads ", key, " = ", source_[key]));
+    entries->push_back({absl::StrCat(source_[key]), {.tags = TagsOf(key)}});
+    if (random.Uniform(3) == 0)
+      entries->back().options.ttl = absl::Milliseconds(100);
+  }
+  if (!has_healed_ && random.Uniform(8) == 0) entries = SourceIsDown();
+  const absl::Duration longest = !has_healed_ && random.Uniform(5) == 0
+                                     ? 3 * kCacheTimeout
+                                     : absl::Milliseconds(40);
+  application.process.Post(
+      random.Between(absl::Microseconds(1), longest),
+      [this, &application, keys, entries,
+       loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
+        for (const std::string& key : keys) {
+          --application.loads_running[key];
+          application.load_ended[key] = world_.scheduler.now();
+        }
+        (*loaded)(entries);
+      });
+}
+
+void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
+  Application& application = call.application;
+  last_calls_ -= call.checked.is_after_healing;
+  const Branch data = application.process.member().branch();
+  for (size_t i = 0; i < call.keys.size(); ++i) {
+    const std::string& value = call.values[i];
+    if (value.empty()) {
+      if (status.ok()) Fail(application, "a call ends without a value");
+    } else if (std::stoull(value) != source_[call.keys[i]]) {
+      Fail(application,
+           fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
+                          value.ends_with(kSetSuffix)));
+    }
+  }
+  // A node's clock runs up to 5 % fast.
+  const bool has_timed_out =
+      world_.scheduler.now() - call.began >= 0.9 * kCacheTimeout;
+  if (!status.ok() && status != SourceIsDown() &&
+      !(absl::IsDeadlineExceeded(status) && has_timed_out))
+    Fail(application, "a call fails: " + status.ToString());
+  const bool awaits_a_load =
+      std::ranges::any_of(call.keys, [&](const std::string& key) {
+        return application.loads_running[key] > 0;
+      });
+  if (!has_timed_out || !awaits_a_load) CheckInstant(call);
+}
+
+void CacheClients::CheckInstant(const Call& call) {
+  const MonoTime now = world_.scheduler.now();
+  Application& application = call.application;
+  if (call.cache.once_per_group || now == call.began ||
+      now == application.process.resumed_at() ||
+      std::ranges::any_of(call.keys, [&](const std::string& key) {
+        return now == application.load_ended[key];
+      }))
+    return;
+  Fail(application, "a call has waited for something other than a load");
+}
+
+// --- Writes
+
+// As CacheHandle::BeginWrite.
+void CacheClients::ChangeSource(Application& application) {
+  using engine::CacheScope;
+  const CacheShape& cache = AnyCache();
+  const CacheRef& ref = *application.caches[cache.name];
+  const std::string key = AnyKey(cache);
+  const uint64_t kind = world_.random.Uniform(12);
+  const std::string name =
+      kind == 0 ? ref.cache->clear_key
+      : kind < 4
+          ? engine::CacheKeyOf(cache.name, CacheScope::kTag,
+                               absl::StrCat("t", 1 + world_.random.Uniform(2)))
+          : ref.cache->entry_prefix + key;
+  const bool sets = kind >= 10;
+  const uint64_t version = fresh_.Tick();
+  std::string changed;
+  for (const auto& [each, before] :
+       InvalidationOf(application, name).versions) {
+    source_[each] = version;
+    absl::StrAppend(&changed, " ", each);
+  }
+  world_.trace.Say(application.process.name(),
+                   absl::StrCat(sets ? "sets" : "invalidates", changed,
+                                " for version ", version));
+  fresh_.OnCalled(InvalidationOf(application, name));
+
+  CachePath& backend = application.process.caches();
+  const auto write = std::make_shared<InvalidatingWrite>(ref, name);
+  if (const absl::Status refused = backend.CheckDeliverable(); !refused.ok())
+    return write->End(refused).IgnoreError();
+  Command command{
+      .rule = "cache.invalidate",
+      .key = {name, {engine::kCacheDatabase}},
+      .ack = backend.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
+      .timeout =
+          world_.random.Uniform(2) == 0 ? kCacheTimeout : kFailoverTimeout};
+  SharedCommand sent = CopyCommand(command);
+  if (sets) {
+    engine::CacheEntry entry = *ref.service->MakeEntry(
+        *ref.cache, ref.options,
+        {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
+        backend.clock().Wall());
+    entry.position = engine::kOwnIndex;
+    const std::string value = entry.Encode();
+    command.rule = "cache.set";
+    command.value = value;
+    sent = CopyCommand(
+        internal::Request(command, entry.cell_expiry().ms).command());
+  }
+  std::ignore =
+      backend.Begin(*sent, [this, write, sets, version](const auto& outcome) {
+        if (write->End(outcome).ok() && sets) fresh_.OnSetAcked(version);
+      });
+}
+
+FreshValues::Invalidation CacheClients::InvalidationOf(
+    const Application& application, std::string_view name) {
+  const std::string_view cache = engine::CacheNameIn(name);
+  const std::string_view rest = name.substr(cache.size() + 1);
+  const engine::CacheScope scope = engine::MarkId::Of(name).scope;
+  FreshValues::Invalidation invalidation{
+      .by = application.id, .name = std::string(name), .time = fresh_.Tick()};
+  for (const auto& [key, version] : source_) {
+    if (key.starts_with(cache) &&
+        (scope == engine::CacheScope::kCache || key == rest ||
+         std::ranges::count(TagsOf(key), rest) > 0))
+      invalidation.versions[key] = version;
+  }
+  return invalidation;
+}
+
+std::function<void(const Receipt&)> CacheClients::OnSent(
+    const Application& application, const Command& command) {
+  std::vector<FreshValues::Invalidation> sent;
+  ForEachKey(command, [&](const KeyName& key) {
+    sent.push_back(InvalidationOf(application, key.name));
+  });
+  // The service has a time-out of its own.
+  const bool is_redelivery =
+      command.timeout != kCacheTimeout && command.timeout != kFailoverTimeout;
+  return [=, this, &application](const Receipt& receipt) {
+    const Position record = ToPosition(receipt);
+    world_.trace.Say(application.process.name(),
+                     "has invalidated at " + ToString(record));
+    if (is_redelivery) world_.faults["cache_redelivery"] += sent.size();
+    for (const FreshValues::Invalidation& each : sent)
+      fresh_.OnAcked(each, record, IsQuorum(receipt.reached));
+  };
+}
+
+// --- The end
+
+void CacheClients::CheckAtEnd() {
+  const Convergence group(processes_, world_.profile.members);
+  const auto has_delivered = [&](const std::unique_ptr<Process>& process) {
+    const Application& application = ApplicationIn(*process);
+    return fresh_.HasDeliveredAll(application.id) &&
+           std::ranges::all_of(application.caches, [](const auto& each) {
+             return each.second->cache->local_invalidations == 0;
+           });
+  };
+  if (!Await("cache: an invalidation is never delivered, or is kept for ever",
+             [&] {
+               return group.IsLevel() &&
+                      std::ranges::all_of(processes_, has_delivered);
+             }))
+    return;
+  has_healed_ = true;
+  for (const auto& process : processes_) {
+    for (const CacheShape& cache : CacheShape::All())
+      Read(ApplicationIn(*process), cache, cache.AllKeys());
+  }
+  if (!Await("cache: a call never ends",
+             [&] { return last_calls_ == 0 && group.IsLevel(); }))
+    return;
+  CheckProtocol(processes_[0]->member().branch());
+  for (const auto& [id, application] : applications_) {
+    for (const auto& [name, ref] : application.caches) {
+      const CacheStatus status = ref->service->StatusOf(*ref->cache);
+      world_.faults["cache_stale_hit"] += status.stale_hits;
+      world_.faults["cache_dropped_fill"] += status.dropped_fills;
+    }
+  }
+}
+
+bool CacheClients::Await(const char* otherwise,
+                         absl::FunctionRef<bool()> done) {
+  const auto is_violated = [&] { return !world_.checks.violation().empty(); };
+  const MonoTime end = world_.scheduler.now() + absl::Seconds(30);
+  while (!is_violated() && !done()) {
+    if (world_.scheduler.now() >= end) world_.checks.Fail(otherwise);
+    world_.scheduler.RunUntil(world_.scheduler.now() + absl::Milliseconds(50),
+                              is_violated);
+  }
+  return !is_violated();
+}
+
+void CacheClients::CheckProtocol(const Branch& branch) {
+  uint32_t protocol = 0;
+  world_.checks.tree.ForEach(branch, [&](const Position& at,
+                                         const engine::RecordView& record) {
+    if (record.type == engine::RecordType::kConfiguration)
+      protocol = replication::DecodeConfiguration(record.value)->protocol;
+    engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+      if (!IsOfCache(effect) || protocol >= engine::kProtocolWithCaches) return;
+      world_.checks.Fail(absl::StrCat("cache: the record at ", ToString(at),
+                                      " is too new for protocol ", protocol));
+    });
+  });
+}
+
+void CacheClients::Fail(const Application& application,
+                        const std::string& what) {
+  if (what.empty()) return;
+  world_.checks.Fail(
+      absl::StrCat("cache: on ", application.process.name(), " ", what));
+}
+
+}  // namespace vigil::simulation

@@ -1,0 +1,94 @@
+// CacheClients: applications that read a source through two caches, on any nodes. The second cache
+// has once_per_group. The source changes, and each change is followed by an invalidation or a Set.
+//
+// FreshValues checks the values. This class checks the rest:
+//
+//   - Without once_per_group, a call waits for loads only. So it calls its loader, and ends, in the
+//     instant in which it began, or in which a load of one of its keys ended in its process.
+//   - A call fails only with the loader's error, or when a load outlasts the call's time-out.
+//   - After the healing, the living processes deliver all their invalidations, and then keep none.
+//   - The log has nothing of a cache before the group's protocol allows that.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tests/simulation/checks/fresh_values.h"
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/world.h"
+#include "vigil/internal/cache/loader_run.h"
+
+namespace vigil::simulation {
+
+class CacheClients {
+ public:
+  // They stop when the `others` do.
+  CacheClients(World& world, std::vector<std::unique_ptr<Process>>& processes,
+               const Clients& others)
+      : world_(world), processes_(processes), others_(others) {}
+
+  void Start();
+  // REQUIRES: the group has healed.
+  void CheckAtEnd();
+
+ private:
+  struct CacheShape;
+  struct Call;
+  // What the application in one process has.
+  struct Application {
+    Process& process;
+    FreshValues::ProcessId id;
+    std::map<std::string, std::shared_ptr<const CacheRef>> caches = {};
+    std::map<std::string, int> loads_running = {};    // by key
+    std::map<std::string, MonoTime> load_ended = {};  // likewise, the last one
+    // The node's epoch, and whether its data were unloaded, at the last look.
+    std::pair<Epoch, bool> state = {};
+  };
+
+  void Next();
+  // REQUIRES: the process is alive.
+  Application& ApplicationIn(Process& process);
+  const CacheShape& AnyCache();
+  std::string AnyKey(const CacheShape& cache);
+
+  void Read(Application& application, const CacheShape& cache,
+            std::vector<std::string> keys);
+  void Load(const Call& call, const std::vector<std::string>& keys,
+            Done<internal::LoadedEntries> loaded);
+  void OnAnswer(const Call& call, const absl::Status& status);
+  void CheckInstant(const Call& call);
+
+  void ChangeSource(Application& application);
+  // The invalidation of the key `name` of kCacheDatabase, if it is made now.
+  FreshValues::Invalidation InvalidationOf(const Application& application,
+                                           std::string_view name);
+  std::function<void(const Receipt&)> OnSent(const Application& application,
+                                             const Command& command);
+
+  bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
+  void CheckProtocol(const Branch& branch);
+  void Fail(const Application& application, const std::string& what);
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  const Clients& others_;
+  FreshValues fresh_{
+      [this](const Position& at) { return world_.checks.Excused(at); }};
+  std::map<FreshValues::ProcessId, Application> applications_;
+  std::map<std::string, uint64_t> source_;  // the version of each key
+  bool has_healed_ = false;
+  int64_t last_calls_ = 0;  // that began after the healing, and still run
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
