@@ -262,6 +262,7 @@ class Caches(NodeTest):
         for _ in range(2):
             self.assertEqual(cache.get_many(["set", "tagged", "none", "brief"], load), [b"s", b"t", None, b""])
         self.assertEqual(asked, [["brief", "none", "tagged"], ["brief"]])
+        self.assertEqual(cache.get_many(["text"], lambda _: {b"text": "v"}), [b"v"])
         cache.invalidate_tag("x")
         self.assertEqual((cache.get_if_present("tagged"), cache.get_if_present("set")), (None, b"s"))
         pipeline = self.node.redis().pipeline()

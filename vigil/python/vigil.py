@@ -892,7 +892,8 @@ def _entry_options(ttl, tags):
 
 class Cache:
     """A read-through cache that the nodes of a group share, also with C++. No read waits for the group, unless
-    once_per_group is set. The options are those of CacheOptions in vigil/cache_options.h. Thread-safe."""
+    once_per_group is set. The options are those of CacheOptions in vigil/cache_options.h, but
+    `timeout` is a minute at most. Thread-safe."""
 
     def __init__(self, node: Node, name: _Bytes, *, ttl: _Time = 300, jitter: float = 0,
                  stale_while_revalidate: _Time = 0, stale_if_error: _Time = 0, not_found_ttl: _Time = 0,
@@ -941,9 +942,10 @@ class Cache:
         outer = _loading.set(_loading.get() | {(self._node, self._name, name) for name in load["keys"]})
         try:
             loaded = _refuse_coroutine(loader([keys_by_name[name] for name in load["keys"]]), "use a plain function")
+            loaded = {_bytes(key): found for key, found in loaded.items()}  # "a" and b"a" are one key
             values, words = {}, []
             for name in load["keys"]:
-                found = loaded.get(keys_by_name[name])
+                found = loaded.get(name)
                 entry = found if isinstance(found, CacheEntry) else CacheEntry(found)
                 values[name] = None if entry.value is None else _bytes(entry.value)
                 words += ["NOTFOUND"] if entry.value is None else ["VALUE", values[name]]

@@ -50,6 +50,23 @@ std::optional<CacheEntry> EntryToStore(Invocation& op) {
   return entry;
 }
 
+// Reads the two arguments of a Set or a fill. The times of the entry are by the sender's clock. If
+// that is ahead of this node's, they are moved back, so that no entry outlives its time to live.
+void StoreEntry(Invocation& op, const KeyRef& key) {
+  const WallTime expires_at{op.in.Integer()}, sent_at{op.in.Integer()};
+  if (sent_at <= op.now()) return op.Set(key, op.value(), expires_at);
+  const auto move_back = [ahead = sent_at.ms - op.now().ms](WallTime& time) {
+    if (time != CacheEntry::kNever)
+      time.ms = std::max(time.ms, ahead + 1) - ahead;
+  };
+  CacheEntry entry;
+  entry.value = *entry.DecodeHeader(
+      {.value = op.value(), .version = kOwnIndex, .expires_at = expires_at});
+  move_back(entry.fresh_until);
+  move_back(entry.expires_at);
+  op.Set(key, entry.Encode(), entry.cell_expiry());
+}
+
 // Under kNoEviction an entry keeps its memory until it expires.
 bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
   const size_t limit = op.workspace().max_memory();
@@ -73,21 +90,19 @@ void CacheInvalidate(Invocation& op) {
 }
 
 // The value is a CacheEntry.
-// when it expires ─▶
+// when it expires, when it was sent ─▶
 void CacheSet(Invocation& op) {
-  const WallTime expires_at{op.in.Integer()};
   const KeyRef key = op.Locate();
   if (!MayUseCaches(op) || !EntryToStore(op)) return;
-  op.Set(key, op.value(), expires_at);
+  StoreEntry(op, key);
   LeaveMark(op, key);
 }
 
 // Stores a loaded value, unless the key was invalidated since the load began, or has a value of a
 // later load. The caller has checked the load's epoch. The marks of tags and of the cache are
 // left to the readers, which must compare them in any case. A second key is a claim, which ends.
-// when it expires ─▶ whether it was stored
+// when it expires, when it was sent ─▶ whether it was stored
 void CacheFill(Invocation& op) {
-  const WallTime expires_at{op.in.Integer()};
   const KeyRef key = op.Locate();
   const KeyRef claim = op.Locate(1);
   if (!MayUseCaches(op)) return;
@@ -101,10 +116,15 @@ void CacheFill(Invocation& op) {
   }
   CacheEntry present;
   const bool invalidated = MarkOfKey(op, key) > fill->position;
+  const KeyState cell = op.Peek(key);
+  // Of two loads that began at one position and overlap, the first to arrive stays. The other may
+  // have hung for long.
   const bool superseded =
-      present.DecodeHeader(op.Peek(key)) && present.position > fill->position;
+      present.DecodeHeader(cell) &&
+      (present.position > fill->position ||
+       (present.position == fill->position && cell.version > fill->position));
   op.out.Add(!invalidated && !superseded);
-  if (!invalidated && !superseded) op.Set(key, op.value(), expires_at);
+  if (!invalidated && !superseded) StoreEntry(op, key);
   if (op.key_count() > 1 && op.Peek(claim).exists) op.Delete(claim);
 }
 
@@ -143,8 +163,8 @@ constexpr int kCacheWrite = Rule::kWrites | Rule::kOfCaches;
 constexpr Rule kCacheRules[] = {
     {"cache.invalidate", "", kCacheWrite | Rule::kOnMaster, CacheInvalidate,
      OperationKind::kDelete},
-    {"cache.set", "i", kCacheWrite, CacheSet, OperationKind::kSet},
-    {"cache.fill", "i", kCacheWrite, CacheFill, OperationKind::kSet},
+    {"cache.set", "ii", kCacheWrite, CacheSet, OperationKind::kSet},
+    {"cache.fill", "ii", kCacheWrite, CacheFill, OperationKind::kSet},
     {"cache.claim", "iiib", kCacheWrite, CacheClaim, OperationKind::kSet},
 };
 

@@ -44,13 +44,14 @@ TEST_F(EngineCache, AFillIsRefusedAfterALaterMark) {
   EXPECT_EQ(Cached("k"), "new");
 }
 
-TEST_F(EngineCache, AFillDoesNotReplaceTheEntryOfALaterLoad) {
-  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 5, .value = "5"})));
-  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 4, .value = "4"})));
-  EXPECT_EQ(Cached("k"), "5");
-  // The log of an idle group stands still between a load and its refresh.
-  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 5, .value = "again"})));
-  EXPECT_EQ(Cached("k"), "again");
+TEST_F(EngineCache, AFillDoesNotReplaceTheEntryOfALaterOrOverlappingLoad) {
+  Do(CacheWrite::Set("other", {}));
+  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 1, .value = "first"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 0, .value = "earlier"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 1, .value = "hung"})));
+  EXPECT_EQ(Cached("k"), "first");
+  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 2, .value = "refresh"})));
+  EXPECT_EQ(Cached("k"), "refresh");
 }
 
 TEST_F(EngineCache, ASetRefusesEarlierLoadsEvenAfterItHasExpired) {

@@ -427,7 +427,9 @@ TEST_F(CacheInVirtualTime,
   BeginGet();
   node_.Pass(options_.abandon_load_after);
   EXPECT_EQ(Get(), "load 2");
+  node_.AnswerAll();
   EndLoad(0, "old");
+  node_.AnswerAll();
   EXPECT_EQ(Get(), "load 2");
 }
 

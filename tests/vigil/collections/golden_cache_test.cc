@@ -16,9 +16,10 @@ namespace {
 constexpr LogEnd kEnd{{1}, {2, {3}}, 4};
 
 TEST(GoldenBytes, OfABatchOfFillsAndItsResults) {
-  const std::string fills = engine::TupleOf(EncodedFill{"k", "entry", 5, true},
-                                            EncodedFill{"l", "e"});
-  EXPECT_EQ(absl::BytesToHexString(fills), "016b05656e7472790a02016c01650000");
+  const std::string fills = engine::TupleOf(
+      EncodedFill{"k", "entry", 5, true, 3}, EncodedFill{"l", "e"});
+  EXPECT_EQ(absl::BytesToHexString(fills),
+            "016b05656e7472790a0206016c0165000000");
   EXPECT_EQ(
       absl::BytesToHexString(EncodeCommand(FillsRequest(kEnd, "F").command())),
       "10000000000302040601460000000000");

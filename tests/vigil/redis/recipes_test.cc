@@ -237,6 +237,14 @@ TEST_F(RedisCache, TooManyOpenLoadsEndTheOldest) {
   EXPECT_EQ(client_(kept + "value v"), kV);
 }
 
+TEST_F(RedisCache, TooManyBytesOfKeysEndTheOldestLoads) {
+  const std::string oldest = FillOf("cache.get c a");
+  const std::string key(60'000, 'k');
+  for (size_t i = 0; i * key.size() <= CacheRead::kMaxKeyBytes; ++i)
+    TokenOf(client_.Call({"cache.get", "c", key + std::to_string(i)}));
+  EXPECT_THAT(client_(oldest + "value v"), StartsWith("-NOLOAD"));
+}
+
 TEST_F(RedisCache, InExecAnInvalidationCountsWithTheOthersOrNotAtAll) {
   for (const char* line :
        {"cache.invalidate c k", "cache.invalidatetag c t", "cache.clear c"}) {

@@ -344,6 +344,21 @@ TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnInvalidation) {
   EXPECT_EQ(Load(pages, "k", "new"), "new");
 }
 
+TEST(CacheInAGroup, AClockThatIsAheadDoesNotProlongEntriesOnOtherNodes) {
+  Group group(3);
+  const int ahead = group.replicas()[0];
+  group.MoveClock(ahead, absl::Hours(2));
+  const Pages there(group[ahead], "pages", {.ttl = absl::Minutes(10)});
+  const Pages on_master(Master(group), "pages");
+  Load(there, "loaded", "1");
+  ASSERT_TRUE(there.Set("set", "1").ok());
+  ASSERT_TRUE(Eventually([&] { return Has(on_master, "loaded", "1"); }));
+  EXPECT_TRUE(Has(on_master, "set", "1"));
+  group.MoveClock(group.master(), absl::Minutes(10));
+  EXPECT_FALSE(Has(on_master, "loaded", "1"));
+  EXPECT_FALSE(Has(on_master, "set", "1"));
+}
+
 TEST(CacheInAGroup, EntriesThatNothingEvictsLeaveRoomForKeys) {
   const auto node =
       Node::Open({.max_memory = 4 << 20, .eviction = Eviction::kNoEviction})

@@ -17,7 +17,7 @@ constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
 constexpr absl::Duration kBackoffMax = absl::Seconds(10);
 // About 1 MB. To forget a back-off only makes the next load come sooner.
 constexpr size_t kBackoffsMax = 16384;
-constexpr size_t kEncodedFillOverheadBytes = 24;
+constexpr size_t kEncodedFillOverheadBytes = 32;
 // After a batch of fills has failed.
 constexpr absl::Duration kFillPause = absl::Milliseconds(100);
 

@@ -287,11 +287,12 @@ void CacheService::SendFills() {
 
   is_sending = true;
   const bool sent = HadMemory([&] {
+    const WallTime now = backend_.clock().Wall();
     std::string bytes;
     for (const Fill& fill : fills) {
       internal::TupleWriter(bytes).Add(
           EncodedFill{fill.key, fill.entry->Encode(),
-                      fill.entry->cell_expiry().ms, fill.ends_claim});
+                      fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
     }
     internal::Request request = FillsRequest(fills[0].stamp.end, bytes);
     request.command().timeout = kBackgroundTimeout;

@@ -118,7 +118,7 @@ absl::StatusOr<SharedCommand> CacheHandle::SetCommand(
                                         .value = value,
                                         .ack = ResolveAck(),
                                         .timeout = ref->options.timeout},
-                                       entry->cell_expiry().ms)
+                                       entry->cell_expiry().ms, now.ms)
                          .command());
 }
 

@@ -21,13 +21,15 @@ namespace vigil {
 // The command's `value` is these, one after the other.
 struct EncodedFill {
   static auto Members(auto& self) {
-    return std::tie(self.key, self.entry, self.expires_at_ms, self.ends_claim);
+    return std::tie(self.key, self.entry, self.expires_at_ms, self.ends_claim,
+                    self.sent_at_ms);
   }
 
   std::string_view key;    // in kCacheDatabase
   std::string_view entry;  // an engine::CacheEntry
   int64_t expires_at_ms = 0;
   bool ends_claim = false;  // see CacheOptions::once_per_group
+  int64_t sent_at_ms = 0;   // by the clock of the entry's times
 };
 
 // The outcome has one of these for each fill. It ends early if the master is under back-pressure.
@@ -59,7 +61,7 @@ inline internal::Request FillRequest(const EncodedFill& fill) {
   internal::Request request({.rule = "cache.fill",
                              .key = {fill.key, {engine::kCacheDatabase}},
                              .value = fill.entry},
-                            fill.expires_at_ms);
+                            fill.expires_at_ms, fill.sent_at_ms);
   if (fill.ends_claim)
     request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
   return request;

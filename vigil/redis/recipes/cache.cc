@@ -37,8 +37,9 @@ void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
                       {"once", &options.once_per_group}}))
     return;
   if (options.timeout > kMaxTimeout)
-    return call.reply.Error(absl::StrCat(
-        "ERR TIMEOUT is at most ", absl::ToInt64Milliseconds(kMaxTimeout)));
+    return call.reply.Error(
+        absl::StrCat("ERR the time-out is at most ",
+                     absl::ToInt64Milliseconds(kMaxTimeout)));
   // The command would wait for a CACHE.FILL that can only come after it.
   if (CacheRead::IsLoading(call.session(), call[1], keys))
     return call.reply.Error(

@@ -10,6 +10,16 @@
 
 namespace vigil::redis {
 
+namespace {
+
+size_t BytesOfKeys(const std::vector<std::string>& keys) {
+  size_t bytes = 0;
+  for (const std::string& key : keys) bytes += key.size();
+  return bytes;
+}
+
+}  // namespace
+
 std::string CacheErrorOf(const absl::Status& status) {
   if (absl::IsUnknown(status))
     return absl::StrCat("LOADFAILED ", status.message());
@@ -23,6 +33,7 @@ CacheRead::CacheRead(Session& session, ByteCache cache,
     : session_(session),
       cache_(std::move(cache)),
       keys_(std::move(keys)),
+      key_bytes_(BytesOfKeys(keys_)),
       many_(many) {
   // Each key is read once. Otherwise a short request could ask for many copies of a large value.
   std::set<std::string_view> seen;
@@ -36,7 +47,10 @@ void CacheRead::Start(Session& session, ByteCache cache,
   auto& reads = session.state().cache_reads;
   size_t total = keys.size();
   auto kept = reads.end();
-  while (kept != reads.begin() && (total += kept[-1]->keys_.size()) <= kMaxKeys)
+  size_t bytes = BytesOfKeys(keys);
+  while (kept != reads.begin() &&
+         (total += kept[-1]->keys_.size()) <= kMaxKeys &&
+         (bytes += kept[-1]->key_bytes_) <= kMaxKeyBytes)
     --kept;
   reads.erase(reads.begin(), kept);
   reads.push_back(std::make_shared<CacheRead>(session, std::move(cache),

@@ -43,6 +43,7 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
   // Of all unfinished reads of one connection. The bound limits the memory that a client
   // holds if it never ends its loads.
   static constexpr size_t kMaxKeys = 10'000;
+  static constexpr size_t kMaxKeyBytes = 2 << 20;  // likewise
 
   // What the client has loaded for one key.
   struct Entry {
@@ -51,7 +52,7 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
   };
 
   // Begins a read, and delegates the reply of the running command to it. Drops the oldest loads
-  // of the session as far as kMaxKeys requires. `many`: the result has the form of CACHE.MGET.
+  // of the session as far as the two bounds require. `many`: the result has the form of CACHE.MGET.
   // REQUIRES: `keys` has 1 to kMaxKeys elements.
   static void Start(Session& session, ByteCache cache,
                     std::vector<std::string> keys, bool many);
@@ -94,6 +95,7 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
   Session& session_;
   const ByteCache cache_;
   const std::vector<std::string> keys_;
+  const size_t key_bytes_;
   const bool many_;
   std::vector<std::string> asked_;  // the keys of the present call of the cache
   std::map<std::string, std::optional<std::string>> values_;
