@@ -445,6 +445,7 @@ TEST_F(CacheInVirtualTime, IfALoaderDropsItsCallbackAnotherCallerLoads) {
 TEST_F(CacheInVirtualTime, StoppingEndsTheCallsAndALateValueDoesNoHarm) {
   const Result first = BeginGet(), second = BeginGet();
   service_->Stop();
+  node_.Pass({});
   EndLoad(0, "late");
   EXPECT_EQ(*first, "CANCELLED");
   EXPECT_EQ(*second, "CANCELLED");

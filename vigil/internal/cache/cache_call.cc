@@ -275,7 +275,7 @@ void CacheCall::TakeResult(Key& key) {
   const std::shared_ptr<Load> load = key.decision.load;
   if (!ref_->service->WithCore([&](CacheCore&) { return load->ended; })) return;
   if (!CacheCore::MayTake(key.read, *load)) {
-    if (!key.owns_load || ref_->service->stopped()) {
+    if (!key.owns_load) {
       key.state = State::kToObserve;
     } else {
       Fail(key, absl::AbortedError("the loader has dropped its callback "

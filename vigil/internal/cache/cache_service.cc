@@ -170,14 +170,17 @@ absl::StatusOr<engine::CacheEntry> CacheService::MakeEntry(
 void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
                           const CacheOptions& options,
                           absl::StatusOr<internal::LoadedEntries> loaded) {
-  const auto finish = [&](CacheBackend& backend) {
-    const CacheLimits limits = backend.limits();
+  const auto end_all = [&](const CacheLimits& limits, const Clock& clock) {
     for (size_t i = 0; i < loads.size(); ++i) {
       FinishOne(*loads[i], options,
                 loaded.ok() ? std::move((*loaded)[i])
                             : internal::LoadedEntry{loaded.status()},
-                limits);
+                limits, clock);
     }
+  };
+  const auto finish = [&](CacheBackend& backend) {
+    const CacheLimits limits = backend.limits();
+    end_all(limits, backend.clock());
     if (!limits.is_shared && !has_warned_.exchange(true)) {
       backend.Warn(absl::StrCat(
           engine::CachesNotAllowedError().message(),
@@ -188,16 +191,18 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
   };
   if (guard_.forked()) return;
-  bool finished = false;
-  HadMemory([&] { finished = WithBackend(finish); });
+  const bool finished = HadMemory([&] {
+    // A caller that blocks gets the value of its own loader, even if the store has ended meanwhile.
+    if (!WithBackend(finish)) end_all({}, SystemClock());
+  });
   for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
 }
 
 void CacheService::FinishOne(Load& load, const CacheOptions& options,
                              internal::LoadedEntry loaded,
-                             const CacheLimits& limits) {
-  const WallTime now = backend_.clock().Wall();
-  const MonoTime mono = backend_.clock().Mono();
+                             const CacheLimits& limits, const Clock& clock) {
+  const WallTime now = clock.Wall();
+  const MonoTime mono = clock.Mono();
   absl::StatusOr<engine::CacheEntry> entry =
       MakeEntry(load.cache, options, std::move(loaded), now);
   // Otherwise the fill ends the claim, so that nobody loads before the value is there.

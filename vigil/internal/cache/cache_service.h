@@ -112,7 +112,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   };
 
   void FinishOne(Load& load, const CacheOptions& options,
-                 internal::LoadedEntry loaded, const CacheLimits& limits);
+                 internal::LoadedEntry loaded, const CacheLimits& limits,
+                 const Clock& clock);
   void WakeCallersOf(Load& load);
   uint64_t NextCallAfter(uint64_t call) const;  // 0: none
   void SendClaim(const Load& load, uint64_t owner, absl::Duration length,
