@@ -95,7 +95,8 @@ TEST(Simulation, ASecondFaultInARecoveryLosesNothing) {
                                           {"aimed_at_handover", 0},
                                           {"aimed_at_start", 0}};
   RunSeeds(kSlow ? 20 : 100,
-           {"aims", "small_messages", "little_memory", "handovers"},
+           {"aims", "small_messages", "little_memory", "handovers",
+            "breaks_in_syncs"},
            [&](const Outcome& outcome) {
              for (auto& [kind, times] : seen) times += Count(outcome, kind);
            });
