@@ -14,6 +14,9 @@ constexpr absl::Duration kSlowRoundTrip = absl::Milliseconds(1);
 // Writes gather at least this long between two batches, because each message costs processor time.
 constexpr absl::Duration kBatchGapMin = absl::Microseconds(250);
 
+// So a write waits for a sixth of a round trip at most. More batches would only cost processor time.
+constexpr int kBatchesPerRoundTrip = 6;
+
 // No further batch is sent while this many bytes are in flight. This bounds the transport's
 // queue for a master that does not read.
 constexpr size_t kWindowBytes = 512 << 10;
@@ -46,7 +49,7 @@ MonoTime BatchWindow::opens_at() const {
   // Without the gap, a burst of writes would fill the window with batches of one write each, and
   // the rest of the burst would wait for a whole round trip.
   return in_flight_.back().sent_at +
-         std::max(kBatchGapMin, min_round_trip_->value / kWindowBatches);
+         std::max(kBatchGapMin, min_round_trip_->value / kBatchesPerRoundTrip);
 }
 
 absl::Duration BatchWindow::RoundTripIfBusy(MonoTime now) const {
