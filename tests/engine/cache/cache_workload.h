@@ -42,9 +42,8 @@ class CacheWorkload {
         .position = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
         .value = std::to_string(index)};
     if (random.Uniform(2) == 0) entry.tags = {MarkId::Of(TagKey("t")).hash};
-    const bool fills =
-        kind < 17 &&
-        std::max(MarkOf(key), entries_[key].position) <= entry.position;
+    const bool fills = kind < 17 && MarkOf(key) <= entry.position &&
+                       entries_[key].position < entry.position;
     if (!fills) entry.position = marks_[key] = index;
     entries_[key] = entry;
     return fills ? CacheWrite::Fill(name, entry, /*ends_claim=*/true)
