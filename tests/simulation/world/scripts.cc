@@ -329,16 +329,26 @@ void Scripts::CopyLong(Process& master) {
 // master, and the checks must know why it lacks those writes.
 void Scripts::FailPromotion() {
   const Side all = All();
-  const Epoch before = all[0]->member().view().promise;
-  for (Process* each : all) each->CutPower(/*loses_all=*/true);
-  for (Process* each : all) each->Start();
-  const auto have_promised = [&] {
-    return std::ranges::all_of(all, [&](Process* each) {
-      return each->member().core().state().promise > before;
-    });
+  Epoch before;
+  const auto promise_of = [](Process* each) {
+    return each->member().core().state().promise;
   };
-  // The last answer takes longer than this to reach the leader.
-  if (!Await("script: no fence", have_promised, absl::Microseconds(20))) return;
+  const auto have_promised = [&] {
+    return std::ranges::all_of(
+        all, [&](Process* each) { return promise_of(each) > before; });
+  };
+  // A vote for a later election would be the first sync to fail, in place of the promotion.
+  const auto knows_later_election = [&](Process* each) {
+    return each->monitor().status().epoch > promise_of(each).number;
+  };
+  do {
+    for (Process* each : all) before = std::max(before, promise_of(each));
+    for (Process* each : all) each->CutPower(/*loses_all=*/true);
+    for (Process* each : all) each->Start();
+    // The last answer takes longer than this to reach the leader.
+    if (!Await("script: no fence", have_promised, absl::Microseconds(20)))
+      return;
+  } while (std::ranges::any_of(all, knows_later_election));
   for (Process* each : all)
     each->FailDisk(absl::InternalError("no sync"), /*only_syncs=*/true);
   const auto has_failed = [&] {
