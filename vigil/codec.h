@@ -23,7 +23,8 @@ struct MessageCodec {
       requires(const T& message, std::string* bytes) {
         message.SerializeToString(bytes);
       },
-      "vigil::Table<T> or Cache<T> needs a codec unless T is a Protocol Buffers message, "
+      "vigil::Table<T> or Cache<T> needs a codec unless T is a Protocol "
+      "Buffers message, "
       "a number or a std::string. Write Table<T, MyCodec>, with: struct "
       "MyCodec { static std::string "
       "Encode(const T&); "
