@@ -333,9 +333,12 @@ void CacheCall::Conclude(Key& key, const absl::Status& status,
 void CacheCall::Leave(Key& key) {
   const std::shared_ptr<Load> load = std::exchange(key.decision.load, nullptr);
   if (load == nullptr) return;
+  // A key may occur twice in a call. Then the call must still be woken for the other occurrence.
+  const bool is_still_awaited = std::ranges::any_of(
+      keys_, [&](const Key& other) { return other.decision.load == load; });
   if (key.owns_load && key.state != State::kWaiting) {
     ref_->service->Abandon(*load);
-  } else {
+  } else if (!is_still_awaited) {
     ref_->service->WithCore([&](CacheCore&) { load->callers.erase(number_); });
   }
   key.owns_load = false;
