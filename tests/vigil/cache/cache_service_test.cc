@@ -136,7 +136,8 @@ class CacheInVirtualTime : public testing::Test {
 
   CacheRef Ref() { return {service_, cache_, options_}; }
   // The loader ends when the test calls EndLoad.
-  Result BeginGet(const std::string& key = "k") {
+  Result BeginGet(const std::string& key = "k") { return BeginGetMany({key}); }
+  Result BeginGetMany(const std::vector<std::string>& keys) {
     const auto result = std::make_shared<std::string>("(waiting)");
     const auto call = std::make_shared<CacheCall>(
         std::make_shared<CacheRef>(Ref()),
@@ -148,7 +149,8 @@ class CacheInVirtualTime : public testing::Test {
             [this](const auto&, Done<internal::LoadedEntries> loaded) {
               loads_.push_back(std::move(loaded));
             }});
-    EXPECT_TRUE(call->AddKey(0, key).ok());
+    for (size_t i = 0; i < keys.size(); ++i)
+      EXPECT_TRUE(call->AddKey(i, keys[i]).ok());
     call->Begin([result](absl::Status status) {
       if (!status.ok()) *result = absl::StatusCodeToString(status.code());
     });
@@ -573,6 +575,16 @@ TEST_F(CacheOncePerGroup, WithoutAnAnswerTheNodeLoadsAfterAShortWait) {
   EXPECT_TRUE(loads_.empty());
   node_.Pass(absl::Milliseconds(1));
   EXPECT_EQ(loads_.size(), 1u);
+}
+
+TEST_F(CacheOncePerGroup, ACallWithOneKeyTwiceIsWokenAfterOneOfThemTimesOut) {
+  options_.timeout = CacheService::kClaimTimeout / 2;
+  const Result result = BeginGetMany({"k", "k"});
+  // The second occurrence times out while the first still waits for its claim.
+  node_.Pass(CacheService::kClaimTimeout);
+  ASSERT_EQ(*result, "(waiting)");
+  EndLoad(0, "value");
+  EXPECT_EQ(*result, "DEADLINE_EXCEEDED");  // of the second occurrence
 }
 
 TEST_F(CacheOncePerGroup, TheClaimLastsAsLongAsTheLoadAndNoLonger) {
