@@ -264,6 +264,22 @@ class OneSentinel(Test):
                              capture_output=True, check=False, timeout=60)
         self.assertRegex(ran.stderr, "a sentinel has no metrics-port")
 
+    def test_global_options_are_saved_or_refused_and_valkeys_words_work(self):
+        sentinel = self.sentinel(self.server(), "SENTINEL ANNOUNCE-PORT 5").start().ready()
+
+        def ask(words):
+            return sentinel.redis.execute_command("SENTINEL", *words.split())
+
+        self.assertEqual(ask("CONFIG SET announce-port 7 resolve-hostnames yes"), "OK")
+        for refused in "resolve-hostnames no", "announce-port -1", "deny-scripts-reconfig no", "announce-ip":
+            self.assertRaises(redis.ResponseError, ask, f"CONFIG SET announce-port 8 {refused}")
+        self.assertEqual(ask("CONFIG GET *-PORT"), ["announce-port", "7"])
+        text = (sentinel.folder / "sentinel.conf").read_text()
+        self.assertIn("sentinel announce-port 7\n", text)
+        self.assertNotIn("ANNOUNCE-PORT", text)
+        self.assertEqual(ask("GET-PRIMARY-ADDR-BY-NAME m"), ask("GET-MASTER-ADDR-BY-NAME m"))
+        self.assertEqual(ask("PRIMARIES"), [ask("PRIMARY m")])
+
     def test_more_masters_take_no_more_threads(self):
         master = self.server().start().ready()
 

@@ -48,6 +48,16 @@ absl::Status CheckScripts(const MonitorConfig& config) {
   return absl::OkStatus();
 }
 
+WriteReply ReplyToChange(const absl::Status& saved) {
+  return [saved](Reply& reply) {
+    if (saved.ok()) return reply.Ok();
+    reply.Error(
+        absl::StrCat("ERR Failed to save config file. The change is in force, "
+                     "but not saved: ",
+                     saved.message()));
+  };
+}
+
 class Sentinel {
  public:
   Sentinel(const ServerHost& host, const SentinelConfig& config,
@@ -55,11 +65,12 @@ class Sentinel {
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
+        globals_(config),
         owner_{.config = host.config,
                .addresses = addresses_,
                .process = process,
                .id = host.run_id,
-               .announce = config.announce,
+               .globals = globals_,
                .tls = addresses_.tls() ? addresses_.tls()
                                        : OptionalTlsOf(host.config, process),
                .on_event = std::bind_front(&Sentinel::OnEvent, this),
@@ -102,9 +113,13 @@ class Sentinel {
   SentinelConfig Present();
   // As SentinelFile::SaveMonitors.
   absl::Status Save(const std::string& changed = "", bool is_new = false);
+  absl::Status SaveGlobals() {
+    return file_.Rewrite(std::bind_front(&GlobalOptions::Rewrite, &globals_));
+  }
   // For a command that has changed a monitor.
   WriteReply SaveChange(const std::string& name, bool is_new = false);
 
+  void Configure(Call& call);
   void FlushConfig(Call& call);
   void Masters(Call& call);
   void MasterAddress(Call& call);
@@ -118,6 +133,7 @@ class Sentinel {
   const ServerHost& host_;
   const bool deny_scripts_;
   const Addresses addresses_;
+  GlobalOptions globals_;
   // A round takes about a millisecond for each server nearby, and a second for a dead one.
   Scheduler rounds_{"vigil-monitor", /*threads_max=*/8};
   const MasterMonitor::Owner owner_;
@@ -218,18 +234,33 @@ absl::Status Sentinel::Save(const std::string& changed, bool is_new) {
 }
 
 WriteReply Sentinel::SaveChange(const std::string& name, bool is_new) {
-  return [saved = Save(name, is_new)](Reply& reply) {
-    if (saved.ok()) return reply.Ok();
-    reply.Error(
-        absl::StrCat("ERR Failed to save config file. The change is in force, "
-                     "but not saved: ",
-                     saved.message()));
-  };
+  return ReplyToChange(Save(name, is_new));
+}
+
+void Sentinel::Configure(Call& call) {
+  const std::vector<std::string> words(call.arguments.begin() + 3,
+                                       call.arguments.end());
+  if (Is(call[2], "get")) {
+    const auto found = globals_.Get(words);
+    call.reply.Map(found.size());
+    for (const auto& [name, value] : found) call.reply.Field(name, value);
+    return;
+  }
+  if (!Is(call[2], "set")) {
+    return call.reply.Error(
+        "ERR Only SENTINEL CONFIG GET <option> / SET <option> <value> are "
+        "supported.");
+  }
+  if (const absl::Status set = globals_.Set(words); !set.ok())
+    return call.reply.Error(absl::StrCat("ERR ", set.message()));
+  call.session().Offload(call.reply,
+                         [this] { return ReplyToChange(SaveGlobals()); });
 }
 
 void Sentinel::FlushConfig(Call& call) {
   call.session().Offload(call.reply, [this, &service = call.service()] {
     absl::Status saved = Save();
+    saved.Update(SaveGlobals());
     saved.Update(file_.Rewrite([&](const ConfigSource& source) {
       Config config = host_.config;
       config.users = service.users().all();
@@ -376,6 +407,10 @@ void Sentinel::AddCommands(CommandTable& table) {
       {"sentinel|slaves", 3, kAdmin, show(&MasterView::WriteReplicas)},
       {"sentinel|sentinels", 3, kAdmin, show(&MasterView::WriteSentinels)},
       {"sentinel|get-master-addr-by-name", 3, kAdmin, by(&Sentinel::MasterAddress)},
+      {"sentinel|primaries", 2, kAdmin, by(&Sentinel::Masters)},
+      {"sentinel|primary", 3, kAdmin, show(&MasterView::WriteMaster)},
+      {"sentinel|get-primary-addr-by-name", 3, kAdmin, by(&Sentinel::MasterAddress)},
+      {"sentinel|config", -4, kAdmin | kSensitive, by(&Sentinel::Configure)},
       {"sentinel|ckquorum", 3, kAdmin, check_quorum},
       {"sentinel|failover", 3, kAdmin, by(&Sentinel::Failover)},
       {"sentinel|monitor", 6, kAdmin, by(&Sentinel::Add)},

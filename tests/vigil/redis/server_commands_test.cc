@@ -77,6 +77,8 @@ TEST_F(ServerCommands, HistogramsAndMemoryStatsTellWhatWasCounted) {
       "*2\r\n$3\r\nget\r\n*4\r\n$5\r\ncalls\r\n:3\r\n$14\r\nhistogram_usec\r\n"
       "*4\r\n:1\r\n:1\r\n:4\r\n:3\r\n");
   EXPECT_THAT(client_("memory stats"), HasSubstr("keys.count\r\n:1\r"));
+  EXPECT_EQ(client_("cluster slots"),
+            "-ERR This instance has cluster support disabled\r\n");
   EXPECT_EQ(client_("module list"), "*0\r\n");
 }
 

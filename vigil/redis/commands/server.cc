@@ -65,6 +65,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
       {"latency|histogram", -2, kOperator | kAlways, LatencyHistogram},
       {"latency|reset", -2, kOperator | kAlways, with(LatencyReset)},
       {"module|list", 2, kOperator, [](Call& call) { call.reply.Array(0); }},
+      {"cluster", -2, 0, [](Call& call) { call.reply.Error("ERR This instance has cluster support disabled"); }},
       {"debug", -2, kOperator | kAlways, DebugDigest},
       {"memory|stats", 2, 0, with(MemoryStats)},
       {"memory|usage", -3, kReadOnly, MemoryUsage, {2, 2, 1}}});

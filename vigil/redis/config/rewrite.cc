@@ -37,10 +37,11 @@ Words KeyOf(absl::string_view line) {
   absl::AsciiStrToLower(&words[0]);
   if (const Directive* const known = FindDirective(words[0]))
     words[0] = known->name;
-  if (words[0] != "sentinel" || words.size() < 4) return words;
-  const std::string option = Is(words[1], "known-slave")
-                                 ? "known-replica"
-                                 : absl::AsciiStrToLower(words[1]);
+  if (words[0] != "sentinel" || words.size() < 3) return words;
+  absl::AsciiStrToLower(&words[1]);
+  if (words.size() == 3) return words;
+  const std::string option =
+      Is(words[1], "known-slave") ? "known-replica" : words[1];
   words[0] = "monitor";
   words[1] = std::exchange(words[2], option);
   return words;
@@ -226,6 +227,23 @@ absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
   const auto after = rewrite::ReadBack<SentinelConfig>(source);
   if (!after.ok()) return after.status();
   return text;
+}
+
+absl::StatusOr<std::string> RewriteGlobals(
+    const SentinelConfig& present, const std::vector<std::string>& options,
+    ConfigSource source) {
+  const auto values = present.Globals();
+  for (const std::string& option : options) {
+    rewrite::Put(source.file.text, {"sentinel", option},
+                 {"sentinel", option, values.at(option)});
+  }
+  const auto next = rewrite::ReadBack<SentinelConfig>(source);
+  if (!next.ok()) return next.status();
+  for (const std::string& option : options) {
+    if (next->Globals().at(option) != values.at(option))
+      return absl::InvalidArgumentError("the command line says otherwise");
+  }
+  return source.file.text;
 }
 
 absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,

@@ -34,6 +34,11 @@ absl::StatusOr<std::string> RewriteConfig(const Config& present,
 absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
                                             ConfigSource source);
 
+// With the values that `present` has for `options`, which are names of its Globals().
+absl::StatusOr<std::string> RewriteGlobals(
+    const SentinelConfig& present, const std::vector<std::string>& options,
+    ConfigSource source);
+
 // Returns the text as it is, if the next start would have the monitor `name` as `present`
 // has it, or lack it likewise. Its address counts only if it `is_new`: later it is a seed.
 absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,

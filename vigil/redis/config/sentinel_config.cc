@@ -145,6 +145,28 @@ absl::Status MonitorConfig::Set(const std::string& option,
   return absl::OkStatus();
 }
 
+std::map<std::string, std::string> SentinelConfig::Globals() const {
+  return {{"announce-hostnames", "yes"},
+          {"announce-ip", announce.host},
+          {"announce-port", absl::StrCat(announce.port)},
+          {"resolve-hostnames", "yes"},
+          {"sentinel-pass", ""},
+          {"sentinel-user", ""}};
+}
+
+absl::Status SentinelConfig::Set(const std::string& option,
+                                 const std::string& value) {
+  const auto in_force = Globals();
+  if (!in_force.contains(option)) return absl::NotFoundError("");
+  for (const InertSentinelDirective& inert : kInertSentinelDirectives) {
+    if (inert.name != option) continue;
+    return Is(value, in_force.at(option))
+               ? absl::OkStatus()
+               : absl::InvalidArgumentError(inert.why);
+  }
+  return SetGlobal(option, value, *this);
+}
+
 absl::StatusOr<SentinelConfig> SentinelConfig::Read(const ConfigLines& lines) {
   SentinelConfig config;
   Faults faults;

@@ -53,6 +53,12 @@ struct SentinelConfig {
 
   // Skips the other lines. Their order does not matter.
   static absl::StatusOr<SentinelConfig> Read(const ConfigLines& lines);
+
+  // Returns the options of SENTINEL CONFIG by name, with the values that are in force.
+  std::map<std::string, std::string> Globals() const;
+  // Sets one of Globals(). Unlike Read, it refuses a value that would have no effect.
+  // The errors are those of MonitorConfig::Set.
+  absl::Status Set(const std::string& option, const std::string& value);
 };
 
 }  // namespace vigil::redis

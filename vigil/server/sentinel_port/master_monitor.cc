@@ -282,7 +282,7 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
   const absl::StatusOr<ServerInfo> info = connection.Info();
   if (info.ok())
     WithView([&](MasterView& view) { view.OnInfo(name, *info, SteadyNow()); });
-  Endpoint self = owner_.announce;
+  Endpoint self = owner_.globals.announce();
   if (self.host.empty())
     self.host = owner_.addresses.OwnHost(connection.local_host());
   if (self.port == 0) self.port = owner_.addresses.port();

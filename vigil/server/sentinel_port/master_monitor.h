@@ -23,6 +23,7 @@
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/openssl_connection.h"
 #include "vigil/server/process/process.h"
+#include "vigil/server/sentinel_port/global_options.h"
 #include "vigil/server/sentinel_port/group_link.h"
 #include "vigil/server/sentinel_port/master_view.h"
 #include "vigil/server/sentinel_port/redis_surveyor.h"
@@ -37,7 +38,7 @@ class MasterMonitor {
     const Addresses& addresses;
     const Process& process;
     std::string id;
-    Endpoint announce;
+    const GlobalOptions& globals;
     std::optional<TlsOptions> tls;  // towards the servers
     std::function<void(MasterView&, const PublishedEvent&)> on_event;
     std::shared_ptr<ClientRuntime> runtime;  // for the links
