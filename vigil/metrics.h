@@ -22,6 +22,7 @@ inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4";
 //   vigil_keys{group="shop",node="a"} 120
 //
 // Every series has the labels `group` and `node`, except in a private store.
+// Once the node has joined its group, every series also has the label `group_id`.
 // docs/operations.md has alert rules.
 std::string Metrics(const NodeStatus& status);
 

@@ -574,6 +574,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<CacheStatus> caches = {};
   // The stored entries of all caches. They do not count as `keys`.
   uint64_t cache_entries = 0;
+  // Tells apart groups that have the same name. A failover does not change the identity. Empty:
+  // the node has not joined a group yet, or runs release 0.4.
+  std::string group_id = {};
 };
 
 }  // namespace vigil

@@ -15,7 +15,10 @@ JUST_NOW = "0x59 1"
 
 # alert: (the series with which it fires, series with which it must not, ...). A name may have labels.
 CASES = {
-    "NoMaster": ({"master": NEVER}, {"master": NEVER, "master node=b": ALWAYS}, {"master": "1x59 0"}),
+    "NoMaster": ({"master": NEVER}, {"master": NEVER, "master node=b": ALWAYS}, {"master": "1x59 0"},
+                 # During an upgrade, only some nodes have the label.
+                 {"master group_id=1": NEVER, "master node=b": ALWAYS},
+                 {"master group_id=1": ALWAYS, "master node=b": NEVER}),
     "TwoMasters": ({"master": ALWAYS, "master node=b": ALWAYS},
                    {"master": ALWAYS, "master node=b": JUST_NOW},
                    {"master": ALWAYS, "master node=b group=other": ALWAYS}),
@@ -51,6 +54,12 @@ CASES = {
     "UndeliveredInvalidations": ({"cache_undelivered_invalidations cache=c": "0x57 1x2"},
                                  {"cache_undelivered_invalidations cache=c": JUST_NOW},
                                  {"cache_undelivered_invalidations cache=c": "1x59 0"}),
+}
+# The same, for two groups that have one name.
+NAMESAKE_CASES = {
+    "NoMaster": ({"master group_id=1": NEVER, "master node=b group_id=2": ALWAYS},),
+    "TwoMasters": ({"master group_id=1": ALWAYS, "master node=b group_id=2": ALWAYS},),
+    "OnlyOneCopy": ({"copies group_id=1": ALWAYS, "copies node=b group_id=2": "3x60"},),
 }
 # The same, but with a value an hour. The rules are asked at 60 hours after the start of 1970.
 HOUR = 3600
@@ -89,6 +98,7 @@ class Rules(unittest.TestCase):
 
     def test_each_rule_fires_only_when_it_should(self):
         self.check(CASES, "m")
+        self.check(NAMESAKE_CASES, "m")
         self.check(HOURLY_CASES, "h")
 
     def check(self, table, unit):

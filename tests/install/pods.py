@@ -87,7 +87,7 @@ class Pod:
         [port] = re.findall(r"name: metrics, containerPort: (\d+)", MANIFEST.read_text())
         try:
             with urllib.request.urlopen(f"http://{self.ip}:{port}/metrics") as page:
-                return float(re.search(rf'^vigil_{name}{{group="shop",node="{self.name}"}} (.*)',
+                return float(re.search(rf'^vigil_{name}{{group="shop",\S*node="{self.name}"}} (.*)',
                                        page.read().decode(), re.M)[1])
         except OSError:
             return None

@@ -433,6 +433,14 @@ TEST(Metrics, OfACacheHaveItsEscapedNameAsALabel) {
   }
 }
 
+TEST(Metrics, HaveTheIdentityOfTheGroupAsALabel) {
+  NodeStatus s = Master();
+  s.group_id = "7-1";
+  EXPECT_NE(
+      Metrics(s).find(R"(master{group="orders",group_id="7-1",node="a"})"),
+      std::string::npos);
+}
+
 TEST(Metrics, SayWhoHoldsBackAnUpgrade) {
   NodeStatus s = Master();
   s.upgrade_holds = {{"c", UpgradeHold::Cause::kNotConnected}};

@@ -29,9 +29,12 @@ class Exposition {
  public:
   using LabelList = std::initializer_list<std::pair<const char*, std::string>>;
 
-  explicit Exposition(const ServerStatus& server) {
-    if (!server.group.empty())
-      Append({{"group", server.group}, {"node", server.node_id}}, common_);
+  explicit Exposition(const NodeStatus& status) {
+    if (status.server.group.empty()) return;
+    Append({{"group", status.server.group}}, common_);
+    if (!status.group_id.empty())
+      Append({{"group_id", status.group_id}}, common_);
+    Append({{"node", status.server.node_id}}, common_);
   }
 
   template <typename T>
@@ -269,7 +272,7 @@ void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
 }  // namespace
 
 std::string Metrics(const NodeStatus& status) {
-  Exposition out(status.server);
+  Exposition out(status);
   ExposeNode(status, out);
   metrics::ForEachRow<Metric>(
       status,

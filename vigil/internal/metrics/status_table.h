@@ -268,6 +268,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("refusal", s.refusal);
   row("replicas", s.replicas);
   row("lineage", s.lineage);
+  row("group_id", s.group_id);
   row("protocol", s.protocol, Info{kReplication, "group_protocol"},
       Gauge("group_protocol", "The protocol that the group uses."));
   row("newest_protocol", s.newest_protocol,

@@ -146,6 +146,13 @@ void ReportUnavailability(const NodeParts& parts,
     to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
+// The lineage alone is not enough: a server that is detached from its group keeps the lineage.
+std::string GroupIdOf(const replication::MemberView& view) {
+  if (!view.lineage || !view.configuration.policy) return {};
+  return absl::StrCat(ToString(view.lineage), "-",
+                      view.configuration.policy->founded_ms);
+}
+
 ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
   return {.version = VIGIL_VERSION,
           .group = options.group,
@@ -253,6 +260,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportRecipes(*parts.engine, internal::kLockPrefix, "lock.status", to.locks);
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
+  to.group_id = GroupIdOf(from.view);
   to.formed = from.view.formed && !from.view.observer;
   const replication::WriteTerms terms = parts.replicator->write_terms();
   to.accepts_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&

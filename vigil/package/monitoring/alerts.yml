@@ -1,19 +1,26 @@
 # Prometheus' alert rules for Vigil. Add a rule on `up` for your scrape job, because a dead
-# process reports nothing. Groups that share a job and a namespace need different names
-# (group-name in vigil-server).
+# process reports nothing. The label group_id tells apart groups of the same name. But give the groups
+# of one job and namespace different names (group-name in vigil-server), or VigilTwoMasters fires.
 groups:
   - name: vigil
     rules:
+      # A node has no group_id before it has joined, or if it runs release 0.4. Then its group's name counts.
       - alert: VigilNoMaster
-        expr: max by (job, namespace, group) (vigil_master) == 0
+        expr: >-
+          (max by (job, namespace, group, group_id) (vigil_master{group_id!=""}) == 0
+          unless on (job, namespace, group) vigil_master{group_id=""} == 1)
+          or on (job, namespace, group) max by (job, namespace, group) (vigil_master) == 0
         for: 30s
         annotations: {summary: "{{ $labels.group }} has no master: see vigil-cli status"}
+      # A server that has started empty or was detached is a second master with another group_id.
       - alert: VigilTwoMasters
-        expr: sum by (job, namespace, group) (vigil_master) > 1
+        expr: >-
+          sum by (job, namespace, group, group_id) (vigil_master) > 1
+          or sum by (job, namespace, group) (max by (job, namespace, group, group_id) (vigil_master)) > 1
         for: 1m  # longer than a scrape interval, within which a handover shows two
-        annotations: {summary: "{{ $labels.group }} has two masters: see vigil-cli status"}
+        annotations: {summary: "{{ $labels.group }} has two masters, or two groups have that name: see vigil-cli status"}
       - alert: VigilOnlyOneCopy  # remove it if a group of one is what you want
-        expr: max by (job, namespace, group) (vigil_copies) == 1
+        expr: max by (job, namespace, group, group_id) (vigil_copies) == 1
         for: 5m
         annotations: {summary: "{{ $labels.group }} has only one copy of its data"}
       - alert: VigilNotWritable
@@ -52,10 +59,10 @@ groups:
           and time() - vigil_last_failover_timestamp_seconds < 900)
         annotations: {summary: "A failover of {{ $labels.group }} has lost writes"}
       - alert: VigilFrequentFailovers  # resets() of the negative counts the rises
-        expr: resets((-max by (job, namespace, group) (vigil_unplanned_failover_epoch > 0))[1h:1m]) >= 3
+        expr: resets((-max by (job, namespace, group, group_id) (vigil_unplanned_failover_epoch > 0))[1h:1m]) >= 3
         annotations: {summary: "{{ $labels.group }} keeps failing over: see vigil-cli explain"}
       - alert: VigilCopiesDiffer
-        expr: max by (job, namespace, group) (vigil_differing_copies) > 0
+        expr: max by (job, namespace, group, group_id) (vigil_differing_copies) > 0
         annotations: {summary: "The copies of {{ $labels.group }} differ: see vigil-cli check"}
       - alert: VigilRepaired
         expr: vigil_repairs_total > 0 unless vigil_repairs_total == vigil_repairs_total offset 1h
@@ -65,7 +72,7 @@ groups:
         for: 5m
         annotations: {summary: "{{ $labels.node }} will soon refuse writes: raise max_memory"}
       - alert: VigilDeadLetters
-        expr: max by (job, namespace, group, queue) (vigil_queue_jobs{state="dead"}) > 0
+        expr: max by (job, namespace, group, group_id, queue) (vigil_queue_jobs{state="dead"}) > 0
         annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
       - alert: VigilUndeliveredInvalidations
         expr: vigil_cache_undelivered_invalidations > 0
@@ -78,6 +85,6 @@ groups:
       # covers the absence of the node that makes them, and the last line a group that was deleted.
       - alert: VigilNoRecentBackup
         expr: >-
-          time() - max by (job, namespace, group) (max_over_time(vigil_last_backup_timestamp_seconds[7d]) > 0) > 36 * 3600
-          and on (job, namespace, group) vigil_last_backup_timestamp_seconds
+          time() - max by (job, namespace, group, group_id) (max_over_time(vigil_last_backup_timestamp_seconds[7d]) > 0) > 36 * 3600
+          and on (job, namespace, group, group_id) vigil_last_backup_timestamp_seconds
         annotations: {summary: "{{ $labels.group }} has not been backed up for 36 hours"}
