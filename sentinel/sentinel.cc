@@ -466,6 +466,8 @@ Status Sentinel::status(MonoTime now) const {
                 .last_failover = gossip_.FailoverAfter(0, now),
                 .candidates = CandidatesIn(topology_),
                 .witnessed = arbitration_.IsWitnessed(),
+                .witnesses = arbitration_.witness_votes().size(),
+                .witness_quorum = arbitration_.witness_votes().quorum(),
                 .established = established_};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";

@@ -577,6 +577,11 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // Tells apart groups that have the same name. A failover does not change the identity. Empty:
   // the node has not joined a group yet, or runs release 0.4.
   std::string group_id = {};
+  // How many witnesses (witness.h) this node hears now. A vigil-server's sentinels are witnesses.
+  int witnesses = 0;
+  // How many witnesses must agree on a failover; 1 while no witness is there to name its quorum.
+  // 0: the group does not rely on witnesses, or the node runs release 0.4.
+  int witnesses_needed = 0;
 };
 
 }  // namespace vigil

@@ -22,6 +22,14 @@ void WitnessVotes::Expire(MonoTime now) {
   });
 }
 
+int WitnessVotes::quorum() const {
+  if (heard_.empty()) return watched_ ? 1 : 0;
+  int lowest = INT_MAX;
+  for (const auto& [witness, heard] : heard_)
+    lowest = std::min(lowest, heard.quorum);
+  return lowest;
+}
+
 absl::Duration WitnessVotes::validity() const {
   absl::Duration longest;
   for (const auto& [witness, heard] : heard_)

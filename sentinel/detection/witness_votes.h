@@ -20,6 +20,11 @@ class WitnessVotes {
 
   // Whether a witness has spoken since this node started.
   bool watched() const { return watched_; }
+  // Returns the number of witnesses whose votes have not expired.
+  int size() const { return static_cast<int>(heard_.size()); }
+  // Returns the lowest quorum that a witness demands. Returns 1 if all votes have expired, and 0
+  // if no witness has spoken since this node started.
+  int quorum() const;
   // The longest time for which one of them may be outdated.
   absl::Duration validity() const;
   Epoch recovery() const;  // the newest

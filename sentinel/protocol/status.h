@@ -65,6 +65,8 @@ struct Status {
   // The witnesses agree that this node is master or should be; or, if it is not master, that
   // another of its group is.
   bool witnessed = false;
+  int witnesses = 0;       // that this node hears now
+  int witness_quorum = 0;  // see WitnessVotes::quorum
   // IsEstablished has held since the start. It stays true, or one member with a broken network
   // would take all others out of service.
   bool established = false;

@@ -42,7 +42,8 @@ class Monitored(Test):
                        "--tls-key-file", key, "--tls-ca-cert-file", certificate, "--appendonly", "yes")
         first = self.server(*options[0]).start().ready()
         self.servers = [first, *(self.replica(first, *more).start().ready() for more in options[1:])]
-        self.sentinel(first, "sentinel down-after-milliseconds m 5000").start().ready()
+        self.sentinel(first, "sentinel down-after-milliseconds m 5000", "sentinel quorum m 1").start().ready()
+        until(lambda: first.redis.info().get("witnesses") == 1)
         until(lambda: all(map(votes, self.servers)) and cli(first, "failover").returncode == 0)
         until(lambda: cli(first, "set", "k", "v").returncode == 0)
         master = until(lambda: next((each for each in self.servers if each.redis.role()[0] == "master"), None))

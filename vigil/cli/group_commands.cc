@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "sentinel/protocol/event_names.h"
@@ -102,8 +103,8 @@ std::string LabelsTable(const Topology& topology) {
   return "\n" + Table(rows);
 }
 
-std::string RemarksText(const Survey& survey) {
-  const std::string text = absl::StrJoin(survey.Remarks(), "\n");
+std::string Paragraph(const std::vector<std::string>& lines) {
+  const std::string text = absl::StrJoin(lines, "\n");
   return text.empty() ? text : "\n" + text + "\n";
 }
 
@@ -139,17 +140,45 @@ std::string RemediesText(const Survey& survey) {
   return remedies.empty() ? text : text + "\n";
 }
 
-std::string StatusText(const Survey& survey) {
+// Nodes keep their events in memory, so the node that has run longest knows the most.
+std::vector<std::string> LatestFailovers(const Client& client,
+                                         const Survey& survey) {
+  constexpr size_t kFailoversShown = 3;
+  const ServerStatus* oldest = nullptr;
+  for (const auto& [name, status] : survey.nodes) {
+    if (status.ok() && (!oldest || status->server.uptime > oldest->uptime))
+      oldest = &status->server;
+  }
+  if (oldest == nullptr) return {};
+  const auto events = client.RecentEvents(oldest->node_id);
+  if (!events.ok()) return {};
+  std::vector<std::string> lines;
+  for (const Event& event : *events) {
+    if (event.name != sentinel::event_names::kSwitchMaster) continue;
+    // "group old-host old-port new-host new-port". The first master has no predecessor.
+    const std::vector<std::string> words = absl::StrSplit(event.text, ' ');
+    if (words.size() != 5 || words[1] == "-") continue;
+    lines.push_back(absl::StrCat(
+        absl::FormatTime("  %F %T  ", event.time, absl::LocalTimeZone()),
+        "from ", words[1], ":", words[2], " to ", words[3], ":", words[4]));
+    if (lines.size() > kFailoversShown) lines.erase(lines.begin());
+  }
+  if (!lines.empty()) lines.insert(lines.begin(), "The latest failovers:");
+  return lines;
+}
+
+std::string StatusText(const Client& client, const Survey& survey) {
   const std::string protocol = survey.Protocol();
   return Headline(survey, survey.Advice()) + Table(NodeRows(survey, nullptr)) +
-         LabelsTable(survey.topology) +
+         LabelsTable(survey.topology) + Paragraph(survey.Redundancy()) +
          (protocol.empty()
               ? ""
               : "\n" +
                     absl::StrReplaceAll(protocol,
                                         {{": ", ":\n  "}, {"; ", "\n  "}}) +
                     "\n") +
-         RemarksText(survey);
+         Paragraph(LatestFailovers(client, survey)) +
+         Paragraph(survey.Remarks());
 }
 
 // The newest events get the rows that are left.
@@ -158,8 +187,8 @@ std::string TopText(const Survey& now, const Survey& before,
   std::string text = absl::StrCat(
       absl::FormatTime("%H:%M:%S  ", now.time, absl::LocalTimeZone()),
       Headline(now, now.Advice()),
-      NarrowTable(NodeRows(now, &before), size.columns), RemarksText(now),
-      "\n");
+      NarrowTable(NodeRows(now, &before), size.columns),
+      Paragraph(now.Remarks()), "\n");
   const size_t used = std::ranges::count(text, '\n');
   const size_t shown =
       std::min(events.size(), size.rows - std::min(used, size.rows));
@@ -285,7 +314,8 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
-  std::cout << (arguments.json ? StatusJson(survey) : StatusText(survey));
+  std::cout << (arguments.json ? StatusJson(survey)
+                               : StatusText(client, survey));
   return dashboard::Remedies(survey).empty();
 }
 
@@ -367,8 +397,15 @@ Answer Explain(Client& client, const Arguments&) {
   std::cout << "\nThe last check: " << ToString(survey.LastCheck()) << ".\n";
   std::cout << "\nWho could be master next, according to "
             << judge->server.node_id << ":\n";
-  for (const Candidate& each : judge->candidates)
+  for (Candidate each : judge->candidates) {
+    if (each.ineligible_reason.empty() && survey.FailoverLacksSentinels())
+      each.ineligible_reason = "would not be promoted: sentinels are missing";
     std::cout << "  " << ToString(each) << "\n";
+  }
+  if (const std::string warning = survey.SentinelWarning();
+      !warning.empty() &&
+      !survey.VotesAwaitSentinels())  // else it is among the remedies
+    std::cout << "\n" << absl::StrReplaceAll(warning, {{". ", ".\n"}}) << "\n";
   return true;
 }
 

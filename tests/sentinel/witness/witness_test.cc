@@ -7,6 +7,7 @@
 #include "gtest/gtest.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/witness/arbitration.h"
+#include "sentinel/witness/reliance.h"
 #include "sentinel/witness/takeover.h"
 #include "sentinel/witness/witness_core.h"
 #include "tests/sentinel/fixtures.h"
@@ -42,6 +43,44 @@ TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
   EXPECT_FALSE(heard.Support({7}));
   heard.Hear({2}, {.quorum = 2, .supported = {7}}, At(0));
   EXPECT_TRUE(heard.Support({7}));
+}
+
+TEST(Witnesses, AreMissedWhenTheirVotesExpire) {
+  WitnessVotes heard;
+  EXPECT_EQ(heard.quorum(), 0);
+  heard.Hear({1}, {.quorum = 2, .valid_for = absl::Seconds(1)}, At(0));
+  EXPECT_THAT(std::pair(heard.size(), heard.quorum()), Pair(1, 2));
+  heard.Expire(At(1000));
+  EXPECT_THAT(std::pair(heard.size(), heard.quorum()), Pair(0, 1));
+}
+
+TEST(Witnesses, ARestartedServerKnowsWhetherItsGroupReliesOnThem) {
+  using enum replication::Mode;
+  const struct {
+    const char* name;
+    size_t voters;
+    replication::Mode mode;
+    bool taken_over;
+    int reader_priority, needed;
+  } groups[] = {{"a strict pair", 2, kStrict, false, 0, 1},
+                {"a strict majority", 3, kStrict, false, 0, 0},
+                {"votes from sentinels", 3, kAvailable, false, 0, 1},
+                {"plain replication", 1, kAvailable, false, 100, 0},
+                {"lost votes", 1, kAvailable, true, 100, 1},
+                {"no possible successor", 1, kAvailable, true, 0, 0}};
+  for (const auto& each : groups) {
+    const replication::Configuration group{
+        .members = std::vector<replication::Member>(each.voters),
+        .readers = {{"r"}},
+        .policy = replication::Policy{each.mode},
+        .taken_over = each.taken_over};
+    Status status;
+    status.candidates = {{.name = "r", .priority = each.reader_priority}};
+    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/true), each.needed)
+        << each.name;
+    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/false), 0)
+        << each.name;
+  }
 }
 
 TEST(Witnesses, OneThatRestartsUnderANewIdentityCountsOnce) {

@@ -92,6 +92,36 @@ Survey GroupOfTwo() {
   return survey;
 }
 
+TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
+  Survey survey = GroupOfTwo();
+  NodeStatus& a = *survey.nodes["a"];
+  a.witnesses = a.witnesses_needed = 2;
+  EXPECT_THAT(survey.Remarks(), IsEmpty());
+  a.witnesses = 1;
+  EXPECT_THAT(survey.Remarks(), ElementsAre(HasSubstr("not be replaced")));
+
+  survey.topology.nodes.push_back({{"c"}});
+  a.peers.emplace_back().name = "c";
+  EXPECT_THAT(survey.SentinelWarning(), HasSubstr("only a majority"));
+  a.peers.back().sdown = true;
+  EXPECT_TRUE(survey.FailoverLacksSentinels());
+
+  for (int i : {1, 2}) survey.topology.nodes[i].kind = MemberKind::kReadReplica;
+  EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("lost their votes")));
+}
+
+TEST(Survey, ShowsTheModeASingleCopyAndOnlySentinelsThatAreReported) {
+  NodeStatus a = MasterNamed("a", "b");
+  a.server.group = "shop";
+  a.failover_mode = "strict";
+  EXPECT_THAT(Survey(a).Redundancy(),
+              ElementsAre(HasSubstr("strict"), HasSubstr("only one copy")));
+  a.replicas.emplace_back().linked = true;
+  a.witnesses = 3;
+  EXPECT_THAT(Survey(a).Redundancy(),
+              ElementsAre(HasSubstr("strict"), HasSubstr("the master: 3")));
+}
+
 TEST(Survey, NamesTheNodeAndTheCacheOfUndeliveredInvalidations) {
   Survey survey = GroupOfTwo();
   survey.nodes["b"]->caches = {

@@ -124,6 +124,8 @@ std::vector<std::string> Remedies(const Survey& survey) {
   }
   if (std::string text = RemedyOfGroup(survey); !text.empty())
     remedies.push_back(text);
+  if (survey.VotesAwaitSentinels())
+    remedies.push_back(survey.SentinelWarning());
   if (!survey.unavailable_reason().empty() && KnowsPriorityZero(survey)) {
     remedies.push_back(
         "If the members that could be master have priority 0, run `vigil-cli "

@@ -158,6 +158,7 @@ void StatusPage::Refresh() {
                     {"group", group.group},
                     {"master", group.master},
                     {"epoch", group.epoch},
+                    {"redundancy", absl::StrJoin(survey.Redundancy(), " ")},
                     {"protocol", survey.Protocol()},
                     {"conclusive", survey.conclusive()},
                     {"advice", survey.Advice()},

@@ -66,8 +66,13 @@ Survey::Survey(const NodeStatus& own)
       own.server.node_id.empty() ? own.role.master : own.server.node_id;
   nodes.emplace(name, own);
   topology.nodes.push_back({{name, own.server.address, own.kind}});
-  for (const PeerStatus& peer : own.peers)
-    topology.nodes.push_back({{peer.name, peer.address}});
+  for (const PeerStatus& peer : own.peers) {
+    const auto member =
+        std::ranges::find(own.members, peer.name, &MemberStatus::name);
+    topology.nodes.push_back({member != own.members.end()
+                                  ? *member
+                                  : MemberStatus{peer.name, peer.address}});
+  }
 }
 
 const NodeStatus* Survey::Find(const std::string& name) const {
@@ -219,6 +224,75 @@ std::string Survey::Protocol() const {
       absl::StrJoin(holds, "; "));
 }
 
+std::vector<std::string> Survey::Redundancy() const {
+  const NodeStatus* const master = Find(topology.master);
+  if (master == nullptr || master->server.group.empty()) return {};
+  std::vector<std::string> lines = {
+      absl::StrCat("The group is in the ", master->failover_mode, " mode.")};
+  if (master->witnesses > 0 || master->witnesses_needed > 0) {
+    lines.push_back(absl::StrCat(
+        "Sentinels that watch the master: ", master->witnesses, "."));
+  }
+  if (std::ranges::none_of(master->replicas, [](const ReplicaStatus& each) {
+        return each.linked && !each.syncing;
+      }))
+    lines.emplace_back("The group has only one copy of its data.");
+  for (const auto& [name, status] : nodes) {
+    if (!status.ok() || status->role.role == NodeRole::kMaster) continue;
+    for (const ReplicaStatus& each : status->replicas) {
+      lines.push_back(absl::StrCat(each.address, " is a replica of ",
+                                   status->server.address,
+                                   ", and has no vote."));
+    }
+  }
+  return lines;
+}
+
+bool Survey::FailoverLacksSentinels() const {
+  const NodeStatus* const master = Find(topology.master);
+  if (master == nullptr || master->witnesses >= master->witnesses_needed)
+    return false;
+  const auto voters = std::ranges::count_if(topology.nodes, IsVoter);
+  // Sentinels cannot stand in for the majority of a larger strict group.
+  if (voters > 2 && master->failover_mode == "strict") return false;
+  const auto survivors =
+      std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
+        const TopologyNode* const node = topology.Find(peer.name);
+        return node != nullptr && IsVoter(*node) && !peer.sdown;
+      });
+  return 2 * survivors <= voters;
+}
+
+bool Survey::VotesAwaitSentinels() const {
+  return FailoverLacksSentinels() &&
+         std::ranges::count_if(topology.nodes, IsVoter) == 1;
+}
+
+std::string Survey::SentinelWarning() const {
+  const NodeStatus* const master = Find(topology.master);
+  if (master == nullptr || master->witnesses >= master->witnesses_needed)
+    return {};
+  std::string text =
+      master->witnesses == 0
+          ? "No sentinel watches the master"
+          : absl::StrCat("The master hears only ", master->witnesses,
+                         " of the ", master->witnesses_needed,
+                         " sentinels that must agree");
+  text += FailoverLacksSentinels()
+              ? ", so the master would not be replaced if it failed."
+              : ", so only a majority of the servers could replace the master.";
+  text +=
+      " Start the sentinels. If the servers have new addresses, send each "
+      "sentinel `SENTINEL REMOVE`, and `SENTINEL MONITOR` with the master's "
+      "address.";
+  if (VotesAwaitSentinels()) {
+    text +=
+        " The replicas have lost their votes. Without sentinels, run "
+        "`vigil-cli member add NAME` for each replica.";
+  }
+  return text;
+}
+
 std::vector<CacheStatus> Survey::Caches() const {
   std::map<std::string, CacheStatus> by_name;
   for (const auto& [name, status] : nodes) {
@@ -243,6 +317,8 @@ std::vector<std::string> Survey::Remarks() const {
     lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ",
                                  topology.master,
                                  ", and those of one of them will be lost"));
+  if (std::string warning = SentinelWarning(); !warning.empty())
+    lines.push_back(std::move(warning));
   for (const auto& [name, status] : nodes) {
     const auto remark = [&, &node = name](const auto&... words) {
       lines.push_back(absl::StrCat(node, ": ", words...));

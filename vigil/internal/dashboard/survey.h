@@ -40,6 +40,15 @@ struct Survey {
   std::string StateOf(const TopologyNode& node) const;
   // The group's protocol, and who holds back an upgrade. Empty: the master does not answer.
   std::string Protocol() const;
+  // The mode, the sentinels, and whether there is only one copy of the data, a sentence each.
+  // Empty: the master does not answer.
+  std::vector<std::string> Redundancy() const;
+  // Whether the master hears too few sentinels, and the group cannot fail over without them.
+  bool FailoverLacksSentinels() const;
+  // Whether the replicas have lost their votes, and the sentinels that would restore the votes are missing.
+  bool VotesAwaitSentinels() const;
+  // Says that the master hears too few sentinels, and what to do. Empty: none are missing.
+  std::string SentinelWarning() const;
   // Each cache, summed over the nodes that have answered, and ordered by name.
   std::vector<CacheStatus> Caches() const;
   // What needs attention, a line each.

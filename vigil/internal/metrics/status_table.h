@@ -290,6 +290,12 @@ void VisitGroup(auto& s, auto&& row) {
   row("failover_mode_warning", s.failover_mode_warning);
   row("limits_warning", s.limits_warning);
   row("alarm", s.alarm);
+  const Only witnessed{s.witnesses > 0 || s.witnesses_needed > 0};
+  row("witnesses", s.witnesses, witnessed, Info{kReplication, "witnesses"},
+      Gauge("witnesses", "Sentinels or witnesses that this node hears."));
+  row("witnesses_needed", s.witnesses_needed, witnessed,
+      Info{kReplication, "witnesses_needed"},
+      Gauge("witnesses_needed", "Sentinels or witnesses that must agree."));
 }
 
 void VisitFields(MaybeConst<NodeStatus> auto& s, auto&& row) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/stats/operation_timer.h"
 #include "replication/protocol/version.h"
+#include "sentinel/witness/reliance.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/option_table.h"
@@ -146,7 +147,7 @@ void ReportUnavailability(const NodeParts& parts,
     to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
-// The lineage alone is not enough: a server that is detached from its group keeps the lineage.
+// The lineage alone is not enough: a group that is restored from a backup keeps the lineage.
 std::string GroupIdOf(const replication::MemberView& view) {
   if (!view.lineage || !view.configuration.policy) return {};
   return absl::StrCat(ToString(view.lineage), "-",
@@ -287,6 +288,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportSentinel(monitor, to);
   ReportFailover(monitor, parts.clock.Wall(), to);
   ReportProfiles(monitor, *options, to);
+  to.witnesses = monitor.witnesses;
+  to.witnesses_needed = sentinel::WitnessesNeeded(
+      from.view.configuration, monitor, parts.shared_port != nullptr);
   if (parts.network) to.server.port = parts.network->port();
   ReportUnavailability(parts, from, *options, to);
   ReportStall(from, to.unavailable_reason);

@@ -31,6 +31,10 @@ groups:
         expr: vigil_master == 1 and vigil_members > 1 and vigil_promotable_members == 0
         for: 5m
         annotations: {summary: "Nobody could replace {{ $labels.node }}: see vigil-cli explain"}
+      - alert: VigilSentinelsMissing
+        expr: vigil_witnesses < vigil_witnesses_needed and vigil_master == 1
+        for: 5m
+        annotations: {summary: "Too few sentinels watch {{ $labels.node }}: see vigil-cli explain"}
       - alert: VigilPeerDown
         expr: vigil_peer_up == 0 or vigil_peer_refused == 1
         for: 5m
