@@ -51,7 +51,7 @@ absl::Status CheckFits(const MemberState& state, bool alone,
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "group '", state.group, "', not to '", identity.group, "'"));
   }
-  if (named && state.name != identity.name) {
+  if (named && state.name != identity.name && !(alone && identity.may_rename)) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "node_id '", state.name, "', not to '", identity.name, "'"));
   }
@@ -99,8 +99,17 @@ absl::Status CheckFits(const MemberState& state, bool alone,
 absl::Status TakeFirstMembers(const Identity& identity, bool restored,
                               MemberState& state) {
   const Member* const self = state.configurations.newest().Find(state.name);
-  if (!restored || IsPrivate(identity) || identity.members.size() > 0 ||
-      self == nullptr) {
+  if (Configuration first = state.configurations.newest();
+      first.Find(state.id) != nullptr && !IsPrivate(identity)) {
+    // The node has detached, and has stopped before its new group had a record.
+    first.members = {{state.name, identity.address, state.id}};
+    state.configurations = first;
+  } else if (identity.lineage_tag != 0) {
+    state.configurations =
+        Configuration{.members = {{state.name, identity.address}}};
+    state.lineage = TaggedLineage(state.id, identity.lineage_tag);
+  } else if (!restored || IsPrivate(identity) || identity.members.size() > 0 ||
+             self == nullptr) {
     state.configurations = FirstMembers(identity, state);
   } else if (self->address != identity.address) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -157,9 +166,7 @@ void DropLostConfigurations(uint64_t last, MemberState& state) {
 }  // namespace
 
 absl::Status CheckStoredProtocol(const engine::MetaMap& meta) {
-  const auto bytes = meta.find(std::string(kMetaName));
-  if (bytes == meta.end()) return absl::OkStatus();
-  const absl::StatusOr<MemberState> state = DecodeMemberState(bytes->second);
+  const absl::StatusOr<MemberState> state = MemberStateIn(meta);
   // OpenMemberState reports a state that is damaged.
   if (!state.ok()) return absl::OkStatus();
   return CheckProtocol(*state, state->configurations.newest(), OwnProtocol());
@@ -201,11 +208,11 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     if (absl::Status s = CheckProtocol(state, group, identity.protocol);
         !s.ok())
       return s;
-    if (state.configurations.newest().version == 0) {
-      const bool restored = AwaitsRestoredGroup(engine, state);
-      if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())
-        return s;
-    }
+  }
+  if (state.configurations.newest().version == 0) {
+    const bool restored = AwaitsRestoredGroup(engine, state);
+    if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())
+      return s;
   }
   state.boot = identity.boot;
   if (std::exchange(state.build_protocol, identity.protocol) !=
@@ -259,10 +266,14 @@ absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state) {
   return engine.WriteMeta(kMetaName, EncodeMemberState(state));
 }
 
-bool IsRepairComplete(const engine::MetaMap& meta) {
+absl::StatusOr<MemberState> MemberStateIn(const engine::MetaMap& meta) {
   const auto bytes = meta.find(std::string(kMetaName));
-  if (bytes == meta.end()) return false;
-  const absl::StatusOr<MemberState> state = DecodeMemberState(bytes->second);
+  if (bytes == meta.end()) return absl::NotFoundError("no member state");
+  return DecodeMemberState(bytes->second);
+}
+
+bool IsRepairComplete(const engine::MetaMap& meta) {
+  const absl::StatusOr<MemberState> state = MemberStateIn(meta);
   return state.ok() && state->formed;
 }
 
@@ -306,8 +317,11 @@ engine::MetaMap RestoredMeta(const MemberState& state) {
 bool AwaitsRestoredGroup(const engine::Engine& engine,
                          const MemberState& state) {
   const Configuration& members = state.configurations.newest();
-  return members.version == 0 && members.size() > 0 &&
-         !engine.ReadMeta(kRestoredMeta).empty();
+  return members.version == 0 && members.size() > 0 && WasRestored(engine);
+}
+
+bool WasRestored(const engine::Engine& engine) {
+  return !engine.ReadMeta(kRestoredMeta).empty();
 }
 
 std::vector<std::string> IdentityMeta() {

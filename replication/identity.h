@@ -31,6 +31,10 @@ struct Identity {
   std::string boot;
   uint32_t protocol = OwnProtocol();  // the newest that this build knows
   WallTime now = {};
+  // If it is not zero, this node founds a group alone with data from elsewhere, and the group gets
+  // a new lineage with this tag (TaggedLineage). It has no effect on a node that has a group.
+  uint64_t lineage_tag = 0;
+  bool may_rename = false;  // a node that is alone may take another name
 };
 
 // An engine::MetaCheck. kFailedPrecondition: the protocol of the stored group is too old or too new
@@ -65,6 +69,8 @@ absl::Status MarkClean(engine::Engine& engine, MemberState state);
 
 absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state);
 engine::MetaMap MemberMeta(const MemberState& state);
+// The inverse of MemberMeta. kNotFound: no node has used that storage yet.
+absl::StatusOr<MemberState> MemberStateIn(const engine::MetaMap& meta);
 // An engine::RepairJudge. A repaired member is formed when a master has brought it up to the end of
 // its log. No check of the copies is awaited: a node that lacks space refuses writes meanwhile,
 // and a check finds no majority while another member is down.
@@ -85,6 +91,8 @@ engine::MetaMap RestoredMeta(const MemberState& state);
 // restored has not formed yet.
 bool AwaitsRestoredGroup(const engine::Engine& engine,
                          const MemberState& state);
+// Whether the data in `engine` have ever been restored from a backup.
+bool WasRestored(const engine::Engine& engine);
 // Named values that belong to a node and not to its data.
 std::vector<std::string> IdentityMeta();
 

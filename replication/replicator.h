@@ -91,6 +91,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void Drain(const DrainRequest& request) override {
     inbox_.Put(DrainAsked{request});
   }
+  // Does not wait. The view has a new identity when the node has detached.
+  void Detach() { inbox_.Put(DetachAsked{}); }
   // Every later view says so. Returns whether it is a change.
   bool SetApplicationHealthy(bool healthy) {
     return publisher_.snapshot().SetApplicationHealthy(healthy);

@@ -22,10 +22,10 @@ Monitor::Monitor(const Options& options, const PersistentState& state,
                  Ports ports)
     : options_(options),
       ports_(std::move(ports)),
-      core_(options, state, ports_.clock.Mono()) {
+      core_(std::make_unique<Sentinel>(options, state, ports_.clock.Mono())) {
   MutexLock lock(mu_);
   status_at_ = ports_.clock.Mono();
-  status_ = core_.status(status_at_);
+  status_ = core_->status(status_at_);
 }
 
 void Monitor::Start() {
@@ -117,11 +117,11 @@ absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
 }
 
 absl::Status Monitor::TakeOver(MonoTime deadline) {
+  const NodeId id = ports_.member.view().id;
   MutexLock lock(mu_);
   const Epoch before = status_.recovered;
   queue_->Put(TakeoverAsked{deadline});
-  while (status_.recovered <= before ||
-         status_.recovered.leader != options_.id) {
+  while (status_.recovered <= before || status_.recovered.leader != id) {
     if (cancelled_)
       return absl::CancelledError(
           "the node is being destroyed; the outcome is unknown");
@@ -135,7 +135,7 @@ absl::Status Monitor::TakeOver(MonoTime deadline) {
 }
 
 void Monitor::Run() {
-  while (std::optional<Event> event = queue_->Take(core_.wake())) {
+  while (std::optional<Event> event = queue_->Take(core_->wake())) {
     const bool done = HadMemory([&] {
       StepAndExecute(*event);
       pending_->Expire(ports_.clock.Mono(), absl::DeadlineExceededError(
@@ -149,12 +149,15 @@ void Monitor::Run() {
 }
 
 void Monitor::StepAndExecute(const Event& event) {
-  std::vector<Action> actions =
-      core_.Step(event, ports_.member.view(), ports_.clock.Mono());
+  const replication::MemberView own = ports_.member.view();
+  if (const std::optional<Options> next = core_->OptionsIfDetached(own))
+    core_ = std::make_unique<Sentinel>(*next, PersistentState{},
+                                       ports_.clock.Mono());
+  std::vector<Action> actions = core_->Step(event, own, ports_.clock.Mono());
   {
     MutexLock lock(mu_);
     status_at_ = ports_.clock.Mono();
-    status_ = core_.status(status_at_);
+    status_ = core_->status(status_at_);
     status_changed_.NotifyAll();
   }
   for (Action& action : actions) {

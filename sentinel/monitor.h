@@ -53,8 +53,8 @@ class Monitor final : public Answerer {
 
   void Start();
   void Stop();  // idempotent
-  // Does not wait. REQUIRES: only quorum, down_after, failover_timeout and profile
-  // have changed, and are in their ranges.
+  // Does not wait. REQUIRES: only quorum, down_after, failover_timeout, profile, join and
+  // upstream have changed, and are in their ranges.
   void SetOptions(const Options& options);
 
   // The own member has changed: makes the monitor look at it now.
@@ -110,7 +110,7 @@ class Monitor final : public Answerer {
   const std::shared_ptr<Questions> pending_ =
       std::make_shared<Questions>(kQuestionsMax);
 
-  Sentinel core_;             // only the thread touches it
+  std::unique_ptr<Sentinel> core_;  // only the thread touches it
   std::string save_failure_;  // of this step; the actions after it are void
 
   mutable Mutex mu_;

@@ -72,6 +72,16 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
   return outbox_.Take();
 }
 
+std::optional<Options> Sentinel::OptionsIfDetached(
+    const MemberView& own) const {
+  if (own.id == options_.id || !own.configuration.Names(own.id))
+    return std::nullopt;
+  Options next = options_;
+  next.id = own.id;
+  next.members = own.configuration.members;
+  return next;
+}
+
 // --- Monitor.
 
 void Sentinel::NoticeStall(MonoTime now) {
@@ -92,7 +102,10 @@ void Sentinel::NoticeStall(MonoTime now) {
 }
 
 void Sentinel::Handle(const OptionsChanged& changed, MonoTime now) {
-  options_ = changed.options;
+  // The change may have been made before the member detached.
+  const Options before = std::exchange(options_, changed.options);
+  options_.id = before.id;
+  options_.members = before.members;
   topology_.SetOptions(options_, now);
   health_.SetOptions(options_);
   election_.OnOptionsChanged();

@@ -62,6 +62,11 @@ class Sentinel {
   std::vector<Action> Step(const Event& event,
                            const replication::MemberView& own, MonoTime now);
 
+  // If the member has detached from its group since the last step, all that this sentinel knows is
+  // void. Returns the options of the sentinel that must then replace this one.
+  std::optional<Options> OptionsIfDetached(
+      const replication::MemberView& own) const;
+
   // When the next step is due, if nothing happens before.
   MonoTime wake() const { return wake_; }
 

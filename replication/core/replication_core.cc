@@ -283,6 +283,30 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }
 
+void ReplicationCore::On(const DetachAsked&, MonoTime now) {
+  if (!healthy_ || configuration().version == 0) return;
+  // Otherwise the end of the log or the data are not final in this step, and the node's sentinel
+  // promotes it later.
+  const bool is_promotable = !master_ && !replica_.replacing() && !log_.loading;
+  const NodeId id{random_.Next() | 1};
+  Configuration alone{
+      .members = {{state_.name, options_.address, id}},
+      .protocol = std::max(configuration().protocol, kOldestProtocol),
+      .policy = configuration().policy.value_or(options_.policy)};
+  alone.policy->mode = options_.policy.mode;
+  StepDown("it has left its group");
+  replica_.Stop("this node has left its group", actions_);
+  state_.id = id;
+  state_.lineage = TaggedLineage(id, state_.lineage.value);
+  state_.configurations = alone;
+  state_.promise = {state_.promise.number + 1, id};
+  state_.old_copy = state_.expelled = false;
+  announced_end_ = {};
+  actions_.push_back(Persist{state_});
+  if (!is_promotable) return;
+  BecomeMaster({.epoch = state_.promise, .configuration = alone}, now);
+}
+
 void ReplicationCore::On(const DrainAsked& event, MonoTime) {
   if (master_) master_->OnDrain(event.request, actions_);
 }

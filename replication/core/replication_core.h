@@ -115,6 +115,7 @@ class ReplicationCore {
   void On(const FenceAsked& event, MonoTime now);
   void On(const PromoteAsked& event, MonoTime now);
   void On(const ReplicaOfAsked& event, MonoTime now);
+  void On(const DetachAsked& event, MonoTime now);
   void On(const DrainAsked& event, MonoTime now);
   void On(const ReplicationBegun& event, MonoTime now);
   void On(const ReadAsked& event, MonoTime now);

@@ -78,6 +78,8 @@ struct ReplicaOfAsked {
 struct DrainAsked {
   DrainRequest request;
 };
+// This node leaves its group, and founds another one with its data (protocol.md, "Detaching").
+struct DetachAsked {};
 // The outcome of a ReplicateDurably action: the end of the log at that moment.
 struct ReplicationBegun {
   uint64_t last = 0;
@@ -169,7 +171,7 @@ using Event =
                  ReadAsked, CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
                  ConfigurationAppended, MessageReceived, LinkClosed, TailRead,
                  ApplyFailed, DrainAsked, ReplicationBegun, CheckAsked,
-                 DigestTaken, VerdictApplied>;
+                 DigestTaken, VerdictApplied, DetachAsked>;
 
 // --- Actions
 

@@ -58,6 +58,14 @@ struct MemberState {
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };
 
+// The lowest bits of a lineage are a tag, like the version bits of a UUID. The founder of a group
+// can use an even tag to tell all later nodes where the first data came from. The tag is odd in all
+// other groups.
+inline constexpr uint64_t kLineageTagMask = 7;
+inline Lineage TaggedLineage(NodeId founder, uint64_t tag) {
+  return {(founder.value & ~kLineageTagMask) | (tag & kLineageTagMask)};
+}
+
 std::string EncodeMemberState(const MemberState& state);
 // kDataLoss: the bytes are not a member state.
 absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes);

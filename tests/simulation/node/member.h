@@ -57,6 +57,7 @@ class Member final : public replication::MemberPort,
   void Drain(const replication::DrainRequest& request) override {
     Put(replication::DrainAsked{request});
   }
+  void Detach() { Put(replication::DetachAsked{}); }
   void SetApplicationHealthy(bool healthy) {
     publisher_.snapshot().SetApplicationHealthy(healthy);
   }

@@ -29,7 +29,7 @@ VirtualMonitor::VirtualMonitor(const Surroundings& surroundings,
       clock_(surroundings.clock),
       machine_at_(surroundings.machine_at),
       options_(options),
-      core_(options, SavedState(engine_), clock_.Mono()) {}
+      core_(std::in_place, options, SavedState(engine_), clock_.Mono()) {}
 
 void VirtualMonitor::Start() {
   calls_.Listen(host_.machine(), this);
@@ -61,8 +61,11 @@ void VirtualMonitor::Put(sentinel::Event event) {
 }
 
 void VirtualMonitor::Step(const sentinel::Event& event) {
+  const replication::MemberView own = member_.view();
+  if (const auto next = core_->OptionsIfDetached(own))
+    core_.emplace(*next, sentinel::PersistentState{}, clock_.Mono());
   std::vector<sentinel::Action> actions =
-      core_.Step(event, member_.view(), clock_.Mono());
+      core_->Step(event, own, clock_.Mono());
   for (sentinel::Action& action : actions) {
     if (world_.profile.crash_one_in > 0 &&
         world_.Bad(world_.profile.crash_one_in)) {
@@ -82,7 +85,7 @@ void VirtualMonitor::Step(const sentinel::Event& event) {
 }
 
 void VirtualMonitor::PlanWake() {
-  const MonoTime at = std::max(clock_.When(core_.wake()),
+  const MonoTime at = std::max(clock_.When(core_->wake()),
                                world_.scheduler.now() + absl::Microseconds(1));
   if (std::exchange(wake_, at) == at) return;  // planned already
   host_.Post(at - world_.scheduler.now(), [this, at] {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -47,10 +48,13 @@ class VirtualMonitor final : public Callee {
   // A handover is under way, or is being asked for.
   bool hands_over() const {
     return failover_calls_ > 0 ||
-           core_.status(clock_.Mono()).failover != "none";
+           core_->status(clock_.Mono()).failover != "none";
   }
-  sentinel::Status status() const { return core_.status(clock_.Mono()); }
+  sentinel::Status status() const { return core_->status(clock_.Mono()); }
   void TakeOver(MonoTime deadline) { Put(sentinel::TakeoverAsked{deadline}); }
+  void SetOptions(const sentinel::Options& options) {
+    Put(sentinel::OptionsChanged{options});
+  }
   void Recover(sentinel::RecoveryAsked asked) { Put(std::move(asked)); }
   void OnQuestion(
       const sentinel::Question& question,
@@ -80,7 +84,7 @@ class VirtualMonitor final : public Callee {
   const NodeClock& clock_;
   const std::function<int(const std::string&)> machine_at_;
   const sentinel::Options options_;
-  sentinel::Sentinel core_;
+  std::optional<sentinel::Sentinel> core_;
   std::string save_failure_;
   std::map<uint64_t, std::pair<sentinel::Question, Reply>> replies_;
   uint64_t tokens_ = 0;
