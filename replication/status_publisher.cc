@@ -129,6 +129,9 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
   // data. Otherwise it would stay, because its disk has been full since the promotion.
   if (!core.is_master() || core.is_interim())
     status.view.application_healthy &= engine_.shortage().ok();
+  // A node that observes through a replica is never formed, so nothing else notes this.
+  if (status.view.caught_up && !status.view.relay.empty())
+    snapshot_.NoteCaughtUp();
   reported_settled_ = status.settled_master;
   // If the disk has failed in the switch of a sync, the core has the history of a log that never
   // arrived. The history that was published last is that of the log which subscribers read.

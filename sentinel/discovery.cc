@@ -24,7 +24,30 @@ bool Discovery::KnowsNobody() const {
               1);
 }
 
+bool Discovery::IsChained() const {
+  if (options_.upstream.empty() || upstream_was_master_ || is_watched_)
+    return false;
+  const auto& own = topology_.own().view;
+  return !(own && own->configuration.Names(own->id)) &&
+         std::ranges::count(topology_.configuration().everybody(),
+                            options_.name, &replication::Member::name) == 0;
+}
+
+std::optional<replication::ReplicaOfRequest> Discovery::ThroughUpstream()
+    const {
+  const replication::Member* const master =
+      upstream_.configuration.Find(upstream_.master);
+  if (!upstream_.linked || master == nullptr) return std::nullopt;
+  return replication::ReplicaOfRequest{.epoch = upstream_.epoch,
+                                       .master_name = master->name,
+                                       .master_address = master->address,
+                                       .master_id = {},
+                                       .observer = true,
+                                       .relay = options_.upstream};
+}
+
 std::set<std::string> Discovery::Seeds() const {
+  if (IsChained()) return {options_.upstream};
   // After a takeover there may be another side, which knows none of these members.
   const replication::Configuration& members = topology_.configuration();
   const bool is_remnant =
@@ -112,6 +135,7 @@ void Discovery::SendProbes(const Ping& ping, MonoTime now) {
 }
 
 void Discovery::OnPing(const Question& question) {
+  is_watched_ |= question.from.starts_with(kWitnessPrefix);
   const std::string& address = std::get<Ping>(question.body).address;
   const Instance* const missing = FindMissing(question.from, question.id);
   if (missing != nullptr && !address.empty() && address != missing->address)
@@ -122,6 +146,12 @@ void Discovery::OnAnswer(const std::string& probe,
                          const replication::MemberView& view, MonoTime now) {
   failure_.clear();
   const std::string dialled = probe.substr(1);
+  if (dialled == options_.initial_master)
+    topology_.SetInitialMasterAddress(view.address);
+  if (dialled == options_.upstream) {
+    upstream_ = topology_.IsOurs(view) ? view : replication::MemberView{};
+    upstream_was_master_ |= upstream_.role == replication::Role::kMaster;
+  }
   if (dialled != view.address) {
     found_.try_emplace(view.name,
                        Found{dialled, view.address, topology_.newest_ping()});

@@ -15,6 +15,7 @@
 #define VIGIL_SENTINEL_DISCOVERY_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -47,6 +48,13 @@ class Discovery {
                 MonoTime now);
   void OnFailure(const AskFailed& failed);
 
+  // See Options::upstream. A node is also chained while its upstream has not answered.
+  bool IsChained() const;
+  // How a chained node should follow; nullopt: its upstream has no stream from a master.
+  std::optional<replication::ReplicaOfRequest> ThroughUpstream() const;
+  // Whether a witness has pinged this node since its start.
+  bool is_watched() const { return is_watched_; }
+
   // Why the last probe failed; empty: it did not.
   const std::string& failure() const { return failure_; }
 
@@ -72,6 +80,9 @@ class Discovery {
     uint64_t round = 0;
   };
   std::map<std::string, Found> found_;  // by name
+  replication::MemberView upstream_;    // its last answer
+  bool upstream_was_master_ = false;
+  bool is_watched_ = false;
   MonoTime due_{INT64_MIN};
   std::string failure_;
 };

@@ -71,8 +71,7 @@ class Gossip {
 
   // Why the peer rejects this node, or this node the peer; empty: neither does.
   std::string RefusalOf(const Instance& peer) const;
-  // Why the last ping of a seed failed; empty: it did not.
-  const std::string& seed_failure() const { return discovery_.failure(); }
+  const Discovery& discovery() const { return discovery_; }
 
  private:
   void OnNewOpinion(MonoTime now);

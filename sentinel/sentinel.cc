@@ -330,6 +330,8 @@ void Sentinel::Act(MonoTime now) {
 
 // Whom the own member should follow, and how; nullopt: nobody.
 std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
+  if (gossip_.discovery().IsChained())
+    return gossip_.discovery().ThroughUpstream();
   if (const Instance* master = topology_.StandingMaster()) {
     if (master->own) return std::nullopt;
     const MemberView& view = *master->view;
@@ -442,7 +444,8 @@ std::string Sentinel::UnavailableReason() const {
     return absl::StrCat(
         "none of the nodes to join has told this node who the "
         "members are",
-        gossip_.seed_failure().empty() ? "" : ": ", gossip_.seed_failure());
+        gossip_.discovery().failure().empty() ? "" : ": ",
+        gossip_.discovery().failure());
   }
   const std::optional<MemberView>& own = topology_.own().view;
   if (own.has_value() && own->old_copy)
@@ -481,7 +484,8 @@ Status Sentinel::status(MonoTime now) const {
                 .witnessed = arbitration_.IsWitnessed(),
                 .witnesses = arbitration_.witness_votes().size(),
                 .witness_quorum = arbitration_.witness_votes().quorum(),
-                .established = established_};
+                .established = established_,
+                .watched = gossip_.discovery().is_watched()};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {

@@ -218,7 +218,7 @@ bool Topology::IsRival(const MemberView& view) const {
 bool Topology::Accepts(const MemberView& view) const {
   if (!has_initial_master() || view.role != Role::kMaster) return false;
   return (view.commit > 0 && !keeps_quorum_) ||
-         (view.address == options_.initial_master && !has_seen_master_);
+         (view.address == initial_master_address_ && !has_seen_master_);
 }
 
 bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {

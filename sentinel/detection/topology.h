@@ -201,6 +201,10 @@ class Topology {
   bool IsRival(const replication::MemberView& view) const;
   // The master that the witnesses agree on; zero: none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
+  // The address that the node at Options::initial_master announces. It may be spelled differently.
+  void SetInitialMasterAddress(const std::string& address) {
+    initial_master_address_ = address;
+  }
   bool has_seen_master() const { return has_seen_master_; }  // since the start
   // The group is not strict, so this node gives way to takeovers (policy.h).
   bool allows_takeovers() const;
@@ -285,6 +289,7 @@ class Topology {
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   bool keeps_quorum_ = false;                   // without any rival
   bool has_seen_master_ = false;
+  std::string initial_master_address_ = options_.initial_master;
   Epoch accepted_leap_;
   NodeId witnessed_master_;
   Epoch newcomers_promise_;

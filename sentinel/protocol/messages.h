@@ -38,6 +38,9 @@ struct HandoverRequest {
   std::string target;  // the name of the successor; empty: the best one
 };
 
+// Question::from of a witness begins with this.
+inline constexpr char kWitnessPrefix[] = "witness-";
+
 // What a witness tells a member.
 struct WitnessVote {
   int quorum = 1;  // how many witnesses must agree

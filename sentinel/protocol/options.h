@@ -38,6 +38,11 @@ struct Options {
   // Addresses of nodes that know the group which this node joins.
   std::vector<std::string> join = {};
 
+  // An address in `join`, or empty. If the node there is a replica, and neither the group nor a
+  // witness knows this node, then this node is *chained*: it observes through that replica, and gets
+  // no vote, until that replica is master.
+  std::string upstream = {};
+
   // Members may return at other addresses (the autopilot).
   bool members_move = false;
 

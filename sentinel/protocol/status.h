@@ -70,6 +70,7 @@ struct Status {
   // IsEstablished has held since the start. It stays true, or one member with a broken network
   // would take all others out of service.
   bool established = false;
+  bool watched = false;  // a witness has pinged this node since its start
 };
 
 }  // namespace vigil::sentinel

@@ -116,7 +116,7 @@ class GrpcTransport final : public Transport {
 // A ping that says nothing in a member's name.
 bool IsOfAWitness(const Question& question) {
   const Ping* const ping = std::get_if<Ping>(&question.body);
-  return ping != nullptr && question.from.starts_with("witness-") &&
+  return ping != nullptr && question.from.starts_with(kWitnessPrefix) &&
          !ping->introduction && !ping->handover && ping->awaited == Epoch{} &&
          ping->founders.empty() && ping->address.empty();
 }

@@ -12,7 +12,7 @@ void VirtualWitness::Restart() {
 void VirtualWitness::RestartWith(std::vector<std::string> addresses) {
   ++starts_;
   core_.emplace(sentinel::Options{.group = "g",
-                                  .name = "witness",
+                                  .name = sentinel::kWitnessPrefix,
                                   .id = NodeId{static_cast<uint64_t>(machine_)},
                                   .join = std::move(addresses),
                                   .quorum = world_.profile.witnesses / 2 + 1,

@@ -22,7 +22,7 @@ sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
                        : std::hash<std::string>()(options.name)) |
                   1};
   return {.group = options.group,
-          .name = "witness-" + ToString(id),
+          .name = sentinel::kWitnessPrefix + ToString(id),
           .id = id,
           .join = options.addresses,
           .quorum = options.quorum,

@@ -80,7 +80,7 @@ std::optional<ForwardRoute> RouteTo(
 bool ReachesMaster(const replication::Replicator& replicator) {
   if (replicator.write_terms().epoch) return true;
   const replication::MemberView view = replicator.view();
-  return view.caught_up && view.formed && view.exact;
+  return view.caught_up && view.exact && (view.formed || !view.relay.empty());
 }
 
 // For a master that could not hand over. A failover would lose the writes that it
