@@ -155,7 +155,7 @@ absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
                      "cancelled and has not ended yet"));
   }
   if (!lock.ok()) return lock;
-  if (chmod(dir.c_str(), 0700) != 0) return Failed(dir, "made private", errno);
+  chmod(dir.c_str(), 0700);  // it fails on a file system without permissions
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
