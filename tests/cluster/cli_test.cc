@@ -141,6 +141,14 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
   EXPECT_TRUE(master.Set("k", "v").ok());
   EXPECT_THAT(Run({"explain"}), Ends(0, "TAKES NO QUORUM WRITES"));
   EXPECT_THAT(Run({"explain"}), Ends(0, "run `vigil-cli recover`"));
+  // Until the master counts as isolated, it admits a quorum write, whose outcome stays unknown.
+  ASSERT_TRUE(Eventually([&] {
+    return !MayHaveBeenApplied(
+        master
+            .Set("k", "v",
+                 {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(10)})
+            .status());
+  }));
   EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(3, "repeat the command"));
 }
 
