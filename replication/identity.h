@@ -31,7 +31,7 @@ struct Identity {
   std::string boot;
   uint32_t protocol = OwnProtocol();  // the newest that this build knows
   WallTime now = {};
-  // If it is not zero, this node founds a group alone with data from elsewhere, and the group gets
+  // If it is not zero, this node founds a group alone, and the group gets
   // a new lineage with this tag (TaggedLineage). It has no effect on a node that has a group.
   uint64_t lineage_tag = 0;
   bool may_rename = false;  // a node that is alone may take another name

@@ -191,6 +191,10 @@ void Monitor::Execute(Ask& action) {
 }
 
 void Monitor::Execute(SendReply& action) {
+  if (ports_.note && action.answer.ok()) {
+    if (Pong* pong = std::get_if<Pong>(&*action.answer))
+      pong->note = ports_.note();
+  }
   pending_->Answer(action.token, std::move(action.answer));
 }
 

@@ -45,6 +45,8 @@ class Monitor final : public Answerer {
     std::function<void(const SentinelEvent&)> announce;
     // An allocation has failed in a step, so the sentinel votes no more. May be empty.
     std::function<void()> on_out_of_memory = nullptr;
+    // Returns Pong::note. Called on the monitor's thread; must not block. May be empty.
+    std::function<std::string()> note = nullptr;
   };
 
   // `state` is what was last saved under this identity, {} at the first start.

@@ -297,7 +297,7 @@ void ReplicationCore::On(const DetachAsked&, MonoTime now) {
   StepDown("it has left its group");
   replica_.Stop("this node has left its group", actions_);
   state_.id = id;
-  state_.lineage = TaggedLineage(id, state_.lineage.value);
+  state_.lineage = DetachedLineage(state_.lineage, id);
   state_.configurations = alone;
   state_.promise = {state_.promise.number + 1, id};
   state_.old_copy = state_.expelled = false;

@@ -94,11 +94,6 @@ struct Configuration {
 Configuration TakenOver(Configuration from, const Member& node,
                         const Epoch& recovery);
 
-// Whether both have a policy, and `a` was founded before `b`.
-inline bool IsOlder(const Configuration& a, const Configuration& b) {
-  return a.policy && b.policy && a.policy->founded_ms < b.policy->founded_ms;
-}
-
 // Whether both have the same names at the same addresses, in any order and with
 // any identities.
 bool SameMembers(const Configuration& a, const Configuration& b);

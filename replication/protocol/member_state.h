@@ -59,11 +59,16 @@ struct MemberState {
 };
 
 // The lowest bits of a lineage are a tag, like the version bits of a UUID. The founder of a group
-// can use an even tag to tell all later nodes where the first data came from. The tag is odd in all
-// other groups.
+// can use it to tell all later nodes where the first data came from. A lineage that was made
+// without a tag is odd.
 inline constexpr uint64_t kLineageTagMask = 7;
 inline Lineage TaggedLineage(NodeId founder, uint64_t tag) {
   return {(founder.value & ~kLineageTagMask) | (tag & kLineageTagMask)};
+}
+// The lineage of a node that has detached keeps the tag and the highest 16 bits, so that the two
+// groups can tell that they have a common past.
+inline Lineage DetachedLineage(Lineage before, NodeId node) {
+  return {before.value ^ (node.value >> 16 & ~kLineageTagMask)};
 }
 
 std::string EncodeMemberState(const MemberState& state);

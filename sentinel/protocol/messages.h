@@ -82,6 +82,8 @@ struct Pong {
   std::optional<absl::Duration> link_down = {};
   // The caller's identity may still answer at another address. Its ping was ignored.
   bool doubts = false;
+  // What the answerer's application says about itself. No sentinel reads it.
+  std::string note = {};
 };
 
 struct VoteRequest {

@@ -205,7 +205,7 @@ VIGIL_PROTO_FIELDS(v1::Pong, F(view), F(epoch), F(opinion),
 
                    F(failover),
                    AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>),
-                   F(doubts))
+                   F(doubts), F(note, Printable))
 VIGIL_PROTO_FIELDS(v1::VoteReply, F(granted), F(epoch), F(voter), F(refusal))
 VIGIL_PROTO_FIELDS(v1::Answer, ONE_OF(pong, value, Pong),
                    ONE_OF(vote, value, VoteReply),

@@ -43,18 +43,7 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
            std::ranges::count(theirs.everybody(), options_.join.front(),
                               &Member::address) > 0;
   }
-  const bool has_master =
-      node.view->role == replication::Role::kMaster || node.view->linked;
-  const auto is_theirs = [&](const Member& member) {
-    return std::ranges::count(theirs.everybody(), member.name, &Member::name) >
-           0;
-  };
-  // Their age is by a wall clock, so their count of changes must not contradict it.
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
-  if (has_master && is_strict && IsOlder(theirs, configuration()) &&
-      theirs.version >= configuration().version &&
-      std::ranges::any_of(configuration().members, is_theirs))
-    return true;
   const bool all_have_left = std::ranges::none_of(
       nodes_, [](const auto& each) { return each.second.ours; });
   // A strict group that is silent may only be cut off.

@@ -134,6 +134,11 @@ void ServerGroup::Start(int index) {
          << "\ndir " << dir << "\nlogfile log\nsave \"\"\nappendonly yes\n"
          << "appendfsync everysec\nrepl-diskless-sync-delay 0\n"
          << options_.directives;
+  if (options_.directives.find("write-ack quorum") != std::string::npos) {
+    server << "initial-members";
+    for (const int port : ports_) server << " 127.0.0.1:" << port;
+    server << "\n";
+  }
   if (index > 0) server << "replicaof 127.0.0.1 " << ports_[0] << "\n";
   server.close();
   servers_.push_back(

@@ -23,7 +23,7 @@ PATIENCE = 300  # seconds
 
 
 class Queues(Clients):
-    server_options = ["--write-ack", "quorum"]
+    is_strict = True
 
     def run_jobs(self, producer_command, worker_command, may_lose):
         ledger = self.deployment.root / "ledger"

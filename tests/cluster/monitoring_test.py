@@ -7,7 +7,7 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-from server_fixture import Test, cli, main, votes
+from server_fixture import Test, cli, main, strict, votes
 from deployment import until
 
 FOLDER = pathlib.Path(__file__).parents[2] / "vigil/package/monitoring"
@@ -32,16 +32,17 @@ class Monitored(Test):
     def setUp(self):
         super().setUp()
         self.ports = [self.deployment.free_port() for _ in range(3)]
-        options = [("--maxmemory", "100mb", "--write-ack", "quorum", "--metrics-port", port)
-                   for port in self.ports]
+        options = [("--maxmemory", "100mb", "--metrics-port", port) for port in self.ports]
         key, certificate = self.deployment.root / "key", self.deployment.root / "crt"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                         "-nodes", "-subj", "/CN=test", "-days", "30", "-keyout", key, "-out", certificate],
                        check=True, capture_output=True)
         options[0] += ("--tls-port", self.deployment.free_port(), "--tls-cert-file", certificate,
                        "--tls-key-file", key, "--tls-ca-cert-file", certificate, "--appendonly", "yes")
-        first = self.server(*options[0]).start().ready()
-        self.servers = [first, *(self.replica(first, *more).start().ready() for more in options[1:])]
+        first = self.server(*options[0])
+        self.servers = strict([first, *(self.replica(first, *more) for more in options[1:])])
+        for server in self.servers:
+            server.start()
         self.sentinel(first, "sentinel down-after-milliseconds m 5000", "sentinel quorum m 1").start().ready()
         until(lambda: first.redis.info().get("witnesses") == 1)
         until(lambda: all(map(votes, self.servers)) and cli(first, "failover").returncode == 0)

@@ -15,7 +15,7 @@ import urllib.request
 
 import redis.sentinel
 
-from server_fixture import Test, connection, main, votes
+from server_fixture import Test, connection, main, strict, votes
 from deployment import PASSWORD, all_found, all_vote, until
 
 CLIENTS = pathlib.Path(__file__).resolve().parent / "clients"
@@ -34,13 +34,13 @@ class ToolTest(Test):
 class Clients(ToolTest):
     """Each works with the example's deployment, and goes on when the master's host is gone."""
 
-    server_options = []
+    is_strict = False
 
     def setUp(self):
         super().setUp()
         self.servers, self.sentinels = self.deployment.add_hosts()
-        for server in self.servers:
-            server.command += self.server_options
+        if self.is_strict:
+            strict(self.servers)
         for process in self.servers + self.sentinels:
             process.start()
         until(lambda: all_vote(self.servers))
@@ -242,10 +242,12 @@ class Twemproxy(ToolTest):
         return proxy
 
     def test_three_groups_and_the_loss_of_the_masters_host(self):
-        options = ["--replica-forward-writes", "yes", "--write-ack", "quorum"]
+        options = ["--replica-forward-writes", "yes"]
         masters = [self.server(*options, password=PASSWORD) for _ in range(3)]
         hosts = [masters] + [[self.replica(master, *options, password=PASSWORD)
                               for master in masters] for _ in range(2)]
+        for group in zip(*hosts):
+            strict(group)
         lines = [f"sentinel auth-pass m {PASSWORD}"]
         for name, master in zip("no", masters[1:]):
             lines += [f"sentinel monitor {name} 127.0.0.1 {master.port} 2",

@@ -195,7 +195,7 @@ class Servers(WithFiles):
 
     def start_old_group(self):
         self.deployment.program = OLD
-        self.servers = self.group_of_three()
+        self.servers = self.group_of_three(self.hosts(3, "--write-ack", "quorum"))
         self.deployment.program = NEW  # which tearDown stops
         for server in self.servers:
             server.redis.config_set("replica-forward-writes", "yes")

@@ -99,6 +99,14 @@ def enter_sandbox(more_namespaces=0):
     return True
 
 
+def strict(servers):
+    """Makes these the first servers of a group with write-ack quorum, and returns them."""
+    for server in servers:
+        server.command += ["--write-ack", "quorum", "--initial-members",
+                           *(f"127.0.0.1:{each.port}" for each in servers)]
+    return servers
+
+
 def votes(server):
     return server.redis.info("replication")["member_kind"] == "member"
 

@@ -12,7 +12,7 @@ import subprocess
 
 import redis
 
-from server_fixture import Test, enter_sandbox, main, votes
+from server_fixture import Test, enter_sandbox, main, strict, votes
 from deployment import until
 
 STRANGER = "192.0.2.7"
@@ -62,10 +62,11 @@ class Ports(Test):
         self.assertEqual(greet(server, STRANGER), "-DENIED")
 
     def test_and_until_every_voter_has_the_first_password(self):
-        master = self.server("--write-ack", "quorum")
+        master = self.server()
         master.command += ["--bind", "*"]
-        master.start().ready()
-        replica = self.replica(master, "--write-ack", "quorum").start()
+        replica = self.replica(master)
+        for server in strict([master, replica]):
+            server.start()
         until(lambda: votes(replica))
         master.redis.config_set("masterauth", "p", "requirepass", "p")
         self.assertNotEqual(greet(master, STRANGER), SETTINGS)

@@ -24,7 +24,7 @@ import urllib.request
 
 import redis
 
-from server_fixture import MAY_FORK, PROGRAM, Test, cli, connection, main, votes
+from server_fixture import MAY_FORK, PROGRAM, Test, cli, connection, main, strict, votes
 from client import connect_to_redis_sentinel
 from deployment import HERE, PASSWORD, all_found, redis_cli, until, wipe
 
@@ -115,7 +115,7 @@ class OneServer(Test):
         server.stop(signal.SIGTERM)
         self.assertEqual(systemd.recv(1000), b"STOPPING=1\n")
         self.assertFalse((server.folder / "pid").exists())
-        # As a crash within REPLICAOF NO ONE can leave it.
+        # As a crash of version 0.4 within REPLICAOF NO ONE can leave it.
         data = server.folder / f"vigil-{server.port}"
         data.rename(f"{data}.new")
         self.assertEqual(server.start().ready().redis.get("key"), "value")
@@ -391,6 +391,35 @@ class WithoutSentinels(Test):
         until(lambda: third.redis.get("key") == "new")
         self.assertEqual(third.redis.info()["master_link_status"], "up")
 
+    def test_a_replica_of_a_replica_stays_with_it(self):
+        master = self.server().start().ready()
+        middle = self.replica(master).start()
+        last = self.replica(middle).start()
+        master.redis.set("key", "value")
+        until(lambda: last.redis.info()["master_link_status"] == "up" and last.redis.get("key"))
+        self.assertIsNone(last.redis.get("missing"))
+        self.assertEqual(last.redis.role()[1:4], ["127.0.0.1", middle.port, "connected"])
+        self.assertEqual(master.redis.info()["connected_slaves"], 1)
+        for server in master, last:
+            until(lambda: f"is a replica of 127.0.0.1:{middle.port}" in cli(server, "status").stdout)
+        middle.redis.execute_command("REPLICAOF", "NO", "ONE")
+        middle.redis.set("key", "apart")
+        until(lambda: last.redis.get("key") == "apart")
+        self.assertEqual(master.redis.get("key"), "value")
+        until(lambda: not list(last.folder.glob("*.replaced-*")))
+
+    def test_a_stranger_at_the_address_of_a_replica_gets_no_password(self):
+        master = self.server(password="the-password").start().ready()
+        replica = self.replica(master, password="the-password").start()
+        until(lambda: "group_member1" in master.redis.info())
+        replica.stop()
+        with socket.create_server(("127.0.0.1", replica.port)) as stranger:
+            stranger.settimeout(60)
+            end = time.monotonic() + 2  # two rounds of probes
+            while time.monotonic() < end:
+                with stranger.accept()[0] as link:
+                    self.assertNotIn(b"the-password", link.recv(4096))
+
     def test_a_replica_whose_acks_need_a_disk_waits_for_its_master(self):
         master = self.server()
         replica = self.replica(master, "--write-ack", "quorum-durable").start().ready()
@@ -546,12 +575,13 @@ class WithSentinels(Test):
         until(lambda: servers[2].redis.info().get("master_link_status") == "up")
         idle.sendall(b"SET key forwarded\r\n")
         self.assertEqual(idle.recv(100), b"+OK\r\n")
-        servers[2].redis.execute_command("REPLICAOF", "NO", "ONE")
+        master.redis.execute_command("FAILOVER", "TO", "127.0.0.1", servers[2].port)
         self.assertIs(moves_from(master), servers[2])
         until(lambda: servers[2].redis.set("key", "value"))
         servers[2].stop(signal.SIGTERM)
         master = moves_from(servers[2])
         self.assertEqual(master.redis.get("key"), "value")
+        self.assertIn(f"replicaof 127.0.0.1 {master.port}\n", (servers[2].folder / "redis.conf").read_text())
 
         self.assertEqual(sentinel.execute_command("ROLE"), ["sentinel", ["s6l"]])
         self.assertEqual(sentinel.execute_command("SENTINEL", "MYID"),
@@ -590,9 +620,9 @@ class WithFiles(Test):
         for server in servers:
             until(lambda: server.redis.get(key) == "value")
 
-    def group_of_three(self):
+    def group_of_three(self, servers=None):
         """A strict one. Returns the master, and then its replicas."""
-        servers = self.hosts(3, "--write-ack", "quorum")
+        servers = servers or strict(self.hosts(3))
         for server in servers:
             server.start()
         until(lambda: all(map(votes, servers)) and "members_change" not in servers[0].redis.info())
@@ -603,13 +633,10 @@ class WithFiles(Test):
 
 
 class FilesThatDisagree(WithFiles):
-    def test_a_strict_founder_takes_writes_only_with_a_replica(self):
-        servers = first, second = self.hosts(2, "--write-ack", "quorum")
-        stranger = self.server().start().ready()
-        self.name(servers, [first.port, stranger.port])
+    def test_a_strict_group_begins_with_all_its_initial_members(self):
+        servers = first, second = strict([self.server(), self.server()])
         first.start()
-        until(lambda: first.redis.role()[0] == "master")
-        self.assertIn("NOREPLICAS", redis_cli(first.port, "set key alone"))
+        until(lambda: f"waits for 127.0.0.1:{second.port}" in cli(first, "explain").stdout)
         second.start()
         self.become_one_group(servers, "key")
 
@@ -627,8 +654,7 @@ class FilesThatDisagree(WithFiles):
 class WhoseDataWin(WithFiles):
     def test_caches_that_return_under_new_names_keep_their_quorum(self):
         cache = ["--write-ack", "quorum", "--save", "", "--appendonly", "no"]
-        master = self.server(*cache).start().ready()
-        replicas = [self.replica(master, *cache).start() for _ in range(2)]
+        master, *replicas = (server.start() for server in strict(self.hosts(3, *cache)))
         until(lambda: all(map(votes, replicas)))
         for old in replicas:
             old.stop(signal.SIGTERM)
@@ -692,11 +718,32 @@ class WhoseDataWin(WithFiles):
         for server in servers:
             until(lambda: server.redis.info()["failover_mode"] == "available")
 
-    def test_a_lone_strict_founder_takes_no_write_from_vigil_cli_either(self):
+    def test_an_empty_strict_server_says_what_to_add(self):
         server = self.server("--write-ack", "quorum").start()
+        advice = f"initial-members 127.0.0.1:{server.port}"
+        until(lambda: advice in self.deployment.logs())
+        self.assertIn(advice, cli(server, "explain").stdout)
+        self.assertRaises(redis.ResponseError, server.redis.set, "key", "value")
+
+    def test_a_lone_server_that_turns_strict_takes_no_write_from_vigil_cli_either(self):
+        server = self.server().start().ready()
+        server.stop(signal.SIGTERM)
+        server.command += ["--write-ack", "quorum"]
+        server.start()
         until(lambda: "NOREPLICAS" in redis_cli(server.port, "set k 1"))
         self.assertIn("waits for a replica", cli(server, "--timeout", "500ms", "set", "k", "1").stderr)
         self.assertIsNone(server.redis.get("k"))
+
+    def test_a_damaged_first_server_finds_its_group_without_any_file(self):
+        first = self.server()
+        servers = self.group_of_three([*strict([first]), *(self.replica(first, "--write-ack", "quorum") for _ in range(2))])
+        until(lambda: (first.folder / f"vigil-{first.port}/placement").read_text().count("peer") == 2)
+        first.stop()
+        for log in first.folder.glob("vigil-*/data/*.log"):
+            log.unlink()
+        first.start()
+        self.become_one_group(servers, "after")
+        self.assertEqual(first.redis.get("before"), "value")
 
     def test_a_master_without_its_quorum_answers_no_script(self):
         master, *replicas = self.group_of_three()
@@ -707,18 +754,20 @@ class WhoseDataWin(WithFiles):
             master.redis.eval("return redis.call('exists', KEYS[1])", 1, "job")
 
     def test_a_master_that_returns_empty_acknowledges_no_quorum_write(self):
-        first = self.server("--write-ack", "quorum")
+        first = self.server()
         second = self.replica(first)
-        for process in first, second:
+        for process in strict([first, second]):
             process.start()
         until(lambda: votes(second) and first.redis.info().get("members_change") is None)
         self.assertEqual(first.redis.wait(1, 0), 1)  # its vote is on its disk
         for server in second, first:
             server.stop()
         wipe(first.folder)
-        self.assertIn("NOREPLICAS", redis_cli(first.start().ready().port, "set key value"))
+        first.start()
+        until(lambda: "initial-members" in cli(first, "explain").stdout)
+        self.assertRaises(redis.ResponseError, first.redis.set, "key", "value")
         second.start()
-        until(lambda: "group_member1" in first.redis.info() or first.redis.info()["loading"])
+        self.become_one_group([first, second], "key")
 
 
 class WhatIsReported(WithFiles):
@@ -873,7 +922,7 @@ class Starting(Test):
         self.assertRaisesRegex(redis.ResponseError, "store nothing",
                                master.redis.config_set, "appendonly", "yes")
         replica.redis.execute_command("REPLICAOF", "NO", "ONE")
-        until(lambda: replica.redis.set("later", "value"))
+        replica.redis.set("later", "value")
         until(lambda: other.redis.execute_command("REPLICAOF", "127.0.0.1", replica.port))
         until(lambda: other.redis.exists("key", "later") == 2)
         for each in master, replica, other:

@@ -5,8 +5,8 @@
 #include "vigil/redis/config/deployment.h"
 #include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
+#include "vigil/server/peers/server_info.h"
 #include "vigil/server/placement/placement_state.h"
-#include "vigil/server/placement/server_facts.h"
 
 namespace vigil::fuzz::redis_conf_fuzz {
 
@@ -21,6 +21,7 @@ void TryOne(std::string_view bytes) {
             "a placement state comes back as it was");
   }
   NotedServers(file.text);
+  ServerFacts::FromNote({.note = file.text});
   ServerInfo(bytes).Facts();
   const auto lines = SplitLines(file);
   if (!lines.ok()) return;

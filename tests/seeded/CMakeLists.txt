@@ -28,8 +28,9 @@ add_dependencies(tidy_tests seeded_copies)
 
 # Each translation unit that has a bug is linked as an object: what it defines is not looked for
 # in the libraries.
+set(of_servers "/copies/vigil/server/")
 set(library_copies ${copies})
-list(FILTER library_copies EXCLUDE REGEX "/copies/vigil/server/")
+list(FILTER library_copies EXCLUDE REGEX ${of_servers})
 add_library(vigil_seeded OBJECT ${library_copies} ${seeded}/seeded_bugs.cc)
 foreach(layer IN ITEMS vigil_engine vigil_replication vigil_sentinel vigil_front)
   get_target_property(sources ${layer} SOURCES)
@@ -117,21 +118,32 @@ must_find(chaos proposal_is_not_checked proposal_publishes_twice)
 
 # The deployments of vigil-server, with the bugs of its placement.
 if(TARGET vigil-server)
-  file(GLOB placement CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/server/placement/*.cc)
+  file(GLOB placement CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/vigil/server/placement/*.cc
+    ${PROJECT_SOURCE_DIR}/vigil/server/placement_driver.cc)
   set(placement_copies ${copies})
-  list(FILTER placement_copies INCLUDE REGEX "/copies/vigil/server/")
+  list(FILTER placement_copies INCLUDE REGEX ${of_servers})
   string(REPLACE ${seeded} ${PROJECT_SOURCE_DIR} replaced "${placement_copies}")
   list(REMOVE_ITEM placement ${replaced})
   vigil_program(deployment_seeded PCH vigil_test_pch
     SOURCES chosen_bug.cc ${placement} ${simulation}/servers/deployment_test.cc
       ${simulation}/servers/server.cc ${simulation}/servers/site.cc
-    LINK vigil_simulation vigil_redis_config GTest::gtest_main)
+    LINK vigil_seeded vigil_simulation vigil_redis_config GTest::gtest_main)
   target_sources(deployment_seeded PRIVATE ${placement_copies})
   add_dependencies(deployment_seeded seeded_copies)
 
-  set(deployment deployment_seeded --gtest_filter=*FullSyncs.BothReplicasKeep*)
-  set(deployment_complaint "they have no common master|old is lost")
-  must_find(deployment unloaded_server_has_no_lineage)
+  function(deployment_must_find bug tests)
+    set(deployment deployment_seeded --gtest_filter=*${tests}*)
+    set(deployment_complaint "FAILED TEST")
+    must_find(deployment ${bug})
+  endfunction()
+  deployment_must_find(unloaded_server_has_no_lineage FullSyncs.)
+  deployment_must_find(silence_founds_strict_group AWipedMasterFoundsNoSecondGroup)
+  deployment_must_find(sentinels_choose_empty_master AWipedMasterYieldsToItsReplicas)
+  deployment_must_find(sentinels_do_not_decide TheSentinelsDecide)
+  deployment_must_find(no_one_moves_the_master ACopyForStaging)
+  deployment_must_find(replica_of_replica_votes AReplicaOfAReplicaVotesOnly)
+  deployment_must_find(former_master_founds ARepairSurvivesACrash)
+  deployment_must_find(answer_needs_no_proof NoServerBelievesAnAnswer)
 endif()
 
 # The copies by themselves are not what is found.

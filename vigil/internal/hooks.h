@@ -87,13 +87,6 @@ class HookedNode : public Node {
   // Sets NodeStatus::alarm. The node keeps each distinct text in memory. Thread-compatible.
   virtual void SetAlarm(const std::string& alarm) = 0;
 
-  // What decides between two groups of one name.
-  struct GroupFacts {
-    uint64_t founded_ms = 0;  // by the founder's wall clock
-    bool witnessed = false;   // witnesses agree on this group
-  };
-  virtual GroupFacts group_facts() const = 0;
-
   // A sum over all keys, their values, versions and expiries; 0 without keys. Nodes with the same
   // data have the same. It reads all data, and writers go on meanwhile.
   virtual absl::StatusOr<uint64_t> Digest() const = 0;
@@ -200,42 +193,8 @@ ExternalReplicaState GetExternalReplica(Transaction& transaction);
 absl::Status SetExternalReplica(Transaction& transaction,
                                 const ExternalReplicaState& state);
 
-// A TCP port of the application on which a node is reached, too. The application accepts the
-// connections, and gives those of gRPC to the node. So vigil-server gets by with Redis' port.
-// A node makes one call at a time, on threads of its own. None may wait or throw.
-class SharedPort {
- public:
-  virtual ~SharedPort() = default;
-
-  // Called when the node has loaded its data; an error is that of its start. Returns a
-  // descriptor, which stays the port's, that is readable while Accept has work to do.
-  virtual absl::StatusOr<int> Listen() = 0;
-  // Returns the address of the member that is to be master if the group restarts and no majority
-  // appears, as in a redis.conf; or nothing. After takeover_after and down_after that member takes
-  // the writes that need no quorum. They stay if the others start later and name it, too, or if
-  // witnesses support it. It counts only with SentinelOptions::takeover_after.
-  virtual std::string initial_master() const { return {}; }
-  // Returns the node's new connections, if any: non-blocking sockets from which nothing
-  // has been read. The node closes them.
-  virtual std::vector<int> Accept() = 0;
-  // This node will not call Accept again.
-  virtual void Leave() = 0;
-  // For a node that founds a group with the data of another one: the protocol of that, whose nodes
-  // will follow. nullopt: the newest.
-  virtual std::optional<uint32_t> founding_protocol() const { return {}; }
-};
-
 // Whether a node would start with these certificates. Reads the files.
 absl::Status CheckCertificates(const TlsOptions& tls);
-
-// As Node::Open, but the node opens no port, unless `port` is null. Its address in
-// Options::members must lead to `port`; Options::listen only names it in the status.
-//
-// Such a node is a server. With SentinelOptions::takeover_after, the nodes that join it are read
-// replicas until a Witness watches the group, as Redis does not fail over without sentinels.
-absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
-    std::shared_ptr<SharedPort> port, const Options& options,
-    const TaskOptions& work);
 
 // Threads that any number of clients and witnesses can share, as those of a sentinel do. The
 // threads end with the last of these, and the last copy of the result. A callback that takes its

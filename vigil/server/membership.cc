@@ -7,11 +7,28 @@
 #include "engine/base/reason.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/log_writes.h"
 #include "vigil/redis/config/deployment.h"
-#include "vigil/server/snapshot.h"
 
 namespace vigil::redis {
+namespace {
+
+// Short, because the same thread looks after saves and passwords. It probes again.
+constexpr absl::Duration kProbeTimeout = absl::Milliseconds(800);
+constexpr absl::Duration kStepTimeout = absl::Seconds(5);
+
+// `announced`: the address that the server at `dialled` gives itself.
+absl::Status CheckAnnouncedAddress(const Endpoint& dialled,
+                                   const std::string& announced) {
+  const auto node = Endpoint::Parse(announced);
+  if (!node || !IsLoopback(node->host) || IsThisMachine(dialled.host))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "it takes replicas only on its own machine. If it was started before "
+      "that machine had an address, restart it; or give it "
+      "replica-announce-ip");
+}
+
+}  // namespace
 
 Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
                        const Process& process, OpenNode open)
@@ -41,16 +58,10 @@ absl::Status Membership::Place(const Config& config) {
   // It may be a copy, which must not log in with a password that its file lacks.
   if (saved.ok() && saved->address != placement_state.address)
     std::remove(folder_.secret_file().c_str());
-  placement_.emplace(placement_state,
-                     files_.SettingsFor(placement_state, stores));
-
-  if (!saved.ok() || folder_.DataBytes() == 0)
-    placement_->Begin(std::bind_front(&Membership::Look, this));
-  if (placement_->state().seed() == placement_state.address &&
-      placement_->Refusal().empty())
-    process_.Notice(
-        "This server has no data. It waits for the other servers that its "
-        "files name, for up to five seconds");
+  driver_.emplace(
+      static_cast<Host&>(*this), placement_state,
+      files_.SettingsFor(placement_state.address, folder_.data_dir()),
+      files_.known(), /*is_new=*/folder_.DataBytes() == 0);
   return absl::OkStatus();
 }
 
@@ -64,60 +75,35 @@ Options Membership::OptionsFor(const Config& config) {
     return options;
   }
   options.on_event = [this](const Event& event) {
-    if (event.name == sentinel::event_names::kClaimed)
-      OnLead({event.text, /*claimed=*/true});
+    if (event.name != sentinel::event_names::kClaimed) return;
+    const MutexLock lock(events_mutex_);
+    claimers_.insert(event.text);
   };
-  files_.AddGroupOptions(*placement_, options);
-  options.labels = files_.LabelsFor(config, placement_->state().address);
+  files_.AddGroupOptions(driver_->placement(), options);
+  options.labels =
+      files_.LabelsFor(config, driver_->placement().state().address);
   return options;
 }
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
-  // A replica that is promoted before its first sync has not loaded them yet.
-  const bool reads_redis_files = !placement_ || (move_ && !move_->forks);
-  if (absl::Status s = placement_ ? absl::OkStatus() : Place(config); !s.ok())
+  if (absl::Status s = driver_ ? absl::OkStatus() : Place(config); !s.ok())
     return s;
-  const PlacementState& placement_state = placement_->state();
-  Options options = OptionsFor(config);
-  // The nodes compare it with the address that the master gives itself.
-  if (options.sentinel.takeover_after) {
-    const std::string initial = placement_state.initial_master();
-    const auto master = Look(initial);
-    port_->set_initial_master(master ? master->address : initial);
-  }
-  const std::optional<Move> move = std::exchange(move_, std::nullopt);
-  port_->set_founding_protocol(move ? move->protocol : std::nullopt);
-  if (move) {
-    const auto aside = folder_.Replace(placement_state, options, move->forks);
-    if (!aside.ok()) return aside.status();
-    if (!aside->empty())
-      process_.Warn("This server has left its group. Its former data are in " +
-                    *aside + ", which you may remove");
-  }
-  // A server that has data must start on a full disk. Advance saves it later.
-  const uint64_t data_bytes = folder_.DataBytes();
-  if (absl::Status s = folder_.Save(placement_state);
-      !s.ok() && data_bytes == 0)
-    return s;
+  if (absl::Status s = driver_->BeforeOpen(); !s.ok()) return s;
+  const PlacementState& placement_state = driver_->placement().state();
+  const Options options = OptionsFor(config);
   LoadingPort port(as_read_, config, *port_, process_);
-  if (absl::Status s = port.OpenFor(data_bytes); !s.ok()) return s;
+  if (absl::Status s = port.OpenFor(folder_.DataBytes()); !s.ok()) return s;
   const LoadContext loading{config, process_, port};
   std::string dump;
-  if (move && move->snapshot.get() >= 0) {
-    dump = PathOf(move->snapshot);
-    options = WithLimits(options, move->limits);
-  } else if (reads_redis_files && options.data_dir.empty()) {
-    if (placement_state.founds()) dump = config.Text("dbfilename");
-  } else if (reads_redis_files) {
+  if (!options.data_dir.empty()) {
     if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok())
       return s;
+  } else if (options.join.empty() && placement_state.master.empty()) {
+    dump = config.Text("dbfilename");
   }
   auto node = OpenWith(options, dump, loading);
   if (!engine::HasAdvice(node.status())) return node;
-  if (options.auto_repair &&
-      placement_->FindMaster(std::bind_front(&Membership::Look, this)))
-    return OpenWith(OptionsFor(config), dump, loading);
   const absl::Status replaced =
       ReplaceDamagedData(options, placement_state, node.status(), loading);
   return replaced.ok() ? OpenWith(options, dump, loading) : replaced;
@@ -125,17 +111,20 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
     Options options, const std::string& dump, const LoadContext& loading) {
-  const PlacementState& placement_state = placement_->state();
   options.on_progress = loading.port.on_progress();
   if (!is_private())
-    options.security = access_.Prepare(placement_state, folder_.secret_file());
-  if (access_
-          .has_open_master()) {  // it takes no calls, so it must not get a vote
-    options.autopilot.reset();
-    options.sentinel.takeover_after.reset();
-  }
+    options.security =
+        access_.Prepare(driver_->placement().state(), folder_.secret_file());
+  NodeRoute route = driver_->placement().route();
+  route.accepts_calls = !access_.has_open_master();
+  port_->Set(route, ServerFacts{.loading = true}.ToNote());
+  // These were meant for the last node.
   wants_reopen_ = false;
-  TakeLead();  // it was meant for the last node
+  port_->TakeSuccessor();
+  {
+    const MutexLock lock(events_mutex_);
+    claimers_.clear();
+  }
   // Until access_.Start, so that no replica gets a part of the keys.
   if (!dump.empty()) port_->Admit(PortSwitch::Hosts::kNone);
   auto node = open_(
@@ -146,122 +135,83 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
   if (!dump.empty()) started = LoadIntoMemory(**node, dump, loading);
   if (started.ok()) started = access_.Start(**node);
   if (!started.ok()) return started;
-  placement_->OnOpened(MayHaveWrites(**node), SystemClock().Mono());
   return node;
 }
 
 void Membership::BeforeClose(Node& node) {
   if (!is_private()) access_.BeforeClose(node);
+}
+
+void Membership::BeforeExit() {
   const MutexLock lock(mutex_);
-  // A write was in flight when the server decided to leave.
-  if (move_ && move_->unless_empty && MayHaveWrites(node))
-    placement_ = std::exchange(move_, std::nullopt)->unless_empty;
+  if (const std::string successor = port_->TakeSuccessor(); !successor.empty())
+    driver_->OnHandedOver(successor);
 }
 
 // --- Running
 
-ServerFacts Membership::FactsOf(Service& service, const NodeStatus& status) {
-  Node& node = *service.node();
-  // The placement remembers a write, which spares reading the log.
-  ServerFacts facts =
-      ServerFacts::Of(status, placement_->state().history != History::kEmpty ||
-                                  MayHaveWrites(node));
-  const RedisFollowerStatus following = service.follower->status();
-  facts.source = following.source;
-  facts.source_lost = !following.linked;
-  const HookedNode::GroupFacts group = Hooks(node).group_facts();
-  facts.standing.named = group.witnessed;
-  facts.standing.founded_ms = group.founded_ms;
-  return facts;
-}
-
-std::optional<ServerFacts> Membership::Look(const std::string& address) {
-  const std::optional<Endpoint> server = Endpoint::Parse(address);
-  if (!server || process_.stopping().stop_requested() ||
-      files_.addresses().IsOwn(*server))
-    return std::nullopt;
-  const absl::StatusOr<ServerInfo> info = access_.Ask(*server);
-  if (absl::IsUnimplemented(info.status()))
-    return ServerFacts{.name = address, .address = address, .is_redis = true};
-  WarnOnce("Cannot work with " + address, info.status());
-  return info.ok() ? std::optional(info->Facts()) : std::nullopt;
-}
-
-void Membership::OnLead(Placement::Lead lead) {
-  const MutexLock lock(lead_mutex_);
-  if (!lead_ || lead.claimed) lead_ = std::move(lead);
-}
-
-std::optional<Placement::Lead> Membership::TakeLead() {
-  const MutexLock lock(lead_mutex_);
-  return std::exchange(lead_, std::nullopt);
-}
-
 void Membership::Attach(Service& service) {
+  service_ = &service;
+  certificate_ = {service.options()->tls,
+                  service.node()->status().certificate_expiry};
   const MutexLock lock(mutex_);
-  const NodeStatus status = service.node()->status();
-  Show(service, status);
-  certificate_ = {service.options()->tls, status.certificate_expiry};
+  if (!is_private()) driver_->Refresh(SystemClock().Mono());
 }
 
-void Membership::Show(Service& service, const NodeStatus& status) {
-  const std::string& master = placement_->state().master;
-  const bool leaves = move_ && !master.empty();
-  std::string why = placement_->Refusal();
-  if (why.empty() && leaves) why = "this server is about to follow " + master;
-  if (why.empty() && access_.is_shut_out())
-    why = "most servers of the group have another password";
-  const ServerFacts facts = FactsOf(service, status);
-  Hooks(*service.node()).SetAlarm(placement_->Alarm(facts));
-  service.SetStandby({.master = master,
-                      .refusal = placement_->pending() || leaves
-                                     ? Reason::kNotMaster
-                                 : why.empty() ? Reason::kNone
-                                               : Reason::kNoReplicas,
-                      .explanation = why,
-                      .info = placement_->Describe(facts).standing.ToInfo()});
-}
-
-void Membership::Tick(Service& service) {
+void Membership::Tick() {
   if (is_private()) return;
-  const std::optional<NodeStatus> status = Review(service);
-  if (!status) return;
-  FollowRenewal(service, *status);
-  if (access_.Tick(*service.node(), *status)) wants_reopen_ = true;
+  Review();
+  if (wants_reopen_) return;
+  Node& node = *service_->node();
+  const NodeStatus status = node.status();
+  FollowRenewal(status);
+  if (access_.Tick(node, status)) wants_reopen_ = true;
+  if (has_moved_ && node.WaitUntilReady(absl::ZeroDuration()).ok() &&
+      node.admin().SyncLog({.timeout = kStepTimeout}).ok()) {
+    has_moved_ = false;
+    RemoveReplaced(folder_.path(), &node);
+  }
+}
+
+void Membership::Review() {
+  std::set<std::string> claimers;
+  {
+    const MutexLock lock(events_mutex_);
+    claimers.swap(claimers_);
+  }
+  std::optional<PlacementDriver::Query> query;
+  {
+    const MutexLock lock(mutex_);
+    driver_->SetDownAfter(
+        service_->node()->admin().GetOptions().sentinel.down_after);
+    for (const std::string& claimer : claimers)
+      driver_->OnClaimed(claimer, SystemClock().Mono());
+    query = driver_->Plan(SystemClock().Mono());
+  }
+  if (!query) return;
+  const Probes probes = PlacementDriver::Probe(*this, *query);
+  // Servers that were not asked any more must not pass for silent.
+  if (process_.stopping().stop_requested()) return;
+  const MutexLock lock(mutex_);
+  WarnOnce("Cannot change this server's group",
+           driver_->Advance(*query, probes, SystemClock().Mono()))
+      .IgnoreError();
+  if (driver_->wants_reopen()) wants_reopen_ = true;
 }
 
 // The node reads renewed certificates by itself, and the metrics show when its own end. So the
 // Redis port must not keep older ones. The options count, too: a CONFIG SET may be under way.
-void Membership::FollowRenewal(Service& service, const NodeStatus& status) {
-  const Certificate present{service.options()->tls, status.certificate_expiry};
-  if (!service.load_tls || present == certificate_) return;
-  const absl::Status loaded = service.load_tls(present.first);
-  if (loaded.ok()) certificate_ = present;
-  const MutexLock lock(mutex_);
-  WarnOnce("Redis clients still get the old certificate", loaded);
+void Membership::FollowRenewal(const NodeStatus& status) {
+  const Certificate present{service_->options()->tls,
+                            status.certificate_expiry};
+  if (!service_->load_tls || present == certificate_) return;
+  if (WarnOnce("Redis clients still get the old certificate",
+               service_->load_tls(present.first))
+          .ok())
+    certificate_ = present;
 }
 
-std::optional<NodeStatus> Membership::Review(Service& service) {
-  Node& node = *service.node();
-  const MutexLock lock(mutex_);
-  if (wants_reopen_) return std::nullopt;
-  placement_->SetDownAfter(node.admin().GetOptions().sentinel.down_after);
-  const Placement before = *placement_;
-  NodeStatus status = node.status();
-  WarnOnce("Cannot obey replicaof",
-           Advance(service, status, TakeLead(), before));
-  // Not for the moment before it follows a rival.
-  const std::string why = before.Refusal();
-  const bool lasts = !move_ && !why.empty() && why == placement_->Refusal() &&
-                     before.state().intent != PlacementState::Intent::kOrdered;
-  WarnOnce("This server takes no writes",
-           lasts ? absl::FailedPreconditionError(why) : absl::OkStatus());
-  return status;
-}
-
-absl::Status Membership::ReplicaOf(Service& service,
-                                   const std::optional<Endpoint>& master,
-                                   bool watched) {
+absl::Status Membership::ReplicaOf(const std::optional<Endpoint>& master) {
   const std::string target = master ? master->ToString() : "";
   if (is_private())
     return absl::FailedPreconditionError("a replica needs a TCP port");
@@ -271,15 +221,9 @@ absl::Status Membership::ReplicaOf(Service& service,
   const MutexLock lock(mutex_);
   if (wants_reopen_)
     return absl::UnavailableError("this server is changing its role already");
-  const Placement before = *placement_;
-  placement_->OnOrder(target, SystemClock().Mono(), watched);
-  // In this order: no write that Show refuses may come after the log is read.
-  Show(service, service.node()->status());
-  const absl::Status done =
-      Advance(service, service.node()->status(), std::nullopt, before);
-  const bool is_old = master && before.state().master == target &&
-                      !placement_->pending() && !before.state().is_for_redis();
-  return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
+  const absl::Status done = driver_->Request(target, SystemClock().Mono());
+  if (driver_->wants_reopen()) wants_reopen_ = true;
+  return done;
 }
 
 absl::Status Membership::Announce(Node& node, const Config& changed) const {
@@ -295,78 +239,147 @@ absl::Status Membership::Announce(Node& node, const Config& changed) const {
   return node.admin().SetOptions({.labels = labels});
 }
 
-absl::Status Membership::Advance(Service& service, const NodeStatus& status,
-                                 const std::optional<Placement::Lead>& lead,
-                                 const Placement& fallback) {
-  const ServerFacts own = FactsOf(service, status);
-  const Placement::Step step =
-      placement_->Decide(own, lead, std::bind_front(&Membership::Look, this),
-                         SystemClock().Mono());
-  const absl::Status done = Execute(step, service);
-  if (!done.ok() && step.kind != Placement::Step::kRefuse)
-    placement_ = fallback;
-  if (step.kind == Placement::Step::kReplaceIfEmpty)
-    move_->unless_empty = fallback;
-  Show(service, status);
-  if (move_) return done;  // the placement state belongs in the new directory
-  if (const auto rewritten = files_.Rewrite(placement_->state(), own)) {
-    if (rewritten->ok()) placement_->OnFileRewritten();
-    WarnOnce("The config file does not name the present master", *rewritten);
+absl::Status Membership::WarnOnce(const std::string& what,
+                                  absl::Status status) {
+  absl::Status last;
+  {
+    const MutexLock lock(events_mutex_);
+    last = std::exchange(last_errors_[what], status);
   }
-  WarnOnce("Cannot remember the present master",
-           folder_.Save(placement_->state()));
-  return done;
+  process_.WarnOnce(what, status, last);
+  return status;
 }
 
-absl::Status Membership::Fork(Node& node) {
-  Move move{.forks = true};
-  if (const uint64_t protocol = node.status().protocol; protocol != 0)
-    move.protocol = static_cast<uint32_t>(protocol);
-  if (folder_.data_dir().empty()) {
-    absl::StatusOr<Descriptor> snapshot = WriteSnapshotToMemory(node);
-    if (!snapshot.ok()) return snapshot.status();
-    move.snapshot = *std::move(snapshot);
-    move.limits = Hooks(node).limits();
-  } else if (auto s = folder_.BackUp(node, {.cancel = process_.stopping()});
-             !s.ok()) {
-    return s;
-  }
-  move_ = std::move(move);
-  return absl::OkStatus();
+// --- PlacementDriver::Host
+
+ServerFacts Membership::ReadFacts() {
+  Node& node = *service_->node();
+  ServerFacts facts{FactsOf(node)};
+  const RedisFollowerStatus following = service_->follower->status();
+  facts.source = following.source;
+  facts.source_lost = !following.linked;
+  // The status is costly, and the keys matter only to a pending request.
+  facts.has_keys =
+      service_->refusal() != Reason::kNotMaster || node.status().keys != 0;
+  return facts;
 }
 
-absl::Status Membership::Execute(const Placement::Step& step,
-                                 Service& service) {
-  Node& node = *service.node();
+Probes Membership::Probe(const PlacementDriver::Query& query) {
+  const std::map<std::string, NodeFacts> proven =
+      ProbeNodes(*service_->node(), query.addresses, kProbeTimeout);
+  const ServerFacts& own = query.own;
+  Probes probes;
+  for (const std::string& address : query.addresses) {
+    std::optional<ServerFacts>& facts = probes[address];
+    const std::optional<Endpoint> server = Endpoint::Parse(address);
+    if (!server || process_.stopping().stop_requested()) continue;
+    if (const auto answer = proven.find(address); answer != proven.end()) {
+      NodeFacts node = answer->second;
+      // Version 0.4 has the rest of its facts only in INFO.
+      if (node.note.empty())
+        node.note =
+            LogIn(*server).value_or(ServerFacts{.loading = true}).ToNote();
+      facts = ServerFacts::FromNote(std::move(node));
+    } else if (address == query.operators_master && address == own.replicaof) {
+      facts = LogIn(*server);
+    } else if (!own.has_group() && access_.IsLoading(*server)) {
+      facts = {.loading = true, .proven = false};
+    }
+    if (facts && !WarnOnce("Cannot follow " + address,
+                           CheckAnnouncedAddress(*server, facts->address))
+                      .ok())
+      facts.reset();
+  }
+  return probes;
+}
+
+std::optional<ServerFacts> Membership::LogIn(const Endpoint& server) {
+  const absl::StatusOr<ServerInfo> info = access_.Ask(server);
+  if (absl::IsUnimplemented(info.status()))
+    return ServerFacts{.proven = false, .is_redis = true};
+  if (!WarnOnce("Cannot work with " + server.ToString(), info.status()).ok())
+    return std::nullopt;
+  return info->Facts();
+}
+
+void Membership::Publish(const Placement& placement, const ServerFacts& own) {
+  Node& node = *service_->node();
+  std::string why = placement.Refusal(own);
+  WarnOnce("This server takes no writes",
+           why.empty() || placement.state().requested
+               ? absl::OkStatus()
+               : absl::FailedPreconditionError(why))
+      .IgnoreError();
+  if (why.empty() && access_.is_shut_out())
+    why = "most servers of the group have another password";
+  Hooks(node).SetAlarm(placement.alarm());
+  service_->SetStandby({.master = own.replicaof,
+                        .refusal = own.pending   ? Reason::kNotMaster
+                                   : why.empty() ? Reason::kNone
+                                                 : Reason::kNoReplicas,
+                        .explanation = why,
+                        .info = InfoFieldsOf(own)});
+  NodeRoute route = placement.route();
+  route.accepts_calls = !access_.has_open_master();
+  // No option changes, but the node reads its route again.
+  if (port_->Set(route, own.ToNote()))
+    node.admin().SetOptions({}).IgnoreError();
+}
+
+absl::Status Membership::Execute(const Placement::Step& step) {
+  Node& node = *service_->node();
+  ProbeNodes(node, step.claimed, kProbeTimeout, step.claimer);
   using enum Placement::Step::Kind;
   switch (step.kind) {
     case kStay:
-      return absl::OkStatus();
     case kRefuse:
-      return absl::FailedPreconditionError(step.text);
-    case kTell:
-      if (const auto rival = Endpoint::Parse(step.text))
-        access_.TellRival(*rival, placement_->state().address);
-      return absl::OkStatus();
+    case kReplace:
+      break;
     case kHandOver:
       return node.admin().Failover(step.text);
     case kTakeOver:
-      return node.admin().TakeOver();
+      return node.admin().TakeOver(kStepTimeout);
+    case kRemoveMember:
+      return node.admin().RemoveMember(step.text, kProbeTimeout);
+    case kDetach:
+      if (absl::Status s = Detach(node, kStepTimeout); !s.ok()) return s;
+      process_.Notice(
+          "This server has left its group, and is the master of its data");
+      WarnOnce("Replicas cannot log in", access_.OnDetached(node))
+          .IgnoreError();
+      break;
     case kFollowRedis:
-      return service.follower->Follow(step.text);
+      return service_->follower->Follow(step.text);
     case kLeaveRedis:
-      return service.follower->Promote();
-    case kReopen:
-      break;
-    case kReplace:
-    case kReplaceIfEmpty:
-      move_ = Move{};
-      break;
-    case kFork:
-      if (absl::Status s = Fork(node); !s.ok()) return s;
-      break;
+      return service_->follower->Promote();
   }
-  wants_reopen_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status Membership::Save(const PlacementState& state) {
+  return WarnOnce("Cannot remember the present master", folder_.Save(state));
+}
+
+absl::Status Membership::RewriteConfig(const std::string& replicaof,
+                                       const KnownServers& known) {
+  if (as_read_.config_file.empty())
+    return absl::NotFoundError("there is no config file");
+  return WarnOnce("The config file does not name the present master",
+                  as_read_.rewrite(std::bind_front(
+                      RewriteRole, Endpoint::Parse(replicaof), known)));
+}
+
+absl::Status Membership::SetDataAside() {
+  if (folder_.data_dir().empty()) return absl::OkStatus();
+  const auto aside = redis::SetDataAside(folder_.path());
+  if (!aside.ok()) return aside.status();
+  std::remove(folder_.secret_file().c_str());  // that of the former group
+  RemoveReplaced(folder_.path(), nullptr);
+  if (std::error_code none; std::filesystem::exists(*aside, none)) {
+    has_moved_ = true;
+    process_.Warn("This server has left its group. Its former data are in " +
+                  aside->string() + ", which you may remove");
+  }
   return absl::OkStatus();
 }
 

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "absl/status/status.h"
-#include "vigil/internal/hooks.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/redis/commands/server.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/dispatch/service.h"

@@ -6,6 +6,7 @@
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/peers/group_access.h"
+#include "vigil/server/peers/openssl_hash_proof.h"
 #include "vigil/witness.h"
 
 namespace vigil::redis {
@@ -23,7 +24,7 @@ Config NodeAccess::Completed(const Config& from) const {
 SecurityOptions NodeAccess::SecurityOf(const Config& from) const {
   SecurityOptions security =
       open_master_ ? OpenSecurityOf(from)
-                   : GroupSecurityOf(Completed(from), master_.has_value());
+                   : GroupSecurityOf(Completed(from), is_replica_);
   if (!security.tls) security.tls = optional_tls();
   return security;
 }
@@ -86,30 +87,29 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
       present.Text("group-secret").empty())
     connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password})
         .IgnoreError();
-  const auto node = Endpoint::Parse(info.ok() ? info->Text("address") : "");
-  if (!node || !IsLoopback(node->host) || IsThisMachine(server.host))
-    return info;
-  return absl::FailedPreconditionError(
-      "it takes replicas only on its own machine. If it was started before "
-      "that machine had an address, restart it; or give it "
-      "replica-announce-ip");
+  return info;
 }
 
-void NodeAccess::TellRival(const Endpoint& server,
-                           const std::string& own_address) const {
+// HELLO needs no login, and LoadingPort refuses it.
+bool NodeAccess::IsLoading(const Endpoint& server) const {
   auto connection =
-      ServerConnection::Open(server, LoginOf(Completed(config())));
-  if (connection.ok())
-    connection->Call({"REPLCONF", "RIVAL", own_address}).IgnoreError();
+      ServerConnection::Open(server, {.tls = LoginOf(config()).tls});
+  if (!connection.ok() || !connection->Send(EncodeRequest({"HELLO"})).ok())
+    return false;
+  const absl::StatusOr<Response> response = connection->ReadResponse();
+  return response.ok() && response->is_error &&
+         response->text().starts_with("LOADING");
 }
 
 std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   const Config present = config();
-  if (!master_ || voted_ || present.Text("requirepass").empty() ||
+  if (!is_replica_ || !operators_master_ ||
+      present.Text("requirepass").empty() ||
       !present.Text("masterauth").empty() ||
       !present.Text("group-secret").empty())
     return false;
-  const auto connection = ServerConnection::Open(*master_, LoginOf(present));
+  const auto connection =
+      ServerConnection::Open(*operators_master_, LoginOf(present));
   if (!connection.ok()) return std::nullopt;
   return connection->has_no_password();
 }
@@ -117,9 +117,8 @@ std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
 SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
                                     const std::string& secret_file) {
   const Config present = config();
-  master_ = Endpoint::Parse(placement_state.master);
-  voted_ = placement_state.voted();
-  shut_out_ = false;
+  is_replica_ = !placement_state.master.empty();
+  open_master_ = shut_out_ = false;
   if (optional_tls()) {  // certificates that have expired must not stop a server that needs none
     const std::optional<TlsOptions> usable = OptionalTlsOf(present, process_);
     const MutexLock lock(mutex_);
@@ -129,11 +128,15 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
     process_.Notice(
         "This server has no masterauth. It takes that of the first server "
         "which logs in as an administrator, or as its masteruser");
-  } else if (const std::string why =
-                 WhyLocked(Completed(present), master_.has_value());
+  } else if (const std::string why = WhyLocked(Completed(present), is_replica_);
              !why.empty()) {
     process_.Warn("No other server or sentinel can work with this one: " + why);
   }
+  // A voter that is getting its first password still works with servers that have none.
+  const bool is_open = IsOpen(secret_.Load(secret_file, SecurityOf(present)));
+  operators_master_ = Endpoint::Parse(
+      placement_state.follows_operator() && !is_open ? placement_state.master
+                                                     : "");
   open_master_ = AskIfMasterIsOpen().value_or(false);
   const SecurityOptions security =
       secret_.Load(secret_file, SecurityOf(present));
@@ -146,7 +149,7 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
 
 absl::Status NodeAccess::Start(Node& node) {
   const NodeStatus status = node.status();
-  if (open_master_ && ServerFacts::Of(status).SharesVotes())
+  if (open_master_ && FactsOf(node).shares_votes())
     return absl::FailedPreconditionError(
         "this server votes, so it needs a masterauth beside its requirepass");
   const absl::Status started = secret_.Start(node, AwaitsPassword(config()));
@@ -172,6 +175,23 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
     if (renewed) optional_tls_ = renewed;
   }
   Refresh(node.status().members);
+  return absl::OkStatus();
+}
+
+absl::Status NodeAccess::OnDetached(Node& node) {
+  const MutexLock turn(turn_);
+  const SecurityOptions before = SecurityOf(config());
+  const SecurityOptions after = [&] {
+    SecurityOptions security =
+        GroupSecurityOf(Completed(config()), /*as_replica=*/false);
+    security.tls = before.tls;
+    return security;
+  }();
+  if (after.secrets != before.secrets) {
+    if (absl::Status s = secret_.Set(node, after); !s.ok()) return s;
+  }
+  // Only now may the port admit calls to a node that had no secret.
+  is_replica_ = open_master_ = false;
   return absl::OkStatus();
 }
 
@@ -203,7 +223,8 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
     // Where servers have a requirepass, the other one has a different password.
     const Config present = Completed(config());
     if (present.Text("requirepass").empty() &&
-        !present.Text("masterauth").empty())
+        !present.Text("masterauth").empty() &&
+        (server == operators_master_ || ProvesHash(*server, LoginOf(present))))
       Ask(*server).IgnoreError();
   };
   offer([&] {

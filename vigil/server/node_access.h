@@ -2,9 +2,9 @@
 // certificates change; and logs in to other servers.
 //
 // A server may have only the hashes of its users' passwords, from which no secret of the group
-// follows. So a server with a masterauth offers that to those at which it has logged in, and
-// they keep it in memory, in place of the masterauth that they lack. After a restart they need a
-// new offer. If the group has dropped them meanwhile, a sentinel asks the master to make it.
+// follows. So a server with a masterauth offers that to its master, and to servers that prove that
+// they have its hash. They keep it in memory, in place of the masterauth that they lack. After a
+// restart they need a new offer. If the group has dropped them, a sentinel asks the master for it.
 //
 // Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
 // Lifetime: `port` and `process` outlive it.
@@ -57,10 +57,14 @@ class NodeAccess {
     secret_.Finish(node, node.status()).IgnoreError();
   }
 
-  // kUnimplemented: it is a real Redis.
+  // The node has become the master of a new group, so it needs a master's secret.
+  absl::Status OnDetached(Node& node);
+
+  // Logs in, so it sends the password. kUnimplemented: it is a real Redis.
+  // REQUIRES: an operator has named `server`, or it has proved itself.
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
-  // Tells `server` that the one at `own_address` is its rival. Nothing says whether it has heard.
-  void TellRival(const Endpoint& server, const std::string& own_address) const;
+  // Whether `server` says that it is loading its data. Sends no password.
+  bool IsLoading(const Endpoint& server) const;
   // With which a client gets into this server's group; without addresses.
   ClientOptions ClientCredentials() const;
   // As Host::witness_secret.
@@ -91,9 +95,10 @@ class NodeAccess {
   PortSwitch& port_;
   const Process& process_;
   SecretChange secret_;
-  std::optional<Endpoint> master_;
-  bool voted_ = false;
-  bool open_master_ = false;
+  std::optional<Endpoint>
+      operators_master_;  // if the node was opened to follow it, without a vote
+  std::atomic<bool> is_replica_ = false;  // when the node was opened
+  std::atomic<bool> open_master_ = false;
   std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;
   MonoTime next_offers_;

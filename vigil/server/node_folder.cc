@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 
+#include <algorithm>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -10,8 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
-#include "vigil/backup.h"
-#include "vigil/internal/log_writes.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/server/peers/addresses.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
@@ -69,20 +69,46 @@ bool MayHaveKeptFiles(const fs::path& data_dir) {
   return false;
 }
 
-}  // namespace
-
-bool RemoveIfRedundant(const fs::path& folder, uint64_t copied_index) {
-  const fs::path data_dir = folder / "data";
-  if (MayHaveKeptFiles(data_dir) || MayHaveWritesAfter(copied_index, data_dir))
-    return false;
-  std::error_code error;
-  fs::remove_all(folder, error);
-  return !error;
+bool WasGivenUpOnRequest(const fs::path& folder) {
+  const auto state = PlacementState::Decode(
+      ReadFile(folder / "placement").value_or(ConfigFile{}));
+  return state.ok() && state->requested;
 }
 
-fs::path AsideOf(const fs::path& folder) {
-  return folder.string() + absl::FormatTime(".replaced-%Y%m%d-%H%M%E3S",
-                                            absl::Now(), absl::UTCTimeZone());
+constexpr char kReplaced[] = ".replaced-";
+
+}  // namespace
+
+absl::StatusOr<fs::path> SetDataAside(const fs::path& folder) {
+  const fs::path aside =
+      folder.string() + kReplaced +
+      absl::FormatTime("%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
+  std::error_code ignored;  // the rename fails, with its own error
+  fs::create_directory(aside, ignored);
+  if (const auto state = ReadFile(folder / "placement"); state.ok())
+    ReplaceFile(aside / "placement", state->text).IgnoreError();
+  absl::Status moved = SyncNameOf(aside);
+  if (moved.ok()) moved = RenameDurably(folder / "data", aside / "data");
+  if (moved.ok()) moved = SyncDirectory(folder);
+  if (!moved.ok()) return moved;
+  return aside;
+}
+
+void RemoveReplaced(const fs::path& folder, const Node* node) {
+  std::vector<std::string> names = NamesIn(folder.parent_path());
+  std::ranges::sort(names, std::greater());
+  bool has_newer_tail = false;
+  for (const std::string& name : names) {
+    const fs::path aside = folder.parent_path() / name;
+    if (!name.starts_with(folder.filename().string() + kReplaced) ||
+        MayHaveKeptFiles(aside / "data"))
+      continue;
+    const ExtraWrites extra = ExtraWritesIn(aside / "data", node);
+    const bool is_outdated = extra == ExtraWrites::kTail &&
+                             WasGivenUpOnRequest(aside) &&
+                             std::exchange(has_newer_tail, true);
+    if (extra <= ExtraWrites::kNone || is_outdated) RemoveCopy(aside);
+  }
 }
 
 Options OptionsAlone(const std::string& data_dir, const Options& node) {
@@ -104,7 +130,7 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   if (status.ok()) status = AdoptRestoredData();
   if (status.ok() && !IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
-      // A process has ended between the two renames of Replace.
+      // Version 0.4 has ended between the two renames with which it replaced the folder.
       std::error_code error;
       fs::rename(Sibling(".new"), path_, error);
       status = FileStatus(path_, error);
@@ -234,40 +260,6 @@ absl::Status NodeFolder::Save(const PlacementState& placement_state) {
       ReplaceFile(path_ / "placement", placement_state.Encode());
   if (written.ok()) saved_ = placement_state;
   return written;
-}
-
-absl::Status NodeFolder::BackUp(Node& node, const TaskOptions& work) const {
-  RemoveCopy(Sibling(".backup"));
-  RemoveCopy(Sibling(".backup.tmp"));
-  return node.admin().Backup(Sibling(".backup"), work);
-}
-
-absl::StatusOr<std::string> NodeFolder::Replace(
-    const PlacementState& placement_state, Options options, bool restores) {
-  if (!stores_) return "";
-  NodeFolder next(Sibling(".new"));
-  RemoveCopy(next.path_);
-  absl::Status made = next.Create();
-  options.data_dir = next.data_dir();
-  uint64_t copied_index = 0;
-  if (made.ok() && restores) {
-    const auto restored = RestoreBackup(Sibling(".backup"), options);
-    made = restored.status();
-    if (made.ok()) copied_index = restored->position.index;
-  }
-  if (made.ok()) made = next.Save(placement_state);
-  if (!made.ok()) return made;
-
-  const fs::path aside = AsideOf(path_);
-  std::error_code error;
-  fs::rename(path_, aside, error);
-  if (!error) fs::rename(next.path_, path_, error);
-  if (error) return FileStatus(path_, error);
-  lock_ = std::move(next.lock_);
-  // The renames are on the disk before the old data leave it.
-  if (absl::Status s = SyncDirectory(path_.parent_path()); !s.ok()) return s;
-  RemoveCopy(Sibling(".backup"));
-  return RemoveIfRedundant(aside, copied_index) ? "" : aside.string();
 }
 
 }  // namespace vigil::redis

@@ -7,7 +7,7 @@
 // The running server holds a lock on the folder. By that a new server tells the
 // data of a neighbour from its own, which it has stored under another port.
 //
-// Only RemoveIfRedundant removes such a folder.
+// Data that the server gives up move to vigil-6379.replaced-TIME. Only RemoveReplaced removes them.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_NODE_FOLDER_H_
@@ -26,15 +26,17 @@
 
 namespace vigil::redis {
 
-// Where the data that are in `folder` now stay when they are replaced.
-std::filesystem::path AsideOf(const std::filesystem::path& folder);
+// Moves the data of a server's `folder` into a new folder beside it, with one rename. That folder
+// also gets a copy of the file `placement`, so it can take the old one's place again. Returns it.
+absl::StatusOr<std::filesystem::path> SetDataAside(
+    const std::filesystem::path& folder);
 
-// Removes a server's `folder` unless it holds something that its replacement lacks: a write above
-// `copied_index`, dropped writes, or damaged files that were kept for the operator. It reads the
-// folder itself, and keeps what it cannot read. Returns whether the folder is gone.
-// REQUIRES: the replacement is synced, and has the folder's log up to `copied_index`.
-bool RemoveIfRedundant(const std::filesystem::path& folder,
-                       uint64_t copied_index = 0);
+// Removes those folders of SetDataAside that are no longer needed:
+// - A folder without any write that `node` lacks. A null `node` lacks all writes.
+// - A folder that an operator's REPLICAOF has given up, and of which `node` lacks only the last
+//   writes, unless it is the newest of this kind. Each failover by hand leaves such a folder.
+// It keeps a folder that it cannot read, or that has dropped writes or damaged files.
+void RemoveReplaced(const std::filesystem::path& folder, const Node* node);
 
 // For a store without a group in `data_dir`, which has the limits of `node`.
 Options OptionsAlone(const std::string& data_dir, const Options& node);
@@ -61,13 +63,7 @@ class NodeFolder {
   absl::StatusOr<PlacementState> Load();
   absl::Status Save(const PlacementState& placement_state);
 
-  // A node cannot change its group, so these two replace the folder. In between,
-  // close the node. First, to take its data along:
-  absl::Status BackUp(Node& node, const TaskOptions& work) const;
-  // `options` are the new node's. `restores`: the new folder gets the data of BackUp. Returns
-  // where the old folder is now; empty: it was redundant.
-  absl::StatusOr<std::string> Replace(const PlacementState& placement_state,
-                                      Options options, bool restores);
+  const std::filesystem::path& path() const { return path_; }
 
  private:
   explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}

@@ -1,5 +1,7 @@
 #include "vigil/server/redis_files.h"
 
+#include <sys/stat.h>
+
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -12,13 +14,13 @@
 #include "engine/base/input_file.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/backup.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/node.h"
 #include "vigil/redis/aof.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/rdb/reader.h"
 #include "vigil/server/node_folder.h"
-#include "vigil/server/placement/found_files.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
 
@@ -189,18 +191,12 @@ absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir,
                     {absl::InfiniteDuration(), process.stopping()});
 }
 
-// The server's folder stays, with its lock. The new one can take its place again.
-absl::Status SetDataAside(const fs::path& data_dir, const Process& process) {
-  const fs::path folder = data_dir.parent_path(), aside = AsideOf(folder);
-  std::error_code ignored;  // the rename fails, with its own error
-  fs::create_directory(aside, ignored);
-  fs::copy_file(folder / "placement", aside / "placement", ignored);
-  absl::Status moved = SyncNameOf(aside);
-  if (moved.ok()) moved = RenameDurably(data_dir, aside / "data");
-  if (moved.ok())
-    process.Warn("The former data are in " + aside.string() +
-                 ", which you may remove");
-  return moved;
+// When the file got to its place, whatever time a copy has preserved. 0: there is no such file.
+uint64_t ArrivalMsOf(const fs::path& file) {
+  struct stat status;
+  if (stat(file.c_str(), &status) != 0) return 0;
+  return static_cast<uint64_t>(
+      absl::ToUnixMillis(absl::TimeFromTimespec(status.st_ctim)));
 }
 
 absl::Status MakeDataDir(const Options& node, bool replaces,
@@ -227,19 +223,34 @@ absl::Status MakeDataDir(const Options& node, bool replaces,
   // Not in place: a restore that dies at its very end leaves a folder that cannot be opened.
   Options staged = node;
   staged.data_dir = scratch / "data";
+  staged.join.clear();
   status = RestoreBackup(scratch / "backup", staged, nullptr, work).status();
-  if (status.ok() && replaces) status = SetDataAside(node.data_dir, process);
+  if (status.ok() && replaces) {
+    const auto aside = SetDataAside(fs::path(node.data_dir).parent_path());
+    if (!aside.ok()) return aside.status();
+    process.Warn("The former data are in " + aside->string() +
+                 ", which you may remove");
+  }
   return status.ok() ? RenameDurably(staged.data_dir, node.data_dir) : status;
 }
 
 }  // namespace
 
-History HistoryOfRedisFiles(const Config& config) {
+void DescribeRedisFiles(const Config& config, const std::string& data_dir,
+                        PlacementSettings& settings) {
   const std::string file = ChooseRedisFile(config);
-  if (file.empty()) return History::kEmpty;
-  if (file != config.Text("dbfilename")) return History::kLoaded;
-  if (!MayHaveKeys(file)) return History::kEmpty;
-  return SeenFiles(config).IsNew(file) ? History::kRestored : History::kLoaded;
+  const bool is_dump = file == config.Text("dbfilename");
+  if (!file.empty() && (!is_dump || MayHaveKeys(file)))
+    settings.dump = is_dump && SeenFiles(config).IsNew(file) ? Origin::kBackup
+                                                             : Origin::kOwnDump;
+  // A server that stores nothing takes the same file for new at each start.
+  if (data_dir.empty()) return;
+  if (settings.dump == Origin::kBackup) {
+    settings.backup_ms = ArrivalMsOf(file);
+  } else if (ArrivalMsOf(fs::path(data_dir).parent_path() / "placement") == 0) {
+    settings.backup_ms =
+        ArrivalMsOf(fs::path(data_dir) / "CURRENT");  // of vigil-cli restore
+  }
 }
 
 absl::Status AdoptRedisFiles(const Options& node,
@@ -248,69 +259,66 @@ absl::Status AdoptRedisFiles(const Options& node,
   const Config& config = context.config;
   const std::vector<std::string> files = FindRedisFiles(config);
   const std::string& dump = config.Text("dbfilename");
+  const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
   std::error_code none;
-  FoundFiles found{.has_data = fs::exists(node.data_dir, none) &&
-                               !fs::is_empty(node.data_dir, none)};
-  std::string other;
-  for (const std::string& file : files) {
-    if (seen.Has(file)) continue;
-    // With appendonly, Redis does not take the RDB file either.
-    const bool restorable =
-        seen.exists() && file == dump && !config.Flag("appendonly");
-    (restorable ? found.new_dump : found.new_other) = true;
-    if (!restorable && other.empty()) other = file;
+  const bool has_files =
+      fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
+  if (!has_files && node.join.empty() && placement_state.master.empty()) {
+    if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
+    return MakeDataDir(node, /*replaces=*/false, context);
   }
-  // Only its node knows of replicas: it cannot be opened alone then. If it is damaged, it
-  // does not tell.
-  const auto has_group = [&] {
+  std::vector<std::string> replaced = files;
+  std::erase_if(replaced,
+                [&](const std::string& file) { return seen.Has(file); });
+  // A node that has only waited for its group has files, but no data.
+  const bool has_data =
+      has_files &&
+      (replaced.empty() || ExtraWritesIn(node.data_dir) != ExtraWrites::kNoLog);
+  if (!has_data || replaced.empty()) {
+    if (!files.empty()) {
+      context.process.Notice(
+          files[0] + " is not loaded: " +
+          (has_data ? "the data are in " + folder +
+                          ". To load the file, move that folder away"
+           : placement_state.follows_operator()
+               ? "this server gets its data from its master"
+               : "not before this server knows that its group has no data"));
+    }
+    // A full disk must not stop a server that has data.
+    const absl::Status saved = seen.Save(files);
+    return has_data ? absl::OkStatus() : saved;
+  }
+  // With appendonly, Redis does not take the RDB file either.
+  if (replaced.back() != dump || !seen.exists() || config.Flag("appendonly")) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(replaced.back(),
+                     " has been replaced since this server got its data. To "
+                     "keep the server's data, move the file away. To load the "
+                     "file, move ",
+                     folder, " away"));
+  }
+  // One server of a group cannot go back alone: it would take the others' data, or they its. The
+  // directory of such a server cannot be opened alone. If it is damaged, it does not tell.
+  const auto has_replicas = [&] {
     const absl::Status s =
         OpenAlone(node.data_dir, node, context.process).status();
     return absl::IsFailedPrecondition(s) ||
-           (!s.ok() && placement_state.has_company());
+           (!s.ok() && !placement_state.peers.empty());
   };
-  const std::string folder = fs::path(node.data_dir).parent_path();
-  switch (found.Decide(placement_state, has_group)) {
-    case FoundFiles::kRefuseFile:
-      return absl::FailedPreconditionError(absl::StrCat(
-          other,
-          " has been replaced since this server got its data. To "
-          "keep the server's data, move the file away. To load the "
-          "file, move ",
-          folder, " away"));
-    case FoundFiles::kRefuseInGroup:
-      return absl::FailedPreconditionError(absl::StrCat(
-          dump,
-          " has been replaced, but this server has a master or replicas. To "
-          "restore the file, stop all servers of the group, move their folders "
-          "away (here ",
-          folder,
-          "), put the file into the master's dir, and start them. To keep the "
-          "server's data, move the file away"));
-    case FoundFiles::kLoad:
-      if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
-      return MakeDataDir(node, /*replaces=*/false, context);
-    case FoundFiles::kRestore:
-      context.process.Warn(dump +
-                           " has been replaced, so the server restores it");
-      if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok())
-        return s;
-      return seen.Save(files);  // or the next start would restore it again
-    case FoundFiles::kPassOver:
-      break;
+  if (!placement_state.master.empty() || has_replicas()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        dump,
+        " has been replaced, but this server has a master or replicas. To "
+        "restore the file, stop all servers of the group, move their folders "
+        "away (here ",
+        folder,
+        "), put the file into the master's dir, and start them. To keep the "
+        "server's data, move the file away"));
   }
-  if (!files.empty()) {
-    context.process.Notice(
-        files[0] + " is not loaded: " +
-        (found.has_data ? "the data are in " + folder +
-                              ". To load the file, move that folder away"
-         : placement_state.master.empty()
-             ? "not before this server knows that its group has no data"
-             : "this server gets its data from its master"));
-  }
-  // A full disk must not stop a server that has data.
-  const absl::Status saved = seen.Save(files);
-  return found.has_data ? absl::OkStatus() : saved;
+  context.process.Warn(dump + " has been replaced, so the server restores it");
+  if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok()) return s;
+  return seen.Save(files);  // or the next start would restore it again
 }
 
 absl::Status ReplaceDamagedData(const Options& node,
@@ -319,8 +327,9 @@ absl::Status ReplaceDamagedData(const Options& node,
                                 const LoadContext& context) {
   const std::string& dump = context.config.Text("dbfilename");
   std::error_code none;
-  if (!absl::IsDataLoss(damage) || !placement_state.founds()) return damage;
-  if (placement_state.has_company()) {
+  if (!absl::IsDataLoss(damage) || !placement_state.master.empty())
+    return damage;
+  if (!placement_state.peers.empty()) {
     return absl::DataLossError(
         absl::StrCat(damage.message(),
                      ". But this server has replicas, which would follow it if "

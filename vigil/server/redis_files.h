@@ -28,11 +28,12 @@ struct LoadContext {
   LoadingPort& port;
 };
 
-// For Placement::Settings::files.
-History HistoryOfRedisFiles(const Config& config);
+// Sets `dump` and `backup_ms`. `data_dir` is empty if the server stores nothing.
+void DescribeRedisFiles(const Config& config, const std::string& data_dir,
+                        PlacementSettings& settings);
 
-// Call it before the first node is opened with `node`, which has a data_dir. Unless the server
-// will sync with a master, it loads the files if there is no data_dir yet. If somebody has
+// Call it before a node is opened with `node`, which has a data_dir. If the node is to found a
+// group, it loads the files. If somebody has
 // replaced the RDB file of a server that is alone, it sets the data_dir aside for that file.
 // kFailedPrecondition: the files have changed, and the server cannot take them.
 absl::Status AdoptRedisFiles(const Options& node,

@@ -1,13 +1,24 @@
 #include "vigil/server/server_files.h"
 
 #include <algorithm>
-#include <functional>
 
+#include "absl/strings/str_split.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/redis_files.h"
 
 namespace vigil::redis {
+namespace {
+
+std::vector<Endpoint> InitialMembersOf(const Config& config) {
+  std::vector<Endpoint> members;
+  for (const auto word :
+       absl::StrSplit(config.Text("initial-members"), ' ', absl::SkipEmpty()))
+    members.push_back(*Endpoint::Parse(std::string(word)));
+  return members;
+}
+
+}  // namespace
 
 ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
     : host_(host), addresses_(host.config), master_(host.config.replicaof()) {
@@ -21,7 +32,8 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
     known_ =
         NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
   // The file may be a copy of another server's.
-  if (known_.voters.empty() || !addresses_.IsOwn(known_.voters.front()))
+  if (!known_.voters.empty() &&
+      !addresses_.IsOwn(*Endpoint::Parse(known_.voters.front())))
     known_ = {};
 }
 
@@ -30,8 +42,11 @@ PlacementState ServerFiles::PlacementStateNow(
   // Of the hosts under which others may know this server, the best is last.
   std::vector<std::string> hosts;
   if (master_) hosts.push_back(LocalHostTowards(*master_));
-  if (!known_.voters.empty()) hosts.push_back(known_.voters.front().host);
-  for (const Endpoint& server : monitor_.value_or(MonitorConfig{}).servers) {
+  if (!known_.voters.empty())
+    hosts.push_back(Endpoint::Parse(known_.voters.front())->host);
+  std::vector<Endpoint> named = monitor_.value_or(MonitorConfig{}).servers;
+  std::ranges::copy(InitialMembersOf(host_.config), std::back_inserter(named));
+  for (const Endpoint& server : named) {
     if (addresses_.IsOwn(server)) hosts.push_back(server.host);
   }
   if (const auto last = Endpoint::Parse(placement_state.address))
@@ -42,30 +57,26 @@ PlacementState ServerFiles::PlacementStateNow(
   const Endpoint address{addresses_.OwnHost(hosts.empty() ? "" : hosts.back()),
                          std::max(1, addresses_.announced_port())};
   placement_state.address = address.ToString();
-  if (placement_state.name.empty()) {
+  if (placement_state.name.empty())
     placement_state.name = NodeNameOf(MachineName(), address);
-    placement_state.peers = known_.names;
-  }
   return placement_state;
 }
 
-Placement::Settings ServerFiles::SettingsFor(
-    const PlacementState& placement_state, bool stores) const {
-  Placement::Settings settings{
+PlacementSettings ServerFiles::SettingsFor(const std::string& address,
+                                           const std::string& data_dir) const {
+  const auto spell = [&](const std::vector<Endpoint>& servers) {
+    std::vector<std::string> spelled;
+    for (const Endpoint& server : servers)
+      spelled.push_back(addresses_.IsOwn(server) ? address : server.ToString());
+    return spelled;
+  };
+  PlacementSettings settings{
       .strict = IsQuorum(host_.config.PortOptions().ack),
-      .stores = stores,
       .replicaof = master_ ? master_->ToString() : "",
-      .new_name =
-          NodeNameOf(MachineName(), *Endpoint::Parse(placement_state.address)),
-      .files = HistoryOfRedisFiles(host_.config)};
-  std::vector<Endpoint> servers = monitor_.value_or(MonitorConfig{}).servers;
-  servers.insert(servers.end(), known_.voters.begin(), known_.voters.end());
-  for (const Endpoint& server : servers) {
-    const std::string hint =
-        addresses_.IsOwn(server) ? placement_state.address : server.ToString();
-    if (std::ranges::count(settings.hints, hint) == 0)
-      settings.hints.push_back(hint);
-  }
+      .initial_members = spell(InitialMembersOf(host_.config)),
+      .hints = spell(monitor_.value_or(MonitorConfig{}).servers),
+      .new_name = NodeNameOf(MachineName(), *Endpoint::Parse(address))};
+  DescribeRedisFiles(host_.config, data_dir, settings);
   return settings;
 }
 
@@ -81,7 +92,8 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
                        .ToString();
   options.min_replicas_to_write =
       std::min(options.min_replicas_to_write, kOtherVotersMax);
-  if (!placement_state.seed().empty()) options.join = {placement_state.seed()};
+  if (!placement.route().seeds.empty())
+    options.join = ServersOfGroup(placement);
   options.autopilot = AutopilotOptions{};
   if (available) options.sentinel.takeover_after = kGracePeriod;
   // Until a sentinel calls, which a server that starts alone cannot wait for.
@@ -106,26 +118,6 @@ Labels ServerFiles::LabelsFor(const Config& present,
       now.OwnHost(Endpoint::Parse(address).value_or(Endpoint{}).host),
       now.announced_port()};
   return {{kRedisLabel, announced.ToString()}, {kAnnouncedByLabel, address}};
-}
-
-std::optional<absl::Status> ServerFiles::Rewrite(
-    const PlacementState& placement_state, const ServerFacts& own) {
-  const std::optional<Endpoint> master =
-      Endpoint::Parse(placement_state.master);
-  KnownServers known = master ? KnownServers{} : known_;
-  if (!master && own.SharesVotes()) {
-    known = {{*Endpoint::Parse(placement_state.address)},
-             placement_state.peers};
-    for (const MemberStatus& member : own.members) {
-      if (Votes(member.kind) && member.name != own.name)
-        known.voters.push_back(RedisAddressOf(member));
-    }
-  }
-  if (host_.config_file.empty() || (master == master_ && known == known_))
-    return std::nullopt;
-  master_ = master;
-  known_ = known;
-  return host_.rewrite(std::bind_front(RewriteRole, master, known));
 }
 
 }  // namespace vigil::redis

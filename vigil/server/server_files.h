@@ -1,7 +1,6 @@
-// ServerFiles: what a redis.conf, and the sentinel.conf beside it, say about the server's group;
-// and what is written back to redis.conf.
+// ServerFiles: what a redis.conf, and the sentinel.conf beside it, say about the server's group.
 //
-// Thread-safety: thread-compatible. Lifetime: the arguments outlive it.
+// Thread-safety: immutable. Lifetime: the arguments outlive it.
 #ifndef VIGIL_SERVER_SERVER_FILES_H_
 #define VIGIL_SERVER_SERVER_FILES_H_
 
@@ -13,7 +12,7 @@
 #include "vigil/redis/config/rewrite.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/server/peers/addresses.h"
-#include "vigil/server/placement/placement.h"
+#include "vigil/server/placement_driver.h"
 
 namespace vigil::redis {
 
@@ -24,19 +23,16 @@ class ServerFiles {
   const Addresses& addresses() const { return addresses_; }
   // The saved one, or an empty one, at the server's present address.
   PlacementState PlacementStateNow(PlacementState placement_state) const;
-  Placement::Settings SettingsFor(const PlacementState& placement_state,
-                                  bool stores) const;
+  // `data_dir` is empty if the server stores nothing.
+  PlacementSettings SettingsFor(const std::string& address,
+                                const std::string& data_dir) const;
+  const KnownServers& known() const { return known_; }
   // Makes `options` those of a node in a group.
   void AddGroupOptions(const Placement& placement, Options& options) const;
 
   // For the node at `address`, which keeps that while it runs: what CONFIG SET has made of
   // replica-announce-ip and -port.
   Labels LabelsFor(const Config& present, const std::string& address) const;
-
-  // Saves the placement state's master as `replicaof`. The file of a master gets the voters instead, so that
-  // it founds no second group if it loses its disk. nullopt: nothing is new.
-  std::optional<absl::Status> Rewrite(const PlacementState& placement_state,
-                                      const ServerFacts& own);
 
  private:
   const ServerHost& host_;

@@ -16,6 +16,7 @@
 #include "vigil/redis/session/session.h"
 #include "vigil/server/membership.h"
 #include "vigil/server/modes.h"
+#include "vigil/server/peers/openssl_hash_proof.h"
 #include "vigil/server/process/metrics_port.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/redis_files.h"
@@ -152,8 +153,8 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
       std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
   service.follower = follower.get();
-  host.replicaof = [&](const std::optional<Endpoint>& master, bool watched) {
-    const absl::Status done = membership.ReplicaOf(service, master, watched);
+  host.replicaof = [&](const std::optional<Endpoint>& master) {
+    const absl::Status done = membership.ReplicaOf(master);
     if (done.ok()) demotion.OnOrder();
     // Before the reply: each command after it is for the next node.
     if (membership.wants_reopen())
@@ -165,9 +166,6 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   host.offer_password =
       std::bind_front(&NodeAccess::Offer, &membership.access());
   host.offer_to = std::bind_front(&NodeAccess::OfferTo, &membership.access());
-  host.on_rival = [&](const Endpoint& rival) {
-    membership.OnLead({rival.ToString()});
-  };
   host.witness_secret = [&] { return membership.access().witness_secret(); };
   host.replace_dump = [config = host.config](const std::string& path) {
     return SeenFiles(config).ReplaceDump(path);
@@ -178,6 +176,8 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   };
   AddAllCommands(service.commands());
   const SaveSchedule saves = AddServerCommands(service.commands(), host);
+  AddProveCommand(service.commands(),
+                  [&] { return membership.access().config(); });
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets, &clients);
@@ -197,7 +197,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
     // Without memory, or after a failure of the disk, only a restart helps.
     if (absl::Status s = Hooks(node).ReasonToRestart(); !s.ok()) return s;
     demotion.Watch(service, membership);
-    membership.Tick(service);
+    membership.Tick();
     saves.tick(service);
   } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
   service.Drain(process.stopping().stop_requested()
@@ -211,7 +211,12 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
 
 // The node hands over while the file is written, so that the group does not wait for that.
 absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
-                          const Config& config, const Process& process) {
+                          Membership& membership, const Config& config,
+                          const Process& process) {
+  const auto close = [&] {
+    node.reset();
+    membership.BeforeExit();
+  };
   NodeStatus status = node->status();
   status.role = served.role;
   const std::string& on_signal = config.Text(
@@ -221,12 +226,12 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
   absl::Status saved;
   if (due == ExitSave::kDue) {
     const std::string path = TemporaryDumpName();
-    saved = WriteSnapshot(
-        *node, path, [&] { node.reset(); }, [] { return false; });
+    saved = WriteSnapshot(*node, path, close, [] { return false; });
     if (saved.ok()) saved = SeenFiles(config).ReplaceDump(path);
     if (saved.ok()) process.Notice("DB saved on disk");
     std::remove(path.c_str());
   }
+  close();
   WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted && saved.ok(),
                       process);
   // It is no failure if a full sync has just begun.
@@ -274,7 +279,8 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
     }
     membership.BeforeClose(**node);
     if (stops)
-      return CloseAndSave(*std::move(node), *served, host.config, process);
+      return CloseAndSave(*std::move(node), *served, membership, host.config,
+                          process);
   }
   return absl::OkStatus();
 }

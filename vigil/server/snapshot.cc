@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -121,35 +120,6 @@ absl::Status WriteSnapshot(Node& node, const std::string& path,
   status.Update(AwaitSnapshot(child, verdicts.get(),
                               [&] { return !status.ok() || cancelled(); }));
   return status;
-}
-
-absl::StatusOr<Descriptor> WriteSnapshotToMemory(Node& node) {
-  Descriptor file(memfd_create("snapshot", MFD_CLOEXEC));
-  if (file.get() < 0) return SystemError("memfd_create");
-  const auto write_file = [&](Transaction& data) {
-    const KeyName& libraries = rdb::kLibrariesKey;
-    if (data.KeyCount({kProtectedDatabase}) >
-        size_t{
-            data.Inspect(libraries.name, {libraries.database}).has_value()}) {
-      return absl::FailedPreconditionError(
-          "this server stores nothing, and could not take the group's queues "
-          "and "
-          "locks along. Use SENTINEL FAILOVER, or stop the master first");
-    }
-    const auto list_keys = [&](rdb::AddKey add) {
-      return AddAllKeys(data, add);
-    };
-    return rdb::WriteFile(data, list_keys, PathOf(file), {}).status();
-  };
-  const auto written =
-      node.Transact({}, write_file,
-                    {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
-  if (!written.ok()) return written.status();
-  return file;
-}
-
-std::string PathOf(const Descriptor& file) {
-  return absl::StrCat("/proc/self/fd/", file.get());
 }
 
 }  // namespace vigil::redis

@@ -13,8 +13,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "engine/base/descriptor.h"
 #include "vigil/node.h"
 
 namespace vigil::redis {
@@ -24,11 +22,6 @@ namespace vigil::redis {
 absl::Status WriteSnapshot(Node& node, const std::string& path,
                            absl::FunctionRef<void()> on_taken,
                            absl::FunctionRef<bool()> cancelled);
-
-// For a node that is about to be closed, and whose values must not reach a disk. Writes wait
-// meanwhile. The file is at PathOf(result).
-absl::StatusOr<Descriptor> WriteSnapshotToMemory(Node& node);
-std::string PathOf(const Descriptor& file);
 
 }  // namespace vigil::redis
 

@@ -111,6 +111,8 @@ class Group(Deployment):
                   f"write-ack {self.variant.write_ack}", "write-timeout 2000", "max-value-size 1mb"]
         if self.variant.memory_limit:
             server.append(f"maxmemory {LIMIT_MIB}mb")
+        if self.variant.write_ack.startswith("quorum"):
+            server.append("initial-members " + " ".join(f"{self.network.ip(each)}:{PORT}" for each in range(HOSTS)))
         if ip != first:
             server.append(f"replicaof {first} {PORT}")
         sentinel = [f"sentinel monitor {NAME} {first} {PORT} 2",

@@ -302,6 +302,26 @@ TEST(Bootstrap, AFounderMayAskForThePreviousProtocol) {
   EXPECT_EQ(core.on_disk.configurations.newest().protocol, kProtocol - 1);
 }
 
+TEST(Detach, AMemberBecomesTheOnlyOneOfANewLineage) {
+  MemberState before = Fresh("a");
+  Configuration group = Group(3);
+  group.protocol = kProtocol - 1;
+  before.configurations = group;
+  before.lineage = TaggedLineage(NodeId{800}, 4);
+  before.promise = E(1);
+  before.history.Append(E(1), 1);
+  TestMember core(before, 10);
+  core.Step(DetachAsked{});
+  EXPECT_NE(Find<OpenGate>(core.actions), nullptr);
+  const MemberState& after = core.on_disk;
+  EXPECT_NE(after.id, before.id);
+  EXPECT_NE(after.lineage, before.lineage);
+  EXPECT_EQ(after.lineage.value & kLineageTagMask, 4);
+  EXPECT_EQ(after.configurations.newest().size(), 1);
+  EXPECT_EQ(after.configurations.newest().protocol, kProtocol - 1);
+  EXPECT_EQ(CommonIndex(before.history, 20, after.history, 20), 10);
+}
+
 TEST(Bootstrap, ARecordedConfigurationIsNotReplacedByTheLeaders) {
   TestMember core("a");
   ASSERT_TRUE(core.Fence(E(2)));

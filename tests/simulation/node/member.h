@@ -77,6 +77,9 @@ class Member final : public replication::MemberPort,
 
   // --- For writers, as in Replicator.
   const replication::CommitPoint& commit_point() const { return commit_point_; }
+  replication::ReplicatorStatus status() const {
+    return publisher_.snapshot().status();
+  }
   bool isolated() const { return publisher_.snapshot().isolated(); }
   replication::WriteTerms write_terms() const {
     return publisher_.snapshot().write_terms();

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/identity.h"
+#include "vigil/internal/config/server_route.h"
 #include "vigil/internal/watch/dropped_feed.h"
 
 namespace vigil::simulation {
@@ -149,7 +150,7 @@ void Process::Start() {
 }
 
 replication::Configuration Process::Listed() const {
-  if (placed && placed->seed.empty())
+  if (placed && placed->route.seeds.empty())
     return {.members = {{name_, world_.network.AddressOf(machine_), {}}}};
   return placed || joins() ? replication::Configuration{} : members_;
 }
@@ -170,26 +171,20 @@ replication::MemberState Process::OpenState() {
     replication::SaveMemberState(engine, first).IgnoreError();
   }
   auto state = replication::OpenMemberState(
-      engine, {.group = "g",
-               .name = name_,
-               .may_move = world_.profile.autopilot,
-               .members = members,
-               .boot = boot,
-               .protocol = protocol_,
-               .now = clock_.Wall()});
+      engine,
+      {.group = "g",
+       .name = name_,
+       .address = placed ? world_.network.AddressOf(machine_) : "",
+       .may_move = world_.profile.autopilot,
+       .members = members,
+       .boot = boot,
+       .protocol = protocol_,
+       .now = clock_.Wall(),
+       .lineage_tag =
+           placed ? LineageTagOf(placed->route, /*restored=*/false) : 0});
   if (!state.ok()) {
     world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
     return {};
-  }
-  if (placed && std::exchange(placed->forks, false)) {
-    *state = replication::RestoredState(
-        *state,
-        {.group = "g", .name = name_, .members = members, .boot = boot});
-    state->id = NodeId{world_.random.Next() | 1};
-    state->configurations = members;
-    for (const auto& [key, value] : replication::RestoredMeta(*state))
-      engine.WriteMeta(key, value).IgnoreError();
-    return OpenState();
   }
   return *std::move(state);
 }
@@ -311,10 +306,7 @@ replication::Options Process::MemberOptions() const {
     to.await_witness = profile.takeovers();
   }
   if (profile.zones) to.zone = std::string(1, "xxxxyyyzz"[number()]);
-  if (placed) {
-    to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
-    to.await_witness = profile.unclean_elections;
-  }
+  if (placed) to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
   if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
   to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
   to.policy.limits = limits_;
@@ -327,6 +319,7 @@ replication::Options Process::MemberOptions() const {
   to.check_period = profile.check_period;
   to.min_replicas_to_write = profile.min_replicas_to_write;
   to.min_replicas_max_lag = profile.down_after;
+  if (placed) ApplyRoute(placed->route, to);
   return to;
 }
 
@@ -355,12 +348,10 @@ sentinel::Options Process::MonitorOptions() {
     to.initial_master =
         world_.network.AddressOf(world_.initial_master[machine_]);
   if (placed) {
-    to.members = Listed().members;
-    to.join.assign(placed->seed.empty() ? 0 : 1, placed->seed);
-    if (to.asks_for_takeovers()) {
-      to.takeover_after = absl::Seconds(5);
-      to.initial_master = placed->initial_master;
-    }
+    to.members = own.configuration.version == 0 ? own.configuration.members
+                                                : Listed().members;
+    if (to.asks_for_takeovers()) to.takeover_after = absl::Seconds(5);
+    ApplyRoute(placed->route, to);
   }
   to.seed = world_.random.Next();
   return to;

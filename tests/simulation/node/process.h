@@ -34,6 +34,7 @@
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
 #include "tests/support/fakes/memory_storage.h"
+#include "vigil/internal/node_facts.h"
 
 namespace vigil::simulation {
 
@@ -122,12 +123,15 @@ class Process final : public Host {
 
   // If it is the node of a vigil-server (servers/server.h): how the next start opens it.
   struct Placed {
-    std::string seed;  // empty: it founds a group
-    std::string initial_master;
-    bool forks = false;  // it keeps its data, under a new identity
+    NodeRoute route;
     std::string claimed_by = {};
   };
   std::optional<Placed> placed;
+  // REQUIRES: alive, and placed.
+  void SetRoute(const NodeRoute& route) {
+    if (std::exchange(placed->route, route) != route)
+      monitor().SetOptions(MonitorOptions());
+  }
 
  private:
   bool AsksForTakeovers() const;

@@ -52,18 +52,20 @@ class Deployment : public testing::TestWithParam<int>,
       if (has_hints) server->hints = {"a", "b", "c"};
     }
   }
-  void TearDown() override { EXPECT_TRUE(stranger().Has("strange")); }
+  void TearDown() override {
+    EXPECT_TRUE(!stranger().serves() || stranger().Has("strange"));
+  }
 
   void DetachForGood() {
     Deploy(/*watched=*/false);
-    c().Order("", /*watched=*/false);
+    c().ReplicaOf("").IgnoreError();
     Run(2);
     for (int i = 0; i < 300; ++i, Run(0.1)) ASSERT_TRUE(c().Set("forked"));
     EXPECT_TRUE(c().Has("old") && a().Set("new") && !a().Has("forked"));
   }
   void DetachUnderSentinels() {
     Deploy();
-    c().Order("", /*watched=*/false);
+    c().ReplicaOf("").IgnoreError();
     Run(8);
     ASSERT_TRUE(a().Set("new") && c().Set("forked"));
     EXPECT_TRUE(BecomesOneGroupWith("new"));
@@ -104,6 +106,23 @@ class Deployment : public testing::TestWithParam<int>,
     EXPECT_EQ(a().Alarm(), "");
   }
 
+  // The first server is damaged while it is master. No file names another server to it.
+  void RepairWithCrashes() {
+    DeployWithoutStranger();
+    for (int step = 1; !a().crash_is_pending(); ++step) {
+      Master()->Failover(a());
+      Run(2);
+      a().Damage();
+      Run(3);
+      a().CrashAtStep(step);
+      a().Start();
+      for (int i = 0; i < 50; ++i, Run(0.1))
+        ASSERT_FALSE(a().Set("alone")) << "a second group, at step " << step;
+      ASSERT_TRUE(a().serves() && BecomesOneGroupWith("old"))
+          << "step " << step;
+    }
+  }
+
   // All stop, and a returns empty and takes writes.
   void BeginAnew() {
     for (Server* server : all()) server->Kill();
@@ -118,9 +137,8 @@ class Deployment : public testing::TestWithParam<int>,
     const uint64_t first = world_.random.Uniform(3);
     for (size_t i = 0; i < 3; ++i) {
       Server& server = servers_[(first + i) % 3];
-      while (!HasFailure() &&
-             !server.Order(&server == &master ? "" : master.address(),
-                           !sentinels_.empty()))
+      while (!HasFailure() && absl::IsUnavailable(server.ReplicaOf(
+                                  &server == &master ? "" : master.address())))
         Run(0.1);
       RunUpTo(1);
     }
@@ -157,9 +175,10 @@ TEST_P(Deployment, AnOperatorMendsStrayOrders) {
     const uint64_t fault = world_.random.Uniform(7);
     if (fault == 0) server.Kill();
     if (fault == 1) server.Wipe();
-    if (fault == 2) server.Order("", !sentinels_.empty());
-    if (fault == 3 || fault == 4) server.Order(other.address());
-    if (fault == 4) other.Order(server.address());
+    if (fault == 2) server.ReplicaOf("").IgnoreError();
+    if (fault == 3 || fault == 4)
+      server.ReplicaOf(other.address()).IgnoreError();
+    if (fault == 4) other.ReplicaOf(server.address()).IgnoreError();
     if (fault > 4) server.Start();
     RunUpTo(3);
   }
@@ -186,7 +205,7 @@ TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
 
 TEST_P(Deployment, SentinelsTakeBackAReplicaThatFollowsAStrangerButOnlyThat) {
   Deploy();
-  ASSERT_TRUE(c().Order("d"));
+  ASSERT_EQ(c().ReplicaOf("d"), absl::OkStatus());
   Run(40);
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
@@ -203,37 +222,118 @@ TEST_P(Deployment, AWipedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
   WipeTwoAtOnce();
 }
 
-TEST_P(Deployment, OnlyAServerThatIsAloneGoesBackToADump) {
-  Deploy(/*watched=*/Toss());
-  Server& member = Any();
-  for (Server* server : {&member, &stranger()}) {
-    server->Kill();
-    server->dump = {"restored"};
-    server->Start();
-  }
-  Run(2);
-  EXPECT_FALSE(member.serves());
-  EXPECT_TRUE(stranger().Has("restored") && !stranger().Has("strange"));
-  member.dump.reset();
-  member.Start();
-  EXPECT_TRUE(BecomesOneGroupWith("old") && stranger().Set("strange"));
-}
-
-TEST_P(Deployment, AWipedMasterYieldsToReplicasThatReturnSoon) {
+TEST_P(Deployment, AWipedMasterYieldsToItsReplicasHoweverLateTheyReturn) {
   Deploy();
+  // Its clock may even say that its new group is the older one.
+  if (Toss()) NodeOf(a()).JumpClock(-absl::Hours(24));
   BeginAnew();
-  RunUpTo(40);
+  RunUpTo(100);
+  if (Toss()) a().Terminate();
   StartAll();
+  Run(20);
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, AWipedMasterThatHasServedForLongKeepsItsWrites) {
+TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
+  DrawFiles();
   Deploy();
-  BeginAnew();
-  Run(62);
-  if (Toss()) a().Terminate();
+  ASSERT_EQ(c().ReplicaOf(""), absl::OkStatus());
+  Run(0.1);
+  ASSERT_TRUE(c().Delete("old"));
+  Run(3);
+  EXPECT_TRUE(a().Has("old") && b().Has("old") && a().Set("new"));
+  EXPECT_EQ(a().facts().Find("c"), nullptr) << "the voter was not dropped";
+  for (VirtualWitness& sentinel : sentinels_)
+    sentinel.RestartWith({"a"});  // SENTINEL RESET
+  Run(30);
+  EXPECT_TRUE(c().Set("own") && !c().Has("new") && a().Has("old"));
+}
+
+TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenThatIsMaster) {
+  DeployWithoutStranger();
+  stranger().file = {"c"};
+  stranger().Start();
+  Run(5);
+  a().Failover(b());
+  Run(5);
+  ASSERT_TRUE(b().Set("strange"));
+  Run(1);
+  EXPECT_TRUE(stranger().Has("strange"));
+  EXPECT_EQ(sentinels_[0].report().nodes.size(), 3)
+      << "it is offered to clients";
+  b().Failover(c());
+  Run(8);
+  EXPECT_TRUE(stranger().facts().votes);
+}
+
+TEST_P(Deployment, AReplicaOfAReplicaGoesAlongWhenThatDetaches) {
+  DeployWithoutStranger(/*watched=*/false);
+  stranger().file = {"c"};
+  stranger().Start();
+  Run(5);
+  ASSERT_EQ(c().ReplicaOf(""), absl::OkStatus());
+  Run(0.1);
+  ASSERT_TRUE(c().Set("strange"));
+  Run(5);
+  EXPECT_FALSE(a().Has("strange") || b().Has("strange"));
+}
+
+TEST_P(Deployment, AKnownServerThatNamesAReplicaGetsItsVoteBack) {
+  Deploy();
+  a().Failover(c());
+  Run(2);
+  // A takeover drops b from the group, so that only the sentinels know it.
+  if (Toss()) a().Kill();
+  b().Wipe();
+  Run(20);
   StartAll();
-  EXPECT_TRUE(BecomesOneGroupWith("new"));
+  Run(20);
+  EXPECT_TRUE(b().facts().votes);
+}
+
+TEST_P(Deployment, TheSentinelsDecideBetweenABackupAndAForgottenMaster) {
+  Deploy();
+  a().Failover(c());
+  Run(2);
+  c().Kill(), a().Wipe(), b().Wipe();
+  a().GiveDump("backup");
+  sentinels_[0].RestartWith({"a"}), sentinels_[1].RestartWith({"a"});
+  sentinels_[2].RestartWith({"c"});
+  a().Start(), b().Start();
+  Run(5);
+  c().file = {};
+  c().Start();
+  for (int i = 0; i < 100; ++i, Run(0.3))
+    ASSERT_TRUE(a().Set("new") && !c().Set("lost")) << "the majority has lost";
+  EXPECT_TRUE(BecomesOneGroupWith("backup"));
+}
+
+TEST_P(Deployment, NoServerBelievesAnAnswerWithoutAProof) {
+  Deploy(/*watched=*/false);
+  a().impostor = stranger().facts();
+  a().impostor->proven = false;
+  a().impostor->has_writes = true;
+  a().impostor->origin = Origin::kBackup;
+  a().Kill();
+  Run(30);
+  EXPECT_TRUE(AllHave("old")) << "old is lost";
+}
+
+TEST_P(Deployment, ARepairSurvivesACrashAtEachStep) { RepairWithCrashes(); }
+
+TEST_P(Deployment, AFailoverByHandSurvivesACrashAtEachStep) {
+  DrawFiles();
+  Deploy(/*watched=*/false);
+  for (int step = 1; step <= 8; ++step) {
+    Server& next = servers_[static_cast<size_t>(step % 3)];
+    for (Server* server : all()) server->CrashAtStep(step);
+    Operate(next);
+    Run(3);
+    for (Server* server : all()) server->CrashAtStep(0);
+    Run(1);
+    ASSERT_TRUE(BecomesOneGroupWith("old")) << "step " << step;
+    ASSERT_EQ(Master(), &next) << "step " << step;
+  }
 }
 
 TEST_P(Deployment, AStrangerAtAStaleAddressOfTheSentinelsGetsNoServer) {
@@ -272,12 +372,13 @@ TEST_P(Deployment, AServerThatMissedTheChangeOfTheModeGivesUpItsTakeover) {
   EXPECT_TRUE(BecomesOneGroupWith("kept"));
 }
 
-TEST_P(Deployment, ASingleOldReplicaFollowsAWipedMasterInTheEnd) {
+TEST_P(Deployment, AWipedMasterFollowsASingleOldReplicaThatNoSentinelKnows) {
   Deploy();
   BeginAnew();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
   Run(15);
   b().Start();
-  EXPECT_TRUE(BecomesOneGroupWith("new"));
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
 TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
@@ -337,7 +438,7 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   ASSERT_TRUE(a().Set("gone") && a().Delete("gone") &&
               stranger().Set("strange"));
   Run(1);
-  const std::string lineage = a().facts().lineage;
+  const uint64_t lineage = a().facts().lineage;
   BeginAnew();
   StartAll();
   ASSERT_TRUE(BecomesOneGroup());
@@ -346,24 +447,6 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
 
 TEST_P(Deployment, WithoutSentinelsOnlyAnOperatorDecidesForAWipedMaster) {
   WaitForAnOperator();
-}
-
-TEST_P(Deployment, AMasterThatHasTakenOverReportsThatItsSentinelsAreGone) {
-  Deploy();
-  b().Kill(), c().Kill();
-  Run(30);
-  EXPECT_EQ(a().Alarm(), "");
-  for (VirtualWitness& sentinel : sentinels_) {
-    for (Server* server : all()) sentinel.Lose(server->machine());
-  }
-  a().Terminate();
-  StartAll();
-  Run(30);
-  EXPECT_THAT(a().Alarm(), testing::HasSubstr("SENTINEL MONITOR"));
-  world_.network.Mend();
-  ASSERT_TRUE(BecomesOneGroupWith("old"));
-  Run(5);
-  EXPECT_EQ(a().Alarm(), "");
 }
 
 // Servers that store nothing.
@@ -394,10 +477,10 @@ TEST_P(Caches, FailOverByHand) {
   Deploy(/*watched=*/false);
   if (Toss()) a().Kill();
   RunUpTo(3);
-  b().Order("", /*watched=*/false);
+  b().ReplicaOf("").IgnoreError();
   Run(1);
   for (Server* other : {&a(), &c()})
-    RunUpTo(15), other->Order("b", /*watched=*/false);
+    RunUpTo(15), other->ReplicaOf("b").IgnoreError();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
   EXPECT_EQ(Master(), &b());
 }
@@ -422,14 +505,12 @@ class FullSyncs : public Deployment {
       : Deployment(is_strict(), /*stores=*/(GetParam() & 2) == 0,
                    /*always_tight=*/true) {}
 
-  void TearDown() override {}
-
   static bool is_strict() { return (GetParam() & 1) != 0; }
 
   // So that no replica has joined through the master that it has now.
   void DeployAndHandOverToB() {
     DeployWithoutStranger();
-    ASSERT_TRUE(b().Order(""));
+    a().Failover(b());
     Run(3);
     ASSERT_TRUE(BecomesOneGroupWith("old"));
     ASSERT_EQ(Master(), &b());
@@ -455,7 +536,7 @@ TEST_P(FullSyncs, AReplicaThatIsPromotedByHandHasItsOldData) {
   Run(1);
   if (Toss()) a().Kill();
   RunUpTo(3);
-  ASSERT_TRUE(b().Order("", /*watched=*/false));
+  ASSERT_EQ(b().ReplicaOf("").ok(), !is_strict());
   Run(2);
   world_.network.Mend();
   Run(20);
@@ -479,7 +560,7 @@ TEST_P(FullSyncs, AnyOneFaultLosesNoData) {
     if (fault == 0) victim.Kill();
     if (fault == 1) victim.Terminate();
     if (fault == 2) victim.Wipe();
-    if (fault == 3) victim.Order("");
+    if (fault == 3) victim.ReplicaOf("").IgnoreError();
     RunUpTo(20);
     world_.network.Mend();
     StartAll();
@@ -489,28 +570,25 @@ TEST_P(FullSyncs, AnyOneFaultLosesNoData) {
   }
 }
 
-// The stranger is a new server that names a, while a is back without its disk. Both are cut off
-// from the others.
 class StrictDeployment : public Deployment {
  protected:
   StrictDeployment() : Deployment(/*strict=*/true) {}
   void TearDown() override {}
 
-  void FoundASecondGroup(bool sentinels_reach_it) {
-    StartAll();
-    StartSentinels();
-    Run(8);
-    ASSERT_TRUE(a().Set("old") && BecomesOneGroupWith("old"));
+  // The server a is back without its disk, and the stranger is a new server that names a. Both are
+  // cut off from all others.
+  void RestartApart(std::vector<std::string> initial_members) {
+    DeployWithoutStranger();
     a().Wipe();
     for (Server* inside : {&a(), &stranger()}) {
       for (Server* outside : {&b(), &c()}) {
         world_.network.Cut(inside->machine(), outside->machine());
         world_.network.Cut(outside->machine(), inside->machine());
       }
-      for (VirtualWitness& sentinel : sentinels_) {
-        if (!sentinels_reach_it) sentinel.Lose(inside->machine());
-      }
+      for (VirtualWitness& sentinel : sentinels_)
+        sentinel.Lose(inside->machine());
     }
+    a().initial_members = std::move(initial_members);
     stranger().file = {"a"};
     stranger().Start();
     a().Start();
@@ -520,25 +598,51 @@ class StrictDeployment : public Deployment {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StrictDeployment, testing::Range(0, 2));
 
-TEST_P(StrictDeployment, AWipedMasterTakesNoWritesWhileASentinelKnowsItsGroup) {
-  FoundASecondGroup(/*sentinels_reach_it=*/true);
-  EXPECT_FALSE(a().Set("apart") || stranger().Set("apart"));
+TEST_P(StrictDeployment, BeginsWhenAllInitialMembersAnswer) {
+  if (Toss()) b().file = c().file = {};
+  a().Start(), b().Start();
+  Run(30);
+  ASSERT_FALSE(a().facts().has_group() || b().facts().has_group())
+      << "a second group";
+  c().Start();
+  for (int i = 0; i < 100 && !a().Set("first"); ++i) Run(0.1);
+  EXPECT_EQ(a().facts().voters(), 3);
+  EXPECT_TRUE(BecomesOneGroupWith("first"));
+}
+
+TEST_P(StrictDeployment, AWipedMasterFoundsNoSecondGroup) {
+  RestartApart(GetParam() == 0 ? a().initial_members
+                               : std::vector<std::string>());
+  EXPECT_FALSE(a().facts().has_group()) << "a second group";
+  EXPECT_THAT(a().Explanation(), testing::HasSubstr("initial-members"));
+  EXPECT_FALSE(a().ReplicaOf("").ok());
   world_.network.Mend();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(StrictDeployment, ARepairSurvivesACrashAtEachStep) {
+  RepairWithCrashes();
+}
+
+TEST_P(StrictDeployment, AVoterRefusesToDetach) {
+  DeployWithoutStranger();
+  EXPECT_THAT(b().ReplicaOf("").ToString(), testing::HasSubstr("FAILOVER"));
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+  EXPECT_EQ(Master(), &a());
+}
+
 TEST_P(StrictDeployment, TheYoungerOfTwoGroupsStopsAndKeepsItsKeysUntilTold) {
-  FoundASecondGroup(/*sentinels_reach_it=*/false);
+  RestartApart({"a", "d"});
   ASSERT_TRUE(a().Set("apart"));
   world_.network.Mend();
   Run(30);
   a().Terminate();
   a().Start();
-  Run(5);
-  EXPECT_FALSE(a().Set("late") || stranger().Set("late"));
+  for (int i = 0; i < 50; ++i, Run(0.1))
+    ASSERT_FALSE(a().Set("late") || stranger().Set("late"));
   EXPECT_TRUE(a().Has("apart") && stranger().facts().pending);
   EXPECT_TRUE(b().Set("late") || c().Set("late"));
-  ASSERT_TRUE(a().Order("b"));
+  ASSERT_EQ(a().ReplicaOf("b"), absl::OkStatus());
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 

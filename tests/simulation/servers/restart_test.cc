@@ -1,7 +1,7 @@
 // Every way to stop all three servers of a deployment and to start them again.
 //
-// The times are drawn, and so is whether a client writes meanwhile; a combination's number is its
-// seed. VIGIL_SEED=N traces one.
+// The times are drawn. So is whether a client keeps writing, whether the clocks agree, and at which
+// of its steps a server crashes. A combination's number is its seed. VIGIL_SEED=N traces one.
 
 #include <algorithm>
 #include <array>
@@ -94,6 +94,7 @@ class Restart : Site {
 
  private:
   bool Deploy() {
+    if (clocks_agree_) SynchronizeClocks();
     for (Server* server : all()) server->rewrites = true, server->Start();
     StartSentinels();
     Run(8);
@@ -117,13 +118,17 @@ class Restart : Site {
       Server& server = servers_[i];
       const Combination::Directory directory = given_.directories[i];
       if (directory != Combination::kKept) server.Wipe();
-      if (directory == Combination::kBackup) server.dump = {"backup"};
+      if (directory == Combination::kBackup) server.GiveDump("backup");
       if (directory == Combination::kKept && !given_.stores)
-        server.dump = {"old", /*is_backup=*/false};
+        server.GiveDump("old", Origin::kOwnDump);
       if (given_.first_files[i]) server.file = {i == 0 ? "" : "a"};
       has_founder_ |= server.file.replicaof.empty();
       has_waiting_backup_ |=
           directory == Combination::kBackup && !server.file.replicaof.empty();
+      // A replica by an operator's word follows its master, whatever its dir holds.
+      has_backup_to_restore_ |=
+          directory == Combination::kBackup &&
+          server.file.replicaof == server.file.known.last_master;
     }
     if (!given_.sentinels_restart) return;
     // With the files that they have rewritten, or with their first ones.
@@ -135,6 +140,9 @@ class Restart : Site {
 
   void StartAgain() {
     has_client_ = Toss();
+    Run(0.1);
+    if (Toss())
+      Any().CrashAtStep(1 + static_cast<int>(world_.random.Uniform(12)));
     const uint64_t pause_max = Toss() ? 1 : 10;
     for (const size_t i : given_.starts) {
       servers_[i].Start();
@@ -143,11 +151,11 @@ class Restart : Site {
   }
 
   void RunWithClient(uint64_t seconds) {
-    for (uint64_t i = 0; i < seconds; ++i) {
-      const std::string name = sentinels_[0].master();
-      if (has_client_ && !has_written_ && !name.empty())
-        has_written_ = servers_[static_cast<size_t>(name[0] - 'a')].Set("new");
-      Run(1);
+    for (uint64_t i = 0; i < 4 * seconds; ++i) {
+      const std::string name = sentinels_[i % 3].master();
+      if (has_client_ && !name.empty())
+        servers_[static_cast<size_t>(name[0] - 'a')].Set("new");
+      Run(0.25);
     }
   }
 
@@ -156,6 +164,7 @@ class Restart : Site {
   }
 
   std::string Judge() {
+    if (!std::ranges::all_of(all(), &Server::serves)) return "BAD: one is down";
     const int64_t available_masters =
         given_.strict ? 0 : std::ranges::count_if(all(), &Server::AdmitsWrites);
     if (available_masters > 1) return "BAD: two masters";
@@ -174,13 +183,6 @@ class Restart : Site {
         return "BAD: one is out, and says nothing";
     }
     const int64_t kept = given_.stores ? Count(Combination::kKept) : 0;
-    // Its other members have a backup, and refuse to give that up.
-    const auto refuses = [](const Server* server) {
-      return !server->facts().standing.superseded_by.empty();
-    };
-    if (master == nullptr && available_masters == 1 &&
-        std::ranges::any_of(all(), refuses))
-      return "one master without a quorum, and a refusal";
     if (master == nullptr) {
       // Somebody must have data, or no replicaof. A strict master needs a majority of its old group,
       // or a replica for a new one.
@@ -193,9 +195,14 @@ class Restart : Site {
       return "BAD: the sentinels name another";
     if (kept >= 2 && given_.strict && !master->Has("old"))
       return "BAD: a quorum's write is lost";
-    if (is_whole && Count(Combination::kBackup) > 0 &&
-        !master->facts().has_keys)
+    const bool has_data = master->Has("old") || master->Has("backup");
+    if (is_whole && Count(Combination::kBackup) > 0 && !has_data &&
+        !master->Has("new"))
       return "BAD: a backup is replaced by nothing";
+    // Only the clocks tell that a backup was there before an empty master began.
+    if (!has_data && (kept > 0 || (given_.stores && clocks_agree_ &&
+                                   has_backup_to_restore_)))
+      return "BAD: a master that started empty has won";
     return is_whole ? kOneGroup : "one master, and a refusal";
   }
 
@@ -204,7 +211,8 @@ class Restart : Site {
   bool has_founder_ = false;
   bool has_waiting_backup_ = false;  // it follows no empty master
   bool has_client_ = false;
-  bool has_written_ = false;
+  bool has_backup_to_restore_ = false;
+  const bool clocks_agree_ = Toss();
 };
 
 // Runs each `stride`th combination, on all cores. With VIGIL_PART="I N", the Ith of N parts of those.

@@ -5,86 +5,170 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/storage/log_search.h"
-#include "vigil/redis/config/deployment.h"
-#include "vigil/server/placement/found_files.h"
+#include "sentinel/failover/rejoin.h"
+#include "vigil/internal/config/server_route.h"
 
 namespace vigil::simulation {
 
 using redis::ServerFacts;
 
+// --- The process
+
 void Server::Start() {
   if (serves()) return;
   const bool stores = !world_.profile.memory_only;
-  if (!stores) placement_state_.reset();
-  redis::PlacementState placement_state = placement_state_.value_or(
-      redis::PlacementState{.name = node_.name(), .peers = file.peers});
-  placement_state.address = address();
-  placement_.emplace(
-      placement_state,
-      redis::Placement::Settings{
-          .strict = !world_.profile.unclean_elections || node_.asks_strict,
-          .stores = stores,
-          .replicaof = file.replicaof,
-          .hints = hints.empty() ? file.voters : hints,
-          .files = !dump             ? redis::History::kEmpty
-                   : dump->is_backup ? redis::History::kRestored
-                                     : redis::History::kLoaded});
-  placement_->SetDownAfter(world_.profile.down_after);
-  if (!placement_state_)
-    placement_->Begin(std::bind_front(&Server::Look, this));
-  loading_.clear();
-  const redis::FoundFiles found{.has_data = placement_state_.has_value(),
-                                .new_dump = dump && dump->is_backup};
-  const auto step =
-      found.Decide(placement_->state(), [&] { return has_group_; });
-  if (step == redis::FoundFiles::kRefuseInGroup) return;
-  if (step == redis::FoundFiles::kRestore) node_.Wipe();
-  if (dump && step != redis::FoundFiles::kPassOver) loading_ = {dump->key};
-  if (dump && stores) dump->is_backup = false;  // it is on the list now
+  if (!stores) disk_ = {.dump = disk_.dump};
+  redis::PlacementState state =
+      disk_.state.value_or(redis::PlacementState{.name = node_.name()});
+  state.address = address();
+  state.down_after = world_.profile.down_after;
+  redis::PlacementSettings settings{
+      .strict = !world_.profile.unclean_elections || node_.asks_strict,
+      .replicaof = file.replicaof,
+      .initial_members = initial_members,
+      .hints = hints,
+      .new_name = node_.name(),
+      .dump = disk_.dump ? disk_.dump->origin : Origin::kEmpty};
+  if (stores && settings.dump == Origin::kBackup)
+    settings.backup_ms = disk_.dump->arrived_ms;
+  driver_.emplace(static_cast<Host&>(*this), state, settings, file.known,
+                  !disk_.has_node);
   Open();
 }
 
-void Server::Open(bool forks) {
-  placement_state_ = placement_->state();
-  step_ = {};
-  lead_.reset();
-  is_open_ = named_ = false;
-  node_.placed = {placement_state_->seed(), placement_state_->initial_master(),
-                  forks};
+void Server::Open() {
+  phase_ = Phase::kOpening;
+  driver_->BeforeOpen().IgnoreError();
+  if (disk_.is_damaged && !Repair()) return Kill();
+  if (!SurvivesStep()) return;
+  shown_ = {};
+  detaching_ = {};
+  disk_.has_node = true;
+  if (disk_.dump && !world_.profile.memory_only)
+    disk_.dump->origin = Origin::kOwnDump;
+  node_.placed = {driver_->placement().route()};
+  if (node_.placed->route.origin != Origin::kEmpty) phase_ = Phase::kLoading;
   node_.Start();
   node_.Post(world_.random.Between({}, absl::Milliseconds(100)),
              [this] { Tick(); });
 }
 
-void Server::Kill() { node_.Kill("kill"); }
+// As NodeParts::SetDamagedDataAside.
+bool Server::Repair() {
+  std::vector<replication::MemberView> views;
+  for (const std::string& each : ServersOfGroup(driver_->placement())) {
+    if (Server* other = Reach(each))
+      views.push_back(other->node_.member().view());
+  }
+  if (!sentinel::HasQuorumWithout(node_.name(), views) || !SurvivesStep())
+    return false;
+  node_.Wipe();
+  disk_.is_damaged = false;
+  return true;
+}
+
+// A real founder is master, and has its dump on the disk, before anybody can reach it.
+bool Server::FinishOpening() {
+  if (phase_ == Phase::kLoading && !Has(disk_.dump->key)) {
+    Write({.key = disk_.dump->key, .value = "v"});
+    return false;
+  }
+  if (node_.placed->route.seeds.empty() && !facts().is_master()) return false;
+  phase_ = Phase::kServing;
+  return true;
+}
+
+void Server::Tick() {
+  if (phase_ == Phase::kClosing) return;
+  const auto again = [this] {
+    node_.Post(absl::Milliseconds(200), [this] { Tick(); });
+  };
+  if (driver_->wants_reopen()) {
+    node_.Kill("reopen");
+    return Open();
+  }
+  if ((phase_ != Phase::kServing && !FinishOpening()) || !TakesCommands())
+    return again();
+  if (std::string& claimer = node_.placed->claimed_by; !claimer.empty())
+    driver_->OnClaimed(std::exchange(claimer, ""), world_.scheduler.now());
+  const std::optional<Query> query = driver_->Plan(world_.scheduler.now());
+  if (!query) return again();
+  const redis::Probes probes = redis::PlacementDriver::Probe(*this, *query);
+  const absl::Duration longest = absl::Milliseconds(probes.empty() ? 1 : 200);
+  node_.Post(world_.random.Between({}, longest), [=, this] {
+    if (TakesCommands())
+      driver_->Advance(*query, probes, world_.scheduler.now()).IgnoreError();
+    again();
+  });
+}
+
+void Server::Kill() {
+  node_.Kill("kill");
+  if (std::exchange(phase_, Phase::kDead) == Phase::kLoading) node_.Wipe();
+}
 
 void Server::Terminate() {
-  if (!serves()) return;
-  step_ = {Step::kReopen};  // it decides nothing any more
+  if (phase_ != Phase::kServing) return Kill();
+  phase_ = Phase::kClosing;
+  const bool was_master = facts().is_master();
   const absl::Duration time = absl::Milliseconds(300);
   node_.monitor().AskFailover({}, node_.clock().Mono() + time, /*leaving=*/true,
                               [](const absl::Status&) {});
   world_.scheduler.RunUntil(world_.scheduler.now() + time,
                             [] { return false; });
+  const ServerFacts own = facts();
+  const auto* const successor = own.Find(node_.monitor().status().master);
+  if (was_master && successor && successor->name != own.name)
+    driver_->OnHandedOver(successor->address);
   Kill();
 }
 
 void Server::Wipe() {
   Kill();
   node_.Wipe();
-  placement_state_.reset();
+  disk_ = {};
 }
 
-bool Server::Order(const std::string& master, bool watched) {
-  if (!serves() || !is_open_ || step_.kind != Step::kStay) return false;
+void Server::Damage() {
+  Kill();
+  disk_.is_damaged = true;
+}
+
+void Server::GiveDump(const std::string& key, Origin origin) {
+  disk_.dump = {key, origin, static_cast<uint64_t>(node_.clock().Wall().ms)};
+}
+
+bool Server::SurvivesStep() {
+  if (phase_ == Phase::kDead) return false;
+  if (steps_to_crash_ == 0 || --steps_to_crash_ > 0) return true;
+  world_.trace.Say(node_.name(), "CRASH");
+  Kill();
+  world_.scheduler.After(absl::Milliseconds(300), [this] { Start(); });
+  return false;
+}
+
+// --- Clients
+
+bool Server::TakesCommands() const {
+  return phase_ == Phase::kServing && !driver_->wants_reopen() &&
+         node_.member().core().state().id != detaching_;
+}
+
+absl::Status Server::ReplicaOf(const std::string& master) {
+  if (!TakesCommands()) return absl::UnavailableError("it takes no commands");
   world_.trace.Say(node_.name(), "REPLICAOF " + master);
-  placement_->OnOrder(master, world_.scheduler.now(), watched);
-  return true;
+  const absl::Status done = driver_->Request(master, world_.scheduler.now());
+  if (!serves()) return absl::UnavailableError("it has crashed");
+  return absl::IsAlreadyExists(done) ? absl::OkStatus() : done;
+}
+
+void Server::Failover(const Server& to) {
+  Execute({redis::Placement::Step::kHandOver, to.node_.name()}).IgnoreError();
 }
 
 bool Server::AdmitsWrites() const {
-  return serves() && is_open_ && facts().is_master() && !facts().pending &&
-         placement_->Refusal().empty();
+  return TakesCommands() && node_.member().core().is_settled_master() &&
+         shown_.refusal.empty();
 }
 
 bool Server::Set(const std::string& key, const std::string& value) {
@@ -94,11 +178,6 @@ bool Server::Set(const std::string& key, const std::string& value) {
 bool Server::Delete(const std::string& key) {
   return AdmitsWrites() &&
          Write({.kind = engine::Mutation::Kind::kDelete, .key = key});
-}
-
-std::string Server::Explanation() const {
-  const std::string why = placement_->Refusal();
-  return why.empty() ? node_.monitor().status().unavailable_reason : why;
 }
 
 bool Server::Write(const engine::Mutation& mutation) {
@@ -113,152 +192,120 @@ bool Server::Has(const std::string& key) const {
   return serves() && node_.engine().Get(key).has_value();
 }
 
+std::string Server::Explanation() const {
+  return shown_.refusal.empty() ? node_.monitor().status().unavailable_reason
+                                : shown_.refusal;
+}
+
 ServerFacts Server::facts() const {
-  ServerFacts facts = placement_->Describe(NodeFacts());
-  facts.pending |=
-      step_.kind == Step::kReplace || step_.kind == Step::kReplaceIfEmpty;
-  return facts;
-}
-
-// The fields that ServerFacts::Of reads, as vigil/internal/node/node_status.cc fills them.
-NodeStatus Server::Status() const {
-  const replication::MemberView view = node_.member().view();
-  NodeStatus status{.role = {.epoch = view.promise.number},
-                    .linked = view.linked,
-                    .syncing = node_.member().core().replica().replacing(),
-                    .loading = node_.engine().loading(),
-                    .members_version = view.configuration.version,
-                    .server = {.node_id = view.name, .address = address()}};
-  static_cast<StoreStatus&>(status) = node_.engine().status();
-  if (view.lineage) status.lineage = ToString(view.lineage);
-  status.retired = view.old_copy;
-  status.failover_mode = view.configuration.Is(replication::Mode::kStrict)
-                             ? "strict"
-                             : "available";
-  const bool is_master = node_.member().core().is_settled_master();
-  if (is_master) status.role.role = NodeRole::kMaster;
-  if (is_master || view.linked) {
-    status.role.master = view.master;
-    status.role.master_address = world_.network.AddressOf(view.master[0] - 'a');
-  } else {
-    status.role.master_address = placement_->state().master;
-  }
-  for (const replication::Member& member : view.configuration.everybody()) {
-    status.members.push_back({member.name, member.address,
-                              view.configuration.IsReader(member.id)
-                                  ? MemberKind::kReadReplica
-                                  : MemberKind::kMember});
-    const Server* const other = find_(member.address);
-    if (other != nullptr && other != this && other->serves() &&
-        other->follows_ == view.name)
-      status.replicas.push_back({.address = member.address, .linked = true});
-  }
-  return status;
-}
-
-ServerFacts Server::NodeFacts() const {
-  const bool has_writes =
-      placement_->state().history != redis::History::kEmpty ||
-      engine::MayHaveWritesAfter(0, [&](uint64_t from, size_t bytes_max) {
-        return node_.engine().ReadLog(from, bytes_max);
-      });
-  ServerFacts facts = ServerFacts::Of(Status(), has_writes);
-  facts.standing.named = named_;
-  if (const auto policy = node_.member().view().configuration.policy)
-    facts.standing.founded_ms = policy->founded_ms;
-  return facts;
-}
-
-std::optional<ServerFacts> Server::Look(const std::string& at) const {
-  const Server* const other = find_(at);
-  if (other == nullptr || other == this || !other->serves() ||
-      !other->is_open_ || !world_.network.Reaches(machine(), other->machine()))
-    return std::nullopt;
-  ServerFacts shown = other->facts();
-  if (shown.pending) shown.master.clear();
-  return shown;
+  NodeFacts node = ToNodeFacts(node_.member().view());
+  node.note = shown_.note;
+  return ServerFacts::FromNote(std::move(node));
 }
 
 const Server* Server::YieldsTo() const {
-  if (!serves() ||
-      (step_.kind != Step::kReplace && step_.kind != Step::kReplaceIfEmpty) ||
-      !facts().is_master())
+  if (!serves() || !driver_->wants_reopen() || !facts().is_master())
     return nullptr;
-  const Server* const target = find_(placement_->state().master);
+  const Server* const target = find_(driver_->placement().state().master);
   return target != nullptr && target->serves()
              ? find_(target->facts().master_address)
              : nullptr;
 }
 
-void Server::Tick() {
-  node_.Post(absl::Milliseconds(200), [this] { Tick(); });
-  if (step_.kind != Step::kStay) return;
-  std::erase_if(loading_, [this](const std::string& key) {
-    return Write({.key = key, .value = "v"});
+// --- PlacementDriver::Host
+
+// The real Detach waits for the node, so nobody sees the old group after it.
+ServerFacts Server::ReadFacts() {
+  if (!serves() || node_.member().core().state().id == detaching_) return {};
+  return {ToNodeFacts(node_.member().status(), node_.monitor().status())};
+}
+
+bool Server::HasWrites() {
+  return engine::MayHaveWritesAfter(0, [&](uint64_t from, size_t bytes_max) {
+    return node_.engine().ReadLog(from, bytes_max);
   });
-  if (!loading_.empty()) return;
-  const MonoTime now = world_.scheduler.now();
-  named_ = node_.monitor().status().witnessed;
-  const ServerFacts node = NodeFacts();
-  if (!std::exchange(is_open_, true))
-    placement_->OnOpened(node.has_history(), now);
-  follows_ = node.master;
-  has_group_ = node.members.size() > 1;
-  if (!node_.placed->claimed_by.empty())
-    lead_ = {std::exchange(node_.placed->claimed_by, ""), /*claimed=*/true};
-  step_ = placement_->Decide(node, std::exchange(lead_, std::nullopt),
-                             std::bind_front(&Server::Look, this), now);
-  if (step_.kind < Step::kReopen) {
-    if (rewrites) RewriteFile();
-    placement_state_ = placement_->state();
-  }
-  if (step_.kind == Step::kTell)
-    find_(std::exchange(step_, {}).text)->lead_ = {address()};
-  if (step_.kind == Step::kStay) return;
-  node_.Post(world_.random.Between({}, absl::Milliseconds(400)),
-             [this] { Execute(std::exchange(step_, {})); });
 }
 
-void Server::RewriteFile() {
-  const redis::PlacementState& state = placement_->state();
-  placement_->OnFileRewritten();
-  if (!state.master.empty()) {
-    file = {state.master};
-    return;
-  }
-  file.replicaof.clear();
-  const ServerFacts node = NodeFacts();
-  if (!node.SharesVotes()) return;
-  file.voters = {address()};
-  file.peers = state.peers;
-  for (const MemberStatus& member : node.members) {
-    if (redis::Votes(member.kind) && member.name != node.name)
-      file.voters.push_back(member.address);
-  }
+Server* Server::Reach(const std::string& at) const {
+  Server* const other = find_(at);
+  const bool answers = other != nullptr && other->serves() &&
+                       world_.network.Reaches(machine(), other->machine());
+  return answers ? other : nullptr;
 }
 
-void Server::Execute(const Step& step) {
-  world_.trace.Say(node_.name(),
-                   absl::StrCat("STEP ", step.kind, " ", step.text,
-                                "; replicaof ", placement_->state().master));
+redis::Probes Server::Probe(const Query& query) {
+  redis::Probes probes;
+  for (const std::string& at : query.addresses) {
+    std::optional<ServerFacts>& answer = probes[at];
+    if (const Server* other = Reach(at)) {
+      answer = other->facts();
+    } else if (at == query.operators_master) {
+      answer = find_(at)->impostor;
+    }
+  }
+  return probes;
+}
+
+void Server::Publish(const redis::Placement& placement,
+                     const ServerFacts& own) {
+  if (!serves()) return;
+  const Shown before = std::exchange(
+      shown_, {own.ToNote(), placement.Refusal(own), placement.alarm()});
+  if (before.note != shown_.note)
+    world_.trace.Say(node_.name(), "NOTE " + shown_.note);
+
+  node_.SetRoute(placement.route());
+}
+
+absl::Status Server::Execute(const redis::Placement::Step& step) {
+  using enum redis::Placement::Step::Kind;
+  for (const std::string& at : step.claimed) {
+    Server* const other = serves() ? Reach(at) : nullptr;
+    if (other == nullptr) continue;
+    other->node_.monitor().OnQuestion(
+        {.group = "g",
+         .from = "probe",
+         .body = sentinel::Ping{.claimed_by = step.claimer}},
+        [](const auto&) {});
+  }
+  if (step.kind == kStay || !SurvivesStep()) return absl::OkStatus();
+  world_.trace.Say(
+      node_.name(),
+      absl::StrCat("STEP ", step.kind, " ", step.text, "; replicaof ",
+                   driver_->placement().state().master));
   const MonoTime deadline = node_.clock().Mono() + absl::Seconds(5);
-  if (step.kind == Step::kHandOver)
-    node_.monitor().AskFailover(step.text, deadline, /*leaving=*/false,
-                                [](const absl::Status&) {});
-  if (step.kind == Step::kTakeOver) node_.monitor().TakeOver(deadline);
-  if (step.kind < Step::kReopen) return;
-  // Without a disk the keys go through a dump, into a new lineage.
-  const bool stores = placement_->settings().stores;
-  loading_.clear();
-  if (step.kind == Step::kFork && !stores)
-    node_.engine().ForEach(
-        [&](std::string_view key, const auto&) { loading_.emplace_back(key); });
-  const bool replaces =
-      step.kind == Step::kReplace || step.kind == Step::kReplaceIfEmpty;
-  if (replaces && dump && placement_->state().founds()) loading_ = {dump->key};
-  node_.Kill("reopen");
-  if (replaces) node_.Wipe();
-  Open(step.kind == Step::kFork && stores);
+  const auto ignore = [](const absl::Status&) {};
+  if (step.kind == kHandOver)
+    node_.monitor().AskFailover(step.text, deadline, /*leaving=*/false, ignore);
+  if (step.kind == kTakeOver) node_.monitor().TakeOver(deadline);
+  if (step.kind == kRemoveMember)
+    node_.member().ChangeMembers(
+        {replication::ChangeRequest::Kind::kRemove, step.text}, deadline,
+        ignore);
+  if (step.kind == kDetach) {
+    detaching_ = node_.member().core().state().id;
+    node_.member().Detach();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Server::Save(const redis::PlacementState& state) {
+  if (state != disk_.state && SurvivesStep()) disk_.state = state;
+  return absl::OkStatus();
+}
+
+absl::Status Server::RewriteConfig(const std::string& replicaof,
+                                   const redis::KnownServers& known) {
+  if (!rewrites) return absl::PermissionDeniedError("the file is read-only");
+  if (SurvivesStep()) file = {replicaof, known};
+  return absl::OkStatus();
+}
+
+absl::Status Server::SetDataAside() {
+  if (!SurvivesStep()) return absl::OkStatus();
+  node_.Wipe();
+  disk_.has_node = false;
+  return absl::OkStatus();
 }
 
 }  // namespace vigil::simulation

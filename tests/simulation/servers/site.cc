@@ -40,6 +40,14 @@ Site::Site(uint64_t seed, bool strict, bool stores, bool tight, bool traced)
         });
   }
   b().file = c().file = {"a"};
+  if (!strict) return;
+  for (Server* server : all()) server->initial_members = {"a", "b", "c"};
+}
+
+void Site::SynchronizeClocks() {
+  for (Process& node : nodes_)
+    node.JumpClock(absl::Milliseconds(nodes_[0].clock().Wall().ms -
+                                      node.clock().Wall().ms));
 }
 
 void Site::StartAll() {

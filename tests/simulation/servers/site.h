@@ -1,5 +1,5 @@
 // Site: three servers a, b and c, three sentinels and a stranger, on the real cores. At first b and
-// c have `replicaof a`, and nothing runs.
+// c have `replicaof a`, and nothing runs. In a strict site the three are the `initial-members`.
 //
 // Checks knows only one group, and here groups are founded and left. So tests have their own checks.
 //
@@ -35,6 +35,8 @@ class Site {
   Server& Any() { return servers_[world_.random.Uniform(3)]; }
   bool Toss() { return world_.random.Uniform(2) == 0; }
 
+  // Otherwise the wall clocks differ by up to 100 seconds.
+  void SynchronizeClocks();
   void StartAll();
   void StartSentinels();
   // The test fails if two servers yield to each other meanwhile.

@@ -78,13 +78,18 @@ TEST(Rewrite, TheServersAndSentinelsThatAreKnownAreListed) {
 }
 
 TEST(Rewrite, AReplicaNamesItsMasterAndAMasterTheVoters) {
-  const KnownServers voters = {{{"b", 1}, {"::1", 2}}, {"Pod-c-2"}};
+  const KnownServers voters = {{"b:1", "[::1]:2"}, {"Pod-c-2"}};
   const std::string promoted =
       RewriteRole({}, voters, Source("slaveof a 1\nhz 5\n")).value();
   EXPECT_EQ(promoted, "hz 5\n#known-servers b:1 [::1]:2 Pod-c-2\n");
   EXPECT_EQ(NotedServers(promoted), voters);
   EXPECT_EQ(RewriteRole(Endpoint{"c", 1}, {}, Source(promoted)).value(),
             "hz 5\nreplicaof c 1\n");
+  const KnownServers generated = {.last_master = "c:1"};
+  EXPECT_EQ(
+      NotedServers(
+          RewriteRole(Endpoint{"c", 1}, generated, Source(promoted)).value()),
+      generated);
   EXPECT_FALSE(RewriteRole({}, {}, Source("", "", "replicaof a 1")).ok());
 }
 

@@ -1,53 +1,70 @@
-// A server's file "placement", in the bytes of version 0.4.
+// A server's file "placement", and what it tells other servers.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "vigil/server/placement/placement_state.h"
+#include "vigil/server/placement/server_facts.h"
 
 namespace vigil::redis::golden_bytes_test {
 namespace {
 
-using Intent = PlacementState::Intent;
-using Company = PlacementState::Company;
+constexpr char kHead[] =
+    "# Written by vigil-server.\n"
+    "name \"a-1\"\n"
+    "address \"a:1\"\n"
+    "master \"b:2\"\n"
+    "file-master \"c:3\"\n"
+    "superseded-by \"f:6\"\n";
 
-void ExpectFile(Intent intent, Company company, History history,
-                const std::string& lines) {
-  const PlacementState state{.name = "a-1",
-                             .address = "a:1",
-                             .master = "b:2",
-                             .file_master = "c:3",
-                             .intent = intent,
-                             .company = company,
-                             .history = history,
-                             .peers = {"d-4", "e-5"},
-                             .superseded_by = "f:6",
-                             .down_after = absl::Milliseconds(7500)};
+PlacementState State() {
+  return {.name = "a-1",
+          .address = "a:1",
+          .master = "b:2",
+          .file_master = "c:3",
+          .operators_master = "b:2",
+          .peers = {{"d-4", ""}},
+          .superseded_by = "f:6",
+          .down_after = absl::Milliseconds(7500)};
+}
+
+TEST(GoldenBytes, APlacementStateOfVersion04IsRead) {
+  for (const auto& [lines, requested] :
+       {std::pair("undecided yes\ndetached yes\nyoung yes\n", false),
+        {"ordered yes\nreplicated yes\nloaded yes\n", true},
+        {"founds-for-redis yes\nvoted yes\nrestored yes\n", true},
+        {"follows-redis yes\nestablished yes\n", false}}) {
+    PlacementState state = State();
+    state.requested = requested;
+    const std::string text =
+        kHead + std::string("peer \"d-4\"\n") + lines + "down-after 7.5s\n";
+    EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state)
+        << lines;
+  }
+}
+
+TEST(GoldenBytes, TheNewLinesOfAPlacementStateAreCommentsToVersion04) {
+  PlacementState state = State();
+  state.operators_master = "c:3";
+  state.requested = true;
+  state.peers["d-4"] = "d:4";
+  state.backup_ms = 5;
   const std::string text =
-      "# Written by vigil-server.\n"
-      "name \"a-1\"\n"
-      "address \"a:1\"\n"
-      "master \"b:2\"\n"
-      "file-master \"c:3\"\n"
-      "superseded-by \"f:6\"\n"
-      "peer \"d-4\"\n"
-      "peer \"e-5\"\n" +
-      lines + "down-after 7.5s\n";
+      kHead + std::string(
+                  "#+ operators-master \"c:3\"\n"
+                  "#+ backup-ms 5\n"
+                  "#+ peer \"d-4\" \"d:4\"\n"
+                  "ordered yes\nreplicated yes\ndown-after 7.5s\n");
   EXPECT_EQ(state.Encode(), text);
   EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state);
 }
 
-TEST(GoldenBytes, OfAPlacementState) {
-  ExpectFile(Intent::kNone, Company::kAlone, History::kEmpty, "");
-  ExpectFile(Intent::kUndecided, Company::kDetached, History::kYoung,
-             "undecided yes\ndetached yes\nyoung yes\n");
-  ExpectFile(Intent::kOrdered, Company::kReplicated, History::kLoaded,
-             "ordered yes\nreplicated yes\nloaded yes\n");
-  ExpectFile(Intent::kFoundForRedis, Company::kVoted, History::kRestored,
-             "founds-for-redis yes\nvoted yes\nrestored yes\n");
-  ExpectFile(Intent::kFollowRedis, Company::kAlone, History::kEstablished,
-             "follows-redis yes\nestablished yes\n");
+TEST(GoldenBytes, OfTheNoteOfAServer) {
+  const std::string note =
+      "dump=4 replicaof= loading=1 writes=1 witnessed=1 pending=1 "
+      "follows-redis=1 may-found=1 dropped=a,b";
+  EXPECT_EQ(ServerFacts::FromNote({.note = "later=1 " + note}).ToNote(), note);
 }
 
 }  // namespace

@@ -18,9 +18,7 @@
 #include "tests/support/nodes.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
-#include "vigil/recipes/queue.h"
 #include "vigil/redis/net/sockets.h"
-#include "vigil/server/snapshot.h"
 
 namespace vigil::redis::modes_test {
 namespace {
@@ -124,16 +122,6 @@ TEST_F(Modes, AServerAnswersWhileItLoadsMuchData) {
     return Node::Open({});
   };
   EXPECT_EQ(RunServer(host_, {}, *process_, open), absl::OkStatus());
-}
-
-// An RDB file has no place for them.
-TEST(SnapshotInMemory, IsRefusedRatherThanTakenWithoutQueuesAndLocks) {
-  const std::unique_ptr<Node> node = Node::Open({}).value();
-  ASSERT_TRUE(node->Set("key", "value").ok());
-  EXPECT_TRUE(WriteSnapshotToMemory(*node).ok());
-  ASSERT_TRUE(Queue(*node, "jobs").Push("job").ok());
-  EXPECT_THAT(std::string(WriteSnapshotToMemory(*node).status().message()),
-              HasSubstr("queues and locks"));
 }
 
 TEST_F(Modes, ASentinelChangesItsMonitorsForSeveralClientsAtOnce) {

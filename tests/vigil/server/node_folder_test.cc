@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "tests/support/temp_dir.h"
-#include "vigil/internal/log_writes.h"
+#include "vigil/internal/server_node.h"
 
 namespace vigil::redis::node_folder_test {
 namespace {
@@ -22,15 +22,23 @@ class ServerFolder : public testing::Test {
   std::unique_ptr<Node> Open() {
     return Node::Open({.data_dir = data_dir_}).value();
   }
-  bool IsKept(uint64_t copied_index = 0) {
-    return !RemoveIfRedundant(folder_, copied_index) && fs::exists(data_dir_);
+  bool IsRemoved(const Node* successor = nullptr) {
+    RemoveReplaced(own_, successor);
+    return !fs::exists(folder_);
   }
-  bool IsRemoved(uint64_t copied_index = 0) {
-    return RemoveIfRedundant(folder_, copied_index) && !fs::exists(folder_);
+  bool IsKept(const Node* successor = nullptr) {
+    return !IsRemoved(successor) && fs::exists(data_dir_);
+  }
+  // The server's node, with a copy of the data that are in the replaced folder now.
+  std::unique_ptr<Node> OpenSuccessor() {
+    fs::remove_all(own_);
+    fs::copy(folder_, own_, fs::copy_options::recursive);
+    return Node::Open({.data_dir = own_ / "data"}).value();
   }
 
   const TempDir dir_;
-  const fs::path folder_ = fs::path(dir_.path()) / "vigil-1";
+  const fs::path own_ = fs::path(dir_.path()) / "vigil-1";
+  const fs::path folder_ = own_.string() + ".replaced-1";
   const fs::path data_dir_ = folder_ / "data";
 };
 
@@ -54,13 +62,27 @@ TEST_F(ServerFolder, IsKeptIfAllItsKeysWereDeleted) {
   EXPECT_TRUE(IsKept());
 }
 
-TEST_F(ServerFolder, IsKeptUntilItsReplacementHasTheLastWrite) {
-  auto node = Open();
-  ASSERT_TRUE(node->Set("one", "v").ok() && node->Set("two", "v").ok());
-  const uint64_t last = node->status().last_index;
-  node.reset();
-  EXPECT_TRUE(IsKept(last - 1));
-  EXPECT_TRUE(IsRemoved(last));
+TEST_F(ServerFolder, IsRemovedIfTheServerHasAllItsWrites) {
+  ASSERT_TRUE(Open()->Set("key", "v").ok());
+  EXPECT_TRUE(IsKept(Node::Open({}).value().get()));
+  EXPECT_TRUE(IsRemoved(OpenSuccessor().get()));
+}
+
+TEST_F(ServerFolder, WithLostWritesIsRemovedOnlyAfterTwoRequestsOfAnOperator) {
+  ASSERT_TRUE(Open()->Set("common", "v").ok());
+  const auto successor = OpenSuccessor();
+  Open();  // an epoch that the successor lacks
+  ASSERT_TRUE(Open()->Set("lost", "v").ok());
+  const fs::path newer = own_.string() + ".replaced-2";
+  fs::copy(folder_, newer, fs::copy_options::recursive);
+  for (const fs::path& folder : {newer, folder_}) {
+    EXPECT_TRUE(IsKept(successor.get()));
+    std::ofstream(folder / "placement")
+        << PlacementState{.name = "a", .address = "a:1", .requested = true}
+               .Encode();
+  }
+  EXPECT_TRUE(IsRemoved(successor.get()));
+  EXPECT_TRUE(fs::exists(newer / "data"));
 }
 
 TEST_F(ServerFolder, IsKeptIfItCannotBeRead) {

@@ -19,31 +19,31 @@ using replication::MemberView;
 constexpr absl::Duration kFirstAnswerWithin = absl::Seconds(2);
 constexpr absl::Duration kBetweenProbes = absl::Milliseconds(100);
 // Not this node's name, so the ping changes nobody's opinion of it.
-constexpr char kCaller[] = "_damaged_";
-
-std::vector<MemberView> Ping(const std::set<std::string>& addresses,
-                             const std::string& group,
-                             sentinel::Transport& transport,
-                             const Limit& limit) {
-  std::vector<std::shared_ptr<OneShot<sentinel::AskResult>>> results;
-  for (const std::string& address : addresses) {
-    const auto result =
-        results.emplace_back(std::make_shared<OneShot<sentinel::AskResult>>());
-    transport.Ask(
-        address, {.group = group, .from = kCaller, .body = sentinel::Ping{}},
-        kFirstAnswerWithin,
-        [result](sentinel::AskResult got) { result->Set(std::move(got)); });
-  }
-  std::vector<MemberView> views;
-  for (const auto& result : results) {
-    if (!result->Await(limit) || !result->Get().answer.ok()) continue;
-    if (const auto* pong = std::get_if<sentinel::Pong>(&*result->Get().answer))
-      views.push_back(pong->view);
-  }
-  return views;
-}
+constexpr char kCaller[] = "_probe_";
 
 }  // namespace
+
+std::map<std::string, sentinel::Pong> PingAll(
+    const std::set<std::string>& addresses, const std::string& group,
+    const sentinel::Ping& ping, sentinel::Transport& transport,
+    const Limit& limit) {
+  std::map<std::string, std::shared_ptr<OneShot<sentinel::AskResult>>> results;
+  for (const std::string& address : addresses) {
+    const auto result = results[address] =
+        std::make_shared<OneShot<sentinel::AskResult>>();
+    transport.Ask(address, {.group = group, .from = kCaller, .body = ping},
+                  kFirstAnswerWithin, [result](sentinel::AskResult got) {
+                    result->Set(std::move(got));
+                  });
+  }
+  std::map<std::string, sentinel::Pong> pongs;
+  for (const auto& [address, result] : results) {
+    if (!result->Await(limit) || !result->Get().answer.ok()) continue;
+    if (const auto* pong = std::get_if<sentinel::Pong>(&*result->Get().answer))
+      pongs[address] = *pong;
+  }
+  return pongs;
+}
 
 absl::Status AwaitQuorumWithoutSelf(const Options& options,
                                     sentinel::Transport& transport,
@@ -59,8 +59,10 @@ absl::Status AwaitQuorumWithoutSelf(const Options& options,
         addresses.insert(listed);
     }
     addresses.erase(AddressOf(options, options.node_id));
-    const std::vector<MemberView> views =
-        Ping(addresses, options.group, transport, limit);
+    std::vector<MemberView> views;
+    for (const auto& [address, pong] :
+         PingAll(addresses, options.group, {}, transport, limit))
+      views.push_back(pong.view);
     if (sentinel::HasQuorumWithout(options.node_id, views))
       return absl::OkStatus();
     const size_t asked = addresses.size();

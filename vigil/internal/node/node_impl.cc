@@ -345,13 +345,6 @@ absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
   return count;
 }
 
-HookedNode::GroupFacts NodeImpl::group_facts() const {
-  if (guard_.refuses()) return {};
-  const auto policy = parts_->replicator->view().configuration.policy;
-  return {.founded_ms = policy ? policy->founded_ms : 0,
-          .witnessed = parts_->monitor && parts_->monitor->status().witnessed};
-}
-
 absl::StatusOr<uint64_t> NodeImpl::Digest() const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();

@@ -22,7 +22,7 @@
 
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/log_writes.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
@@ -102,7 +102,6 @@ class NodeImpl final : public HookedNode {
   void SetAlarm(const std::string& alarm) override {
     if (!guard_.refuses()) parts_->alarm.Set(alarm);
   }
-  GroupFacts group_facts() const override;
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status ReasonToRestart() const override {
     // The health is read first, because the disk may fail between the two calls.
@@ -155,7 +154,7 @@ class NodeImpl final : public HookedNode {
  private:
   // Its own methods are not virtual, and work on these members.
   friend class Node;
-  friend bool MayHaveWrites(const Node& node);
+  friend NodeParts& PartsOf(const Node& node);
 
   static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
   static const NodeImpl& Of(const Node& node) {

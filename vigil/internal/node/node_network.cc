@@ -60,6 +60,11 @@ class GrpcNetwork final : public NodeNetwork {
         to_sentinels_(
             sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
     server_.loop().resolver().SetSeeds(options.join);
+    if (shared_port_) SetSeed(shared_port_->route().operators_seed);
+  }
+
+  void SetSeed(const std::string& address) override {
+    server_.loop().resolver().SetSeeds({address});
   }
 
   replication::Transport& streams() override { return *streams_; }

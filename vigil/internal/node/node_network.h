@@ -18,11 +18,10 @@
 #include "sentinel/protocol/transport.h"
 #include "vigil/internal/forward/forward_transport.h"
 #include "vigil/internal/rpc/admin_server.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/options.h"
 
 namespace vigil {
-
-class SharedPort;
 
 class NodeNetwork {
  public:
@@ -38,6 +37,9 @@ class NodeNetwork {
   virtual replication::Transport& streams() = 0;
   virtual ForwardTransport& to_master() = 0;
   virtual sentinel::Transport& to_sentinels() = 0;
+
+  // Replaces the addresses of Options::join at which a tunnel may begin (Resolver::SetSeeds).
+  virtual void SetSeed(const std::string& /*address*/) {}
 
   // These four are as in GrpcServer. The handlers must live until Shutdown().
   virtual absl::Status Bind(const std::string& address) = 0;

@@ -17,6 +17,7 @@
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/config/server_route.h"
 #include "vigil/internal/control/group_probe.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/watch/dropped_feed.h"
@@ -255,12 +256,23 @@ absl::Status NodeParts::Stop() {
   return stopped_;
 }
 
+void NodeParts::HandOver(absl::Duration timeout) {
+  const bool was_master = replicator->view().role == replication::Role::kMaster;
+  handovers->Leave(timeout);
+  if (!shared_port || !was_master) return;
+  const replication::Configuration group = replicator->view().configuration;
+  const replication::Member* const successor =
+      group.Find(monitor->status().master);
+  if (successor != nullptr && successor->name != options.node_id)
+    shared_port->OnHandedOver(successor->address);
+}
+
 // Each step ends what could still call into the parts that end after it.
 absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
   // No write begins any more, and the replicas still have their master.
-  if (started_ && handovers) handovers->Leave((half - drained_for_) / 2);
+  if (started_ && handovers) HandOver((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
@@ -365,9 +377,11 @@ absl::Status NodeParts::OpenNetwork() {
 }
 
 absl::Status NodeParts::OpenReplicator() {
-  replication::Configuration first = ToConfiguration(options);
-  if (shared_port)
-    first.protocol = shared_port->founding_protocol().value_or(first.protocol);
+  const uint64_t lineage_tag =
+      shared_port && !options.is_private()
+          ? LineageTagOf(shared_port->route(),
+                         replication::WasRestored(*engine))
+          : 0;
   auto state = replication::OpenMemberState(
       *engine, {.group = options.group,
                 .name = options.node_id,
@@ -375,9 +389,11 @@ absl::Status NodeParts::OpenReplicator() {
                 .moved_from = options.moved_from,
                 .may_move = options.autopilot.has_value(),
                 .data_dir = options.data_dir,
-                .members = first,
+                .members = ToConfiguration(options),
                 .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity(),
-                .now = clock.Wall()});
+                .now = clock.Wall(),
+                .lineage_tag = lineage_tag,
+                .may_rename = shared_port != nullptr});
   if (!state.ok()) return state.status();
   if (state->expelled) {
     LogMessage(callbacks.logger, LogSeverity::kWarning,
@@ -385,7 +401,7 @@ absl::Status NodeParts::OpenReplicator() {
   }
   restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());
-  if (!options.join.empty() && alone) {
+  if (!options.join.empty() && alone && !shared_port) {
     LogMessage(
         callbacks.logger, LogSeverity::kWarning,
         "join is ignored: this node has a group of its own, with no other "
@@ -486,20 +502,18 @@ replication::Options NodeParts::ReplicationOptionsOf(
   // It belongs to the boot identity that was saved at the start.
   to.all_synced = MakeReplicationOptions(options).all_synced;
   to.rollback_until = rollback_until_;
-  to.await_witness =
-      shared_port && from.sentinel.takeover_after;  // a server (hooks.h)
   to.policy = PolicyOf(from, options);
   to.inherits_spared = InheritsEviction(from, options);
   // Keys in a database that does not exist would be missed by flushes and exports.
   to.policy.limits->databases = std::max(from.databases, databases_in_use_);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
+  if (shared_port) ApplyRoute(shared_port->route(), to);
   return to;
 }
 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
   sentinel::Options to = MakeSentinelOptions(from, *replicator);
-  if (shared_port && from.sentinel.takeover_after)
-    to.initial_master = shared_port->initial_master();
+  if (shared_port) ApplyRoute(shared_port->route(), to);
   to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
   to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
   const replication::Configuration first = replicator->view().configuration;
@@ -529,15 +543,16 @@ absl::Status NodeParts::OpenMonitor() {
                  : LogSeverity::kNotice,
              event.name, event.text);
   };
-  monitor.emplace(to, state,
-                  sentinel::Monitor::Ports{.transport = network->to_sentinels(),
-                                           .member = *replicator,
-                                           .clock = clock,
-                                           .save = save,
-                                           .announce = announce,
-                                           .on_out_of_memory = [this] {
-                                             engine->FailForLackOfMemory();
-                                           }});
+  monitor.emplace(
+      to, state,
+      sentinel::Monitor::Ports{
+          .transport = network->to_sentinels(),
+          .member = *replicator,
+          .clock = clock,
+          .save = save,
+          .announce = announce,
+          .on_out_of_memory = [this] { engine->FailForLackOfMemory(); },
+          .note = [this] { return shared_port ? shared_port->note() : ""; }});
   return absl::OkStatus();
 }
 
@@ -554,6 +569,23 @@ absl::Status NodeParts::AwaitMastership(const Limit& limit) {
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     role_published_.WaitPast(seen, limit.deadline);
   }
+}
+
+absl::Status NodeParts::Detach(const Limit& limit) {
+  if (absl::Status s = engine->storage_health(); !s.ok()) return s;
+  const NodeId before = replicator->view().id;
+  replicator->Detach();
+  const absl::Status promoted = [&] {
+    for (uint64_t seen = role_published_.Seen();
+         replicator->view().id == before; seen = role_published_.Seen()) {
+      if (absl::Status s = limit.Check(); !s.ok()) return s;
+      role_published_.WaitPast(seen, limit.deadline);
+    }
+    return AwaitMastership(limit);
+  }();
+  const bool is_loading =
+      absl::IsDeadlineExceeded(promoted) && replicator->view().id != before;
+  return is_loading ? absl::OkStatus() : promoted;
 }
 
 absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
@@ -585,6 +617,8 @@ void NodeParts::ApplyOptions(const Options& changed) {
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.
   replicator->SetOptions(ReplicationOptionsOf(changed));
+  if (shared_port && network)
+    network->SetSeed(shared_port->route().operators_seed);
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
 }
 

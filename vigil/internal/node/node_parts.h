@@ -134,6 +134,8 @@ class NodeParts {
   absl::Status Stop();
   // As Node::WaitUntilReady.
   absl::Status AwaitReady(absl::Duration timeout);
+  // As Detach in server_node.h.
+  absl::Status Detach(const Limit& limit);
   // The error that names the master.
   absl::Status NotMaster() const;
   // With that of the start.
@@ -181,6 +183,7 @@ class NodeParts {
 
  private:
   absl::Status StopOnce();
+  void HandOver(absl::Duration timeout);
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
   absl::Status SetDamagedDataAside(const absl::Status& damage,
                                    const Limit& limit);

@@ -31,8 +31,7 @@ struct ServerHost {
   // Does not wait.
   std::function<void()> shutdown = {};
   // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
-  std::function<absl::Status(const std::optional<Endpoint>&, bool has_sentinel)>
-      replicaof = {};
+  std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
   // Gets the directives and users as a command is about to leave them, so that the process'
   // other ports refuse whom this one will. It also obeys those that are about the process,
   // such as loglevel. An error refuses the command.
@@ -42,8 +41,6 @@ struct ServerHost {
       offer_password = {};
   // A sentinel has found a server that may need such an offer. Does not wait.
   std::function<void(const Endpoint&)> offer_to = {};
-  // The server at that address says that it is this one's rival. Does not wait.
-  std::function<void(const Endpoint&)> on_rival = {};
   // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
   std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/redis/commands/server_state.h"
-#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
 #include "vigil/redis/types/arguments.h"
@@ -18,16 +17,6 @@ bool IsMaster(const Call& call) {
   return call.service().node()->role().role == NodeRole::kMaster &&
          call.service().refusal() != Reason::kNotMaster &&
          !call.service().Following();
-}
-
-// A server logs in wherever it is sent. The user of the servers has that password already.
-bool MayLearnMasterAuth(const State& state, const Call& call) {
-  const acl::User& user = call.session().client().user();
-  const RedisCommand* const replicaof =
-      call.service().commands().Find("replicaof");
-  const std::string_view words[] = {"replicaof", "no", "one"};
-  return user.name() == state.host.config.Text("masteruser") ||
-         (replicaof != nullptr && !CheckRights(user, *replicaof, words));
 }
 
 // As in Redis, read replicas count. No Ack waits for them, so only the status
@@ -165,6 +154,9 @@ Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
   // No master yet. Probes tell by this address that a replica has not been placed.
   if (name.empty() && status.last_index == 0)
     return host.config.replicaof().value_or(Endpoint{});
+  // As in Redis, the master of a chained server is the replica that it follows (ShownStatus).
+  if (status.chained && host.replicaof && name == status.role.master)
+    return RedisAddressOf({name, address});
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
   return RedisAddressOf(
       it != status.members.end() ? *it : MemberStatus{name, address});
@@ -226,8 +218,7 @@ void ReplicaOf(State& state, Call& call) {
         "ERR this node's application decides about its group; see vigil-cli");
   }
   call.session().Offload(call.reply, [&state, master]() -> WriteReply {
-    return [done = state.host.replicaof(master, HasSentinel(state))](
-               Reply& reply) {
+    return [done = state.host.replicaof(master)](Reply& reply) {
       if (!absl::IsAlreadyExists(done)) return ReplyWith(done, reply);
       reply.Status("OK Already connected to specified master");
     };
@@ -375,13 +366,6 @@ void ReplConf(State& state, Call& call) {
                               : std::nullopt;
       server && obeys && state.host.offer_to) {
     state.host.offer_to(*server);
-    return call.reply.Ok();
-  }
-  if (const auto rival = call.size() == 3 && Is(call[1], "rival")
-                             ? Endpoint::Parse(call[2])
-                             : std::nullopt;
-      rival && state.host.on_rival && MayLearnMasterAuth(state, call)) {
-    state.host.on_rival(*rival);
     return call.reply.Ok();
   }
   // What redis-cli --rdb sends before SYNC.

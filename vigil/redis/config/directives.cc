@@ -82,6 +82,7 @@ constexpr Directive kOthers[] = {
     {"latency-monitor-threshold", Number(0), "0", kLive},
     // --- Vigil's own
     {"group-secret", kText, "", kAtStart},
+    {"initial-members", kOwn, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
     // --- Without effect
     {"aof-disable-auto-gc", kFlag, "no", kNone, kOwnLog},
@@ -328,6 +329,14 @@ absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
     if (words == Words{""}) return "";
     if (words.size() % 2 != 0 || !std::ranges::all_of(words, is_count))
       return Invalid("Invalid save parameters");
+  }
+  if (name == "initial-members") {
+    const auto is_valid = [&](const std::string& word) {
+      return Endpoint::Parse(word) && std::ranges::count(words, word) == 1;
+    };
+    if (words.size() > 7 || !std::ranges::all_of(words, is_valid))
+      return Invalid(
+          "argument must be up to 7 different addresses, each as HOST:PORT");
   }
   if (name == "replicaof") {
     if (words.size() != 2) return Invalid("wrong number of arguments");

@@ -18,6 +18,7 @@ namespace {
 using Words = std::vector<std::string>;
 
 constexpr char kVotersNote[] = "#known-servers";  // HOST:PORT ... NAME ...
+constexpr char kMasterNote[] = "#last-master";    // HOST:PORT
 
 std::string LineOf(Words words) {
   for (std::string& word : words) {
@@ -274,11 +275,15 @@ absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
   if (master) line = {"replicaof", master->host, absl::StrCat(master->port)};
   if (!known.voters.empty()) {
     note = {rewrite::kVotersNote};
-    for (const Endpoint& voter : known.voters) note.push_back(voter.ToString());
+    note.insert(note.end(), known.voters.begin(), known.voters.end());
     note.insert(note.end(), known.names.begin(), known.names.end());
   }
   rewrite::Put(source.file.text, {"replicaof"}, line);
   rewrite::Put(source.file.text, {rewrite::kVotersNote}, note);
+  rewrite::Put(source.file.text, {rewrite::kMasterNote},
+               known.last_master.empty()
+                   ? rewrite::Words{}
+                   : rewrite::Words{rewrite::kMasterNote, known.last_master});
   const auto next = rewrite::ReadBack<Config>(source, /*sentinel=*/false);
   if (!next.ok()) return next.status();
   if (next->replicaof() == master) return source.file.text;
@@ -289,12 +294,14 @@ absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
 KnownServers NotedServers(const std::string& text) {
   KnownServers known;
   for (const auto line : absl::StrSplit(text, '\n')) {
-    if (rewrite::KeyOf(line)[0] != rewrite::kVotersNote) continue;
+    const rewrite::Words key = rewrite::KeyOf(line);
+    if (key[0] == rewrite::kMasterNote) known.last_master = key.back();
+    if (key[0] != rewrite::kVotersNote) continue;
     const std::vector<std::string> words =
         absl::StrSplit(line, absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
     for (size_t i = 1; i < words.size(); ++i) {
       if (const auto voter = Endpoint::Parse(words[i])) {
-        known.voters.push_back(*voter);
+        known.voters.push_back(voter->ToString());
       } else {
         known.names.push_back(words[i]);
       }

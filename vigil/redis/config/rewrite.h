@@ -46,10 +46,13 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
                                               bool is_new,
                                               const ConfigSource& source);
 
-// What the file of a master says about its group, in a comment.
+// What the file of a server says about its group, in comments. Addresses are "host:port".
 struct KnownServers {
-  std::vector<Endpoint> voters = {};    // the server itself first
+  std::vector<std::string> voters =
+      {};  // addresses, that of the server itself first
   std::vector<std::string> names = {};  // of its present and former peers
+  // The address in `replicaof`, if no operator has chosen it.
+  std::string last_master = {};
   friend bool operator==(const KnownServers&, const KnownServers&) = default;
 };
 // With `master` as replicaof, and `known` where NotedServers reads it.

@@ -128,7 +128,9 @@ NodeStatus Service::ShownStatus() const {
     status.role = {.epoch = status.role.epoch};
     status.linked = false;
   }
-  if (status.role.master.empty()) status.role.master_address = standby_.master;
+  if (status.role.master.empty() ||
+      (status.chained && !standby_.master.empty()))
+    status.role.master_address = standby_.master;
   return status;
 }
 

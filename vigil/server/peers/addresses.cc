@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/server/process/system.h"
 
@@ -95,6 +97,23 @@ std::string Addresses::ListenHost(const std::string& own) const {
   if (protected_) return "127.0.0.1";
   if (!bound_.empty()) return bound_.front();
   return own.find(':') == std::string::npos ? "0.0.0.0" : "::";
+}
+
+std::string NodeNameOf(const std::string& machine, const Endpoint& address) {
+  // A host name stays with its server, also in a container that is made anew.
+  std::string name =
+      address.has_host_name() ? address.host : machine + "-" + address.host;
+  std::ranges::replace_if(
+      name,
+      [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; },
+      '_');
+  if (constexpr size_t kBytesMax = 58;
+      name.size() > kBytesMax) {  // 64 with the port
+    uint32_t hash = 2166136261;   // FNV-1a, which no version changes
+    for (const unsigned char c : name) hash = (hash ^ c) * 16777619;
+    name = absl::StrCat(name.substr(0, kBytesMax - 8), absl::Hex(hash));
+  }
+  return absl::StrCat(name, "-", address.port);
 }
 
 }  // namespace vigil::redis

@@ -48,6 +48,10 @@ class Addresses {
   bool protected_ = false;
 };
 
+// The name of a new node. A server that has lost its disk gets its old one, and a stranger
+// that has only got its IP address does not.
+std::string NodeNameOf(const std::string& machine, const Endpoint& address);
+
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_PEERS_ADDRESSES_H_

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/redis/client/openssl_resp_client.h"
-#include "vigil/server/placement/server_facts.h"
+#include "vigil/server/peers/server_info.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {

@@ -3,715 +3,545 @@
 #include <algorithm>
 #include <utility>
 
-#include "vigil/redis/config/deployment.h"
+#include "absl/algorithm/container.h"
+#include "vigil/server/placement/split_brain.h"
 
 namespace vigil::redis {
 namespace {
 
-using Company = PlacementState::Company;
-using Intent = PlacementState::Intent;
 using Step = Placement::Step;
 
-// A group has seven voters at most. Former ones are forgotten in the end.
-constexpr size_t kPeersMax = 16;
+// A group has 39 nodes at most.
+constexpr size_t kPeersMax = 64;
+// A claim that lasts is repeated within six seconds.
+constexpr absl::Duration kClaimValidity = absl::Seconds(8);
+// Time for sentinels to reach a server that has just started, before it gives up any write.
+constexpr absl::Duration kYieldDelay = absl::Seconds(3);
+// Time for an operator to finish a failover by hand. Redis' sentinels wait about as long.
+constexpr absl::Duration kReclaimDelay = absl::Seconds(10);
 
-bool FollowsRedis(const ServerFacts& own) {
-  return own.is_master() && !own.source.empty();
-}
-
-// Nothing, not even a place in a group.
-bool IsNew(const ServerFacts& own) {
-  return own.lineage.empty() && !own.has_master() && !own.SharesVotes();
-}
-
-// Who speaks for the group of `server`: its master, or itself if it has none.
-std::optional<ServerFacts> LeaderOf(const std::optional<ServerFacts>& server,
-                                    Look look) {
-  if (!server || !server->has_master() || server->is_master()) return server;
-  return MasterBehind(server, look);
-}
-
-// `server`; or, if that is empty, the one that it is to follow. An empty server
-// cannot tell a node who the members are.
-std::optional<ServerFacts> SourceOf(const std::optional<ServerFacts>& server,
-                                    Look look) {
-  if (!server || !server->lineage.empty() || server->is_redis) return server;
-  const auto next = look(server->master_address);
-  return next && !next->lineage.empty() ? next : server;
-}
-
-// The servers that a master knows, and that do not follow it.
-std::vector<std::string> MissingServers(const ServerFacts& own,
-                                        std::vector<std::string> known) {
-  for (const MemberStatus& member : own.members) {
-    if (std::ranges::count(known, member.address) == 0)
-      known.push_back(member.address);
-  }
-  std::erase_if(known, [&](const std::string& address) {
-    return address == own.address ||
-           std::ranges::count(own.replicas, address) > 0;
-  });
-  return known;
-}
-
-// Whether it is time to look at a server again. Not often, because a dead host takes a while.
-bool IsDue(MonoTime& next_look, MonoTime now) {
-  if (now < next_look) return false;
-  next_look = now + kGracePeriod;
-  return true;
+// Where the group expects this node. A copy of a directory finds its original there.
+std::string RecordedAddress(const ServerFacts& own) {
+  return own.listed && own.Find(own.name) ? own.Find(own.name)->address
+                                          : own.address;
 }
 
 }  // namespace
 
-// --- Inputs and outputs
+// --- Inputs
 
-Placement::Placement(PlacementState state, Settings settings)
+Placement::Placement(PlacementState state, PlacementSettings settings,
+                     bool is_new)
     : state_(std::move(state)), settings_(std::move(settings)) {
-  const bool edited = std::exchange(state_.file_master, settings_.replicaof) !=
-                      settings_.replicaof;
-  // Voters elect their master. If they cannot, the files say who it is, as in Redis.
-  if (edited || (state_.voted() && state_.intent != Intent::kOrdered))
-    state_.master = settings_.replicaof;
-  if (edited) state_.intent = Intent::kOrdered;
+  const std::string& line = settings_.replicaof;
+  // A chart that writes its first file again only removes the line that Vigil has added.
+  if (std::exchange(state_.file_master, line) != line &&
+      !(line.empty() && state_.operators_master.empty())) {
+    state_.master = line;
+    state_.requested = !settings_.replicaof_is_generated;
+    if (state_.requested) state_.operators_master = line;
+  }
+  if (settings_.backup_ms != 0) state_.backup_ms = settings_.backup_ms;
+  if (state_.backup_ms != 0 && settings_.dump != Origin::kEmpty)
+    settings_.dump = Origin::kBackup;
+  if (is_new) state_.requested = false;
+  bootstrap_.may_found = PlanBootstrap(settings_, state_, {}, {}).may_found;
+  if (is_new && bootstrap_.may_found && ToProbe({}).empty())
+    bootstrap_.kind = BootstrapPlan::kFound;
 }
 
-void Placement::Begin(Look look) {
-  // A first file is no edit. And a backup must not be replaced by the data of an empty master.
-  const bool waits =
-      state_.master.empty() || settings_.files == History::kRestored;
-  state_.intent = waits ? Intent::kUndecided : Intent::kNone;
-  // Somebody may have emptied only its node's directory.
-  state_.company = Company::kAlone;
-  state_.history = History::kEmpty;
+void Placement::OnRequest(const std::string& master, MonoTime now) {
+  // Operators repeat a request until it is fulfilled.
+  if (!state_.requested || !requested_at_ || master != state_.master)
+    requested_at_ = now;
+  if (master != state_.master) bootstrap_ = {};
+  state_.master = state_.operators_master = master;
+  state_.requested = true;
   state_.superseded_by.clear();
-  if (waits)
-    FoundOrJoin(Describe({state_.name, state_.address}), look,
-                absl::ZeroDuration());
+  node_.confirmed_master.clear();
 }
 
-bool Placement::FindMaster(Look look) {
-  if (!state_.founds()) return false;
-  return std::ranges::any_of(settings_.hints, [&](const std::string& hint) {
-    const auto master = MasterBehind(look(hint), look);
-    if (master && master->Lists(state_.name)) state_.master = master->address;
-    return !state_.master.empty();
-  });
+void Placement::OnClaimed(const std::string& claimer, MonoTime now) {
+  node_.claims[claimer] = {now + kClaimValidity};
 }
 
-void Placement::OnOpened(bool has_writes, MonoTime now) {
-  seed_ = state_.seed();
-  if (has_writes && state_.history == History::kEmpty && state_.founds())
-    state_.history = std::max(settings_.files, History::kYoung);
-  if (auto* const obeying = std::get_if<Obeying>(&phase_)) {
-    obeying->order = Order(now);
-  } else {
-    phase_ = Starting{};
+void Placement::OnHandedOver(const std::string& successor) {
+  if (state_.master.empty()) state_.master = successor;
+}
+
+ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
+  if (std::exchange(is_starting_, false) &&
+      (own.shares_votes() || !own.has_group())) {
+    // Charts write a new file for each start. To a voter, `replicaof` only says where to look.
+    state_.requested = false;
+    if (own.shares_votes()) state_.master = settings_.replicaof;
+  }
+  if (!node_.last || own.has_master() || own.syncing) node_.waiting_since = now;
+  std::erase_if(node_.claims,
+                [&](const auto& each) { return now >= each.second.until; });
+  if (own.has_group()) TrackGroup(own);
+  own.pending = (state_.requested && !state_.master.empty()) ||
+                !state_.superseded_by.empty();
+  own.may_found = !own.has_group() && bootstrap_.may_found;
+  own.dump = settings_.dump;
+  own.replicaof = state_.master;
+  for (const auto& [name, address] : state_.peers) {
+    if (!address.empty() && !own.Find(name)) own.dropped.push_back(name);
+  }
+  return node_.last.emplace(std::move(own));
+}
+
+void Placement::TrackGroup(const ServerFacts& own) {
+  bootstrap_ = {BootstrapPlan::kJoin};
+  // A backup counts as one only once.
+  settings_.dump = std::min(settings_.dump, Origin::kOwnDump);
+  state_.backup_ms = 0;
+  // As in Redis, a failover overrules the request to follow a server that is down.
+  if (own.is_master() && node_.last && node_.last->shares_votes() &&
+      !node_.last->has_master())
+    state_.requested = false;
+  if (own.has_master() && !state_.requested) {
+    // The operator's spelling of the address stays until the master changes.
+    std::string& confirmed = node_.confirmed_master;
+    const bool has_changed =
+        !confirmed.empty() && confirmed != own.master && !own.chained;
+    if (own.is_master() || state_.master.empty() || has_changed)
+      state_.master = own.is_master() ? own.source : own.master_address;
+    if (state_.master == own.master_address) confirmed = own.master;
+  }
+  // A node that catches up passes through the members from before its time.
+  if (!own.listed) return;
+  // A server that the group has removed is free. A takeover drops servers that may have newer data.
+  if (node_.last && node_.last->listed &&
+      node_.last->recovery == own.recovery) {
+    for (const NodeFacts::Member& member : node_.last->members)
+      state_.peers.erase(member.name);
+  }
+  if (state_.peers.size() > kPeersMax || state_.peers.contains(""))
+    state_.peers.clear();
+  for (const NodeFacts::Member& member : own.members) {
+    if (member.name != own.name) state_.peers[member.name] = member.address;
   }
 }
 
-void Placement::OnOrder(const std::string& master, MonoTime now, bool watched) {
-  const auto* const before = std::get_if<Obeying>(&phase_);
-  if (master.empty()) {
-    state_.superseded_by.clear();
-    phase_ = Promoting{watched};
-  } else if (before == nullptr || !pending()) {
-    phase_ = Obeying{Order(now), /*from_file=*/false};
-  } else if (master !=
-             state_.master) {  // operators repeat an order until it is obeyed
-    phase_ = Obeying{Order(now), before->from_file};
+// --- Outputs
+
+std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
+  std::set<std::string> addresses = {RecordedAddress(own)};
+  const bool is_confirmed =
+      own.follows_redis
+          ? !own.source_lost
+          : own.has_master() && node_.confirmed_master == own.master;
+  if (state_.requested || !is_confirmed) addresses.insert(state_.master);
+  if (!state_.requested && !own.follows_redis) {
+    addresses.insert(state_.superseded_by);
+    for (const auto& [claimer, claim] : node_.claims) addresses.insert(claimer);
+    if (own.is_master() || !own.has_master()) {
+      addresses.insert(settings_.hints.begin(), settings_.hints.end());
+      addresses.insert(settings_.initial_members.begin(),
+                       settings_.initial_members.end());
+      for (const auto& [name, address] : state_.peers)
+        addresses.insert(address);
+      for (const std::string& linked : own.replicas) addresses.erase(linked);
+    }
   }
-  state_.master = master;
-  state_.intent = Intent::kOrdered;
+  addresses.erase("");
+  addresses.erase(state_.address);
+  return addresses;
 }
 
-ServerFacts Placement::Describe(ServerFacts node) const {
-  node.strict |= settings_.strict;
-  node.pending = pending();
-  node.stores = settings_.stores;
-  Standing& standing = node.standing;
-  standing.history = std::max(standing.history, state_.history);
-  standing.promised = node.strict && state_.voted() && node.has_history();
-  standing.detached = state_.company == Company::kDetached;
-  standing.peers = state_.peers;
-  standing.hints = settings_.hints;
-  standing.superseded_by = state_.superseded_by;
-  return node;
-}
-
-bool Placement::pending() const {
-  if (!state_.superseded_by.empty()) return true;
-  if (const auto* const obeying = std::get_if<Obeying>(&phase_))
-    return obeying->order.pending();
-  return state_.intent == Intent::kFoundForRedis ||
-         (state_.intent == Intent::kOrdered && !state_.master.empty());
-}
-
-std::string Placement::Refusal() const {
-  if (const std::string& rival = state_.superseded_by; !rival.empty()) {
-    return "this server's group and that of " + rival +
-           " both have a master, and the other one goes on. To follow it could "
-           "lose a quorum's writes or a backup. Copy the keys that you need, "
-           "and send each server of this group REPLICAOF with that address. Or "
-           "stop the other group, and send these servers REPLICAOF NO ONE and "
-           "all sentinels SENTINEL REMOVE and MONITOR";
+NodeRoute Placement::route() const {
+  NodeRoute route{
+      .operators_seed = state_.operators_master,
+      .may_chain =
+          state_.follows_operator() &&
+          !absl::c_linear_search(settings_.initial_members, state_.address),
+      .initial_master =
+          settings_.replicaof.empty() ? state_.address : settings_.replicaof,
+      .founded_ms = state_.backup_ms};
+  if (bootstrap_.kind == BootstrapPlan::kFound) {
+    if (state_.master.empty()) route.origin = settings_.dump;
+    if (route.origin != Origin::kBackup) route.founded_ms = 0;
+    route.may_chain = false;
+    return route;
   }
-  if (pending()) {
+  // A node whose only seed is its own address waits. So no empty master replaces a dump.
+  const bool joins = settings_.dump == Origin::kEmpty ||
+                     bootstrap_.kind == BootstrapPlan::kJoin;
+  route.may_chain &= joins;
+  route.seeds = {joins && !state_.master.empty() ? state_.master
+                                                 : state_.address};
+  // A host name or a tunnel may outlast the addresses of the members.
+  if (node_.last && node_.last->listed && !state_.operators_master.empty())
+    route.seeds.push_back(state_.operators_master);
+  return route;
+}
+
+std::string Placement::Refusal(const ServerFacts& own) const {
+  if (const std::string& winner = state_.superseded_by; !winner.empty()) {
+    return "the server " + winner +
+           " has other data, which go on in place of this server's. If this "
+           "lasts, "
+           "copy the keys that you need, and send each server of this group "
+           "REPLICAOF with that address. "
+           "To keep this server's data instead, stop the other group, and send "
+           "this group's master REPLICAOF NO ONE";
+  }
+  if (own.pending) {
     return "this server is about to follow " + state_.master +
            ". If this lasts, send it REPLICAOF with another address, or "
            "REPLICAOF NO ONE";
   }
-  if (std::holds_alternative<Suspecting>(phase_)) {
-    return "a sentinel knows an older group that has a server of this name, "
-           "and that is out of reach. If it is gone for good, send all "
-           "sentinels SENTINEL REMOVE and MONITOR";
-  }
-  if (state_.intent == Intent::kUndecided && !state_.master.empty()) {
-    return "this server has a backup in its dir, and follows " + state_.master +
-           " only when that has had a write. To restore the backup, send this "
-           "server "
-           "REPLICAOF NO ONE, and the others REPLICAOF with its address. To "
-           "pass the backup over, send "
-           "it REPLICAOF with its master's address";
-  }
-  if (settings_.strict && state_.intent == Intent::kUndecided) {
-    return "this server has no data, and waits for the servers that its files "
-           "name. If they are gone for good, send it REPLICAOF NO ONE";
-  }
-  // A founder beside which nobody has voted yet may be a member without its disk.
-  if (settings_.strict && state_.master.empty() && !state_.voted()) {
-    return "this server waits for a replica, because it has write-ack quorum. "
-           "Start another server with replicaof and this server's address";
-  }
-  return {};
+  if (!own.has_group())
+    return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
+  if (!own.strict || !own.is_master() || own.follows_redis) return {};
+  const auto founders = std::ssize(settings_.initial_members);
+  if (!own.has_writes && own.voters() < founders)
+    return "this server waits until all its initial-members have joined it";
+  // A single server is no quorum, unless an operator has said so, or has removed the others.
+  const bool has_shrunk = own.members_version > 1 && own.members.size() == 1;
+  if (own.voters() > 1 || founders == 1 || has_shrunk) return {};
+  return "this server waits for a replica, because it has write-ack quorum. "
+         "Start another server with replicaof and this server's address";
 }
 
-std::string Placement::Alarm(const ServerFacts& node) const {
-  const auto* const member = std::get_if<Member>(&phase_);
-  if (member == nullptr || !node.is_master()) return {};
-  if (!member->older_data_at.empty()) {
-    return "its replica " + member->older_data_at +
-           " has older data that this master lacks, and does not follow it. "
-           "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
-           "the other servers `REPLICAOF` with its address. To give them up, "
-           "send each replica `REPLICAOF` with this master's address.";
+// --- Decisions
+
+Step Placement::Decide(const ServerFacts& own, const Probes& probes,
+                       MonoTime now) {
+  const Turn turn{own, probes, now};
+  node_.alarm.clear();
+  if (const ServerFacts* original =
+          ProvenAnswerOf(probes, RecordedAddress(own));
+      original && original->id == own.id && original->address != own.address) {
+    state_.name = settings_.new_name;
+    return settings_.replicaof.empty() ? Detach() : Join(settings_.replicaof);
   }
-  // After a takeover, the servers that return get their votes back on the sentinels' word.
-  const auto has_lost_vote = [&](const MemberStatus& each) {
-    return !Votes(each.kind) && std::ranges::count(state_.peers, each.name) > 0;
-  };
-  if (node.standing.named || node.SharesVotes() ||
-      std::ranges::none_of(node.members, has_lost_vote))
-    return {};
-  return "its replicas have lost their votes and no sentinel watches it, so "
-         "it would not be replaced if it failed. Start the sentinels. If the "
-         "servers have new addresses, send each sentinel `SENTINEL REMOVE`, "
-         "and `SENTINEL MONITOR` with this master's address. Without "
-         "sentinels, run `vigil-cli member add NAME` for each replica.";
+  if (state_.requested)
+    return state_.master.empty() ? Promote(turn) : FollowRequest(turn);
+  if (!own.has_group()) return Bootstrap(turn);
+  if (own.follows_redis) {
+    // If the server in that Redis' place is empty, this is the only copy.
+    const ServerFacts* const heir = AnswerOf(probes, own.source);
+    const bool joins = heir && heir->has_master() && !heir->pending &&
+                       heir->lineage != own.lineage &&
+                       (heir->has_writes || !own.has_writes);
+    return joins ? Join(own.source) : Step{};
+  }
+  if (const std::optional<Step> step = ResolveSplitBrain(turn)) return *step;
+  return own.is_master() ? DropDetached(turn) : FollowReplicaOf(turn);
 }
 
-Step Placement::Decide(const ServerFacts& node, const std::optional<Lead>& lead,
-                       Look look, MonoTime now) {
-  Remember(node);
-  const ServerFacts own = Describe(node);
-  const Turn turn{own, lead, look, now};
-  Next step;
-  while (!step)
-    step = std::visit([&](auto& phase) { return In(phase, turn); }, phase_);
-  return *step;
-}
-
-void Placement::Remember(const ServerFacts& node) {
-  if (node.lineage.empty()) return;
-  state_.history = std::max(state_.history, node.standing.history);
-  if (node.SharesVotes()) {
-    state_.company = Company::kVoted;
-  } else if (state_.company == Company::kDetached ? node.standing.named
-                                                  : !state_.voted()) {
-    state_.company =
-        node.members.size() > 1 ? Company::kReplicated : Company::kAlone;
-  }
-  std::vector<std::string>& peers = state_.peers;
-  for (const MemberStatus& member : node.members) {
-    if (Votes(member.kind) && member.name != node.name &&
-        std::ranges::count(peers, member.name) == 0)
-      peers.push_back(member.name);
-  }
-  if (peers.size() > kPeersMax) peers.erase(peers.begin());
-}
-
-// A server that its group has removed is free to serve others. A takeover removes nobody on purpose.
-void Placement::ForgetRemoved(const std::vector<MemberStatus>& before,
-                              const ServerFacts& own) {
-  for (const MemberStatus& member : before) {
-    if (own.Lists(member.name) || !own.SharesVotes()) continue;
-    std::erase(state_.peers, member.name);
-    std::erase(settings_.hints, member.address);
-  }
-}
-
-// --- Changes of the phase
-
-// Goes to the phase that the data call for. `master`: as for Member.
-Placement::Next Placement::Settle(const Turn& turn, std::string master) {
-  const MonoTime now = turn.now;
-  state_.intent = Intent::kNone;
-  if (FollowsRedis(turn.own)) {
-    state_.intent = Intent::kFollowRedis;
-    phase_ = FollowingRedis{now};
-  } else if (turn.own.lineage.empty()) {
-    phase_ = Joining{};
-  } else if (!state_.superseded_by.empty()) {
-    phase_ = Superseded{/*claimed=*/true, now};
-  } else if (turn.own.has_master()) {
-    // Its replicas get a moment to connect.
-    phase_ = Member{std::move(master), now, now + absl::Seconds(1)};
-  } else {
-    phase_ = Orphaned{std::move(master), now, now, now + kGracePeriod};
-  }
-  return std::nullopt;
-}
-
-// Empty `master`: it founds a group. An order stays in force until the new node has fulfilled it.
-Step Placement::Join(const std::string& master) {
-  if (state_.intent != Intent::kOrdered) state_.intent = Intent::kNone;
-  // Otherwise they are still the servers of this deployment.
-  if (state_.intent == Intent::kOrdered) state_.peers.clear();
-  state_.master = master;
-  state_.company = Company::kAlone;
-  state_.history = History::kEmpty;
+Step Placement::Join(std::string master) {
+  if (state_.requested) state_.peers.clear();
+  state_.master = std::move(master);
   state_.superseded_by.clear();
+  bootstrap_ = {BootstrapPlan::kJoin};
+  node_ = {};
   return {Step::kReplace};
 }
 
-Step Placement::Fork() {
-  const History history = std::min(state_.history, History::kYoung);
-  Join("");
-  state_.intent = Intent::kNone;
-  state_.company = Company::kDetached;
-  state_.history = history;
-  state_.peers.clear();
-  return {Step::kFork};
+// A request to follow a real Redis stays in force, because the server follows it as a master.
+Step Placement::Found() {
+  for (auto& [name, address] : state_.peers)
+    settings_.hints.push_back(std::exchange(address, {}));
+  const Step replace = Join(state_.requested ? state_.master : "");
+  bootstrap_ = {BootstrapPlan::kFound, {}, true};
+  return replace;
 }
 
-Step Placement::Refuse(const Turn& turn, std::string why) {
-  state_.master = seed_;
-  Settle(turn);
+Step Placement::Detach() {
+  state_ = {.name = state_.name,
+            .address = state_.address,
+            .file_master = state_.file_master,
+            .down_after = state_.down_after};
+  settings_.hints.clear();
+  node_ = {};
+  return {Step::kDetach};
+}
+
+Step Placement::Bootstrap(const Turn& turn) {
+  state_.superseded_by.clear();
+  if (bootstrap_.kind == BootstrapPlan::kFound || turn.own.has_master() ||
+      turn.own.syncing)
+    return {};
+  if (const ServerFacts* master = AnswerOf(turn.probes, state_.master);
+      master && master->is_redis) {
+    state_.requested = true;
+    return Found();
+  }
+  const std::string seed = route().seeds.front();
+  const BootstrapPlan plan = PlanBootstrap(settings_, state_, turn.probes,
+                                           turn.now - node_.waiting_since);
+  if (plan.kind == BootstrapPlan::kFound) {
+    bootstrap_.may_found = true;
+    return turn.own.may_found ? Found() : Step{};
+  }
+  if (plan.kind == BootstrapPlan::kJoin && plan.text != seed)
+    return Join(plan.text);
+  if (plan.kind != BootstrapPlan::kWait) node_.waiting_since = turn.now;
+  bootstrap_ = plan;
+  return {};
+}
+
+// --- An operator's requests
+
+Step Placement::Reject(const Turn& turn, std::string why) {
+  state_.requested = false;
+  state_.master = turn.own.is_master() ? "" : turn.own.master_address;
   return {Step::kRefuse, std::move(why)};
 }
 
-// --- A start
-
-Placement::Next Placement::In(Starting, const Turn& turn) {
-  if (const Next step = LeaveIfCopy(turn)) return step;
-  switch (state_.intent) {
-    case Intent::kNone:
-    case Intent::kFollowRedis:  // the data say so, or a promotion has ended it
-      return Settle(turn);
-    case Intent::kUndecided:
-      phase_ = Undecided{turn.now};
-      break;
-    case Intent::kOrdered:
-      // Charts write a new file for each start. To a voter it names only a seed.
-      if (turn.own.SharesVotes()) return Settle(turn);
-      phase_ = state_.master.empty()
-                   ? Phase(Promoting{/*watched=*/true})
-                   : Obeying{Order(turn.now), /*from_file=*/true};
-      break;
-    case Intent::kFoundForRedis:
-      phase_ = FoundingForRedis{};
-      break;
+Step Placement::Promote(const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  state_.requested = false;
+  if (own.follows_redis) return {Step::kLeaveRedis};
+  if (own.is_master() || (own.votes && !own.shares_votes())) return {};
+  if (!own.has_group()) {
+    if (!settings_.strict) return Found();
+    return Reject(turn,
+                  "this server has no data, and with write-ack quorum only "
+                  "initial-members begins a group");
   }
-  return std::nullopt;
-}
-
-// Until the group has recorded its new address, the original may answer at the old one.
-Placement::Next Placement::LeaveIfCopy(const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  const auto self =
-      std::ranges::find(own.members, own.name, &MemberStatus::name);
-  if (self == own.members.end() || self->address == own.address)
-    return std::nullopt;
-  const auto original = turn.look(self->address);
-  // The former address may still lead here.
-  if (!original || original->name != own.name ||
-      original->address == own.address || original->lineage != own.lineage)
-    return std::nullopt;
-  // The directory never overrules the file.
-  state_.name = settings_.new_name;
-  state_.intent = Intent::kNone;
-  state_.peers.clear();
-  return settings_.replicaof.empty() ? Fork() : Join(settings_.replicaof);
-}
-
-// --- Without data
-
-Placement::Next Placement::In(Undecided phase, const Turn& turn) {
-  if (!turn.own.lineage.empty()) return Settle(turn);
-  // Its former group may have found its node.
-  if (!turn.own.members.empty()) return Step{};
-  return FoundOrJoin(turn.own, turn.look, turn.now - phase.since);
-}
-
-Step Placement::FoundOrJoin(const ServerFacts& own, Look look,
-                            absl::Duration waited) {
-  if (const auto hint = HintedGroup(own, look)) return Join(*hint);
-  if (!state_.master.empty()) {
-    const auto source = SourceOf(look(state_.master), look);
-    const bool is_safe = source && (source->has_history() || source->is_redis);
-    return is_safe ? Join(state_.master) : Step{};
-  }
-  const std::vector<std::string>& hints = settings_.hints;
-  // A server that does not answer may have the group's data.
-  const auto all_answer = [&] {
-    return std::ranges::all_of(hints, [&](const std::string& hint) {
-      return hint == state_.address || look(hint);
-    });
-  };
-  const bool is_first = hints.empty() || hints.front() == state_.address;
-  const bool founds = waited >= kGracePeriod ? !settings_.strict || all_answer()
-                                             : is_first && all_answer();
-  return founds ? Join("") : Step{};
-}
-
-// A hint that leads to its group. One stale address may be a stranger's by now.
-std::optional<std::string> Placement::HintedGroup(const ServerFacts& own,
-                                                  Look look) const {
-  const std::vector<std::string>& hints = settings_.hints;
-  const auto is_hinted = [&](const MemberStatus& each) {
-    return std::ranges::count(hints, each.address) > 0;
-  };
-  const bool would_load =
-      state_.intent == Intent::kUndecided && settings_.files != History::kEmpty;
-  for (const std::string& hint : hints) {
-    const auto other = hint == seed_ ? std::nullopt : look(hint);
-    if (!other || other->lineage.empty() ||
-        (would_load && other->standing.history == History::kEmpty))
-      continue;
-    // Each replica of a Redis follows it in a group of its own, so that Redis' Sentinels see it.
-    if (!other->source.empty() && !state_.master.empty()) continue;
-    if (hint == hints.front() || AreRelated(own, *other) ||
-        std::ranges::count_if(other->members, is_hinted) > 1)
-      return hint;
-  }
-  return std::nullopt;
-}
-
-Placement::Next Placement::In(Joining, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  if (!own.lineage.empty() || FollowsRedis(own)) return Settle(turn);
-  if (state_.master != seed_) return Join(state_.master);
-  if (seed_.empty() || own.has_master()) return Step{};
-  const auto seed = turn.look(seed_);
-  if (seed && seed->is_redis && IsNew(own)) return FoundForRedis();
-  if (const auto source = SourceOf(seed, turn.look);
-      source && !source->lineage.empty())
-    return source->name == seed->name ? Step{} : Join(seed->master_address);
-  const auto hint = HintedGroup(own, turn.look);
-  return hint ? Join(*hint) : Step{};
-}
-
-// --- In a group
-
-Placement::Next Placement::In(Member& phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  if (own.lineage.empty() || !own.has_master() || FollowsRedis(own))
-    return Settle(turn, phase.master);
-  ForgetRemoved(std::exchange(phase.members, own.members), own);
-  if (!own.has_history()) phase.history_since = turn.now;
-  if (turn.now - phase.history_since >= kEstablishedAfter)
-    state_.history = History::kEstablished;
-  // The operator's spelling stays until the master changes.
-  const std::string former = std::exchange(phase.master, own.master);
-  if ((!former.empty() && former != own.master) ||
-      own.is_master() != state_.master.empty())
-    state_.master = own.is_master() ? "" : own.master_address;
-
-  NoteOlderData(phase, turn);
-  if (turn.lead)
-    return own.is_master() ? Meet(*turn.lead, turn)
-                           : MeetAsReplica(*turn.lead, turn);
-  if (!IsDue(phase.next_look, turn.now)) return Step{};
-  if (const Next step = LeaveIfCopy(turn)) return step;
-  const std::vector<std::string> missing = MissingServers(own, settings_.hints);
-  if (!own.is_master() || missing.empty()) return Step{};
-  return Meet({missing[phase.looks++ % missing.size()]}, turn);
-}
-
-void Placement::NoteOlderData(Member& phase, const Turn& turn) {
-  if (turn.now >= phase.older_data_until) phase.older_data_at.clear();
-  if (!turn.lead || turn.lead->claimed) return;
-  const auto teller = turn.look(turn.lead->address);
-  if (!teller || !AwaitsDecision(*teller, turn.own)) return;
-  phase.older_data_at = teller->address;
-  // The server tells its master once in each grace period, and one message may be lost.
-  phase.older_data_until = turn.now + 2.5 * kGracePeriod;
-}
-
-Placement::Next Placement::In(Orphaned& phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  if (own.lineage.empty() || own.has_master())
-    return Settle(turn, phase.master);
-  if (own.retired) {
-    for (const MemberStatus& member : own.members) {
-      const auto master = MasterBehind(turn.look(member.address), turn.look);
-      if (master && master->lineage == own.lineage)
-        return Join(master->address);
-    }
-  }
-  const bool is_due = IsDue(phase.next_look, turn.now);
-  if (const Next step = is_due ? LeaveIfCopy(turn) : std::nullopt) return step;
-  return turn.lead ? Meet(*turn.lead, turn) : FollowLine(phase, turn, is_due);
-}
-
-Step Placement::FollowLine(Orphaned& phase, const Turn& turn, bool may_tell) {
-  const ServerFacts& own = turn.own;
-  const bool votes = own.HasVoter(own.name);
-  if (state_.master.empty() || (own.strict && votes && own.has_history()))
-    return {};
-  // Its own group comes first: sentinels need this long to promote a single survivor.
-  const absl::Duration patience =
-      votes ? state_.down_after + 2 * kGracePeriod : kGracePeriod;
-  const auto server = turn.now - phase.since < patience
-                          ? std::nullopt
-                          : turn.look(state_.master);
-  const auto master = MasterBehind(server, turn.look);
-  const bool is_kin = master && master->lineage == own.lineage;
-  if (!master || (is_kin && (master->Lists(own.name) || own.syncing))) {
-    phase.apart_since = turn.now;
-    return {};
-  }
-  // Its node may be about to find that master, which has only just appeared.
-  if (is_kin && turn.now - phase.apart_since < kGracePeriod) return {};
-  // An operator has sent its former master to another group. As in Redis, the replicas go along.
-  const bool is_led_away = !server->is_master() && own.HasVoter(server->name) &&
-                           !own.Lists(master->name);
-  if (AwaitsDecision(own, *master) && !is_led_away)
-    return may_tell ? Step{Step::kTell, master->address} : Step{};
-  // Even sentinels do not give a master that has lost its data a replica that has more.
-  const bool is_outranked = !is_kin && master->standing.named &&
-                            own.Lists(master->name) && Outranks(own, *master);
-  const bool has_more =
-      own.has_history() && (!master->has_history() || is_outranked);
-  return has_more ? Step{} : Join(state_.master);
-}
-
-// --- Rivals
-
-// REQUIRES: it is master, or has none.
-Step Placement::Meet(const Lead& lead, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  const auto server = turn.look(lead.address);
-  if (!server && lead.claimed && own.strict && own.is_master() &&
-      own.standing.history == History::kEmpty && !own.standing.named)
-    phase_ = Suspecting{turn.now + 2 * kGracePeriod};
-  const auto rival = LeaderOf(server, turn.look);
-  if (!rival) return {};
-  switch (Judge(own, *rival, lead.claimed)) {
-    case Verdict::kNoRivals:
-    case Verdict::kWaits:
-      return {};
-    case Verdict::kGoesOn:
-      return {Step::kTell, rival->address};
-    case Verdict::kFollows:
-    case Verdict::kRefuses:
-      break;
-  }
-  // Sentinels that have just started name nobody yet. Redis, too, waits for some seconds.
-  const bool may_change = rival->lineage == own.lineage ||
-                          own.standing.detached ||
-                          own.standing.history == History::kEstablished;
-  if (!may_change) return Yield({rival->address, lead.claimed}, turn.now);
-  phase_ =
-      Contesting{{rival->address, lead.claimed}, turn.now + 2 * kGracePeriod};
-  return {};
-}
-
-// Its master decides for the group.
-Step Placement::MeetAsReplica(const Lead& lead, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  const auto master = turn.look(own.master_address);
-  if (!master) return {};
-  // So that a failover does not end the refusal.
-  if (const std::string& by = master->standing.superseded_by; !by.empty())
-    return Yield({by, lead.claimed}, turn.now);
-  // As Redis' sentinels correct a replica that follows a stranger.
-  const auto claimer = MasterBehind(turn.look(lead.address), turn.look);
-  const bool has_strayed = lead.claimed && claimer && claimer->standing.named &&
-                           claimer->Lists(own.name) && !own.standing.promised &&
-                           !AreRelated(*master, *claimer);
-  return has_strayed ? Join(claimer->address) : Step{};
-}
-
-// It stops taking writes. The next turn may give up its data.
-Step Placement::Yield(const Lead& rival, MonoTime now) {
-  state_.superseded_by = rival.address;
-  phase_ = Superseded{rival.claimed, now};
-  return {};
-}
-
-Placement::Next Placement::In(Suspecting phase, const Turn& turn) {
-  if (turn.now >= phase.until || turn.own.standing.named ||
-      !turn.own.is_master())
-    return Settle(turn);
-  return turn.lead ? Meet(*turn.lead, turn) : Step{};
-}
-
-Placement::Next Placement::In(Contesting phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  if (own.has_master() && !own.is_master()) {
-    state_.master = own.master_address;
-    return Settle(turn);
-  }
-  if (turn.now < phase.until) return Step{};
-  const auto rival = LeaderOf(turn.look(phase.rival.address), turn.look);
-  if (rival && Judge(own, *rival, phase.rival.claimed) >= Verdict::kFollows)
-    return Yield({rival->address, phase.rival.claimed}, turn.now);
-  Settle(turn);
-  return Step{};
-}
-
-Placement::Next Placement::In(Superseded& phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  const auto resume = [&] {
-    state_.superseded_by.clear();
-    Settle(turn);
-    return Step{};
-  };
-  if (!IsDue(phase.next_look, turn.now) && !turn.lead) return Step{};
-  if (own.has_master() && !own.is_master()) {
-    const auto master = turn.look(own.master_address);
-    return master && master->standing.superseded_by.empty() ? resume() : Step{};
-  }
-  const auto server = turn.look(state_.superseded_by);
-  // Its own replica.
-  if (server && server->master == own.name) return resume();
-  const auto rival = LeaderOf(server, turn.look);
-  switch (rival ? Judge(own, *rival, phase.claimed) : Verdict::kWaits) {
-    case Verdict::kNoRivals:
-    case Verdict::kGoesOn:
-      return resume();
-    case Verdict::kWaits:
-      // A rival that is out of reach goes on, and only quorum writes promise more than Redis does.
-      return own.standing.promised ? Step{} : resume();
-    case Verdict::kRefuses:
-      return Step{};
-    case Verdict::kFollows:
-      break;
-  }
-  Join(rival->address);
-  return Step{own.has_history() ? Step::kReplace : Step::kReplaceIfEmpty};
-}
-
-// --- Orders
-
-Placement::Next Placement::In(Obeying& phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  const auto target = turn.look(state_.master);
-  if (target && target->is_redis) return ObeyRedis(turn, phase.from_file);
-  // It has nothing to lose, and its node joins whatever group its seed has.
-  if (own.lineage.empty())
-    return state_.master != seed_ ? Join(state_.master) : Step{};
-  const bool can_reseed = seed_ != state_.master && settings_.stores;
-  switch (phase.order.Decide(own, target, can_reseed, turn.look, turn.now)) {
-    case Order::Outcome::kWait:
-      return Step{};
-    case Order::Outcome::kFulfilled:
-    case Order::Outcome::kOverruled:
-      return Settle(turn);
-    case Order::Outcome::kAbandoned:
-      state_.master = own.is_master() ? "" : own.master_address;
-      Settle(turn);
-      return Step{
-          Step::kRefuse,
-          "that server has not become master, so this one stays in its group"};
-    case Order::Outcome::kRefused:
-      return Refuse(turn,
-                    "this server votes in another group; remove it there "
-                    "first, with vigil-cli member remove");
-    case Order::Outcome::kHandOver:
-      return Step{Step::kHandOver, target->name};
-    case Order::Outcome::kReseed:
-      return Step{Step::kReopen};
-    case Order::Outcome::kJoin:
-      break;
-  }
-  return Join(state_.master);
-}
-
-Placement::Next Placement::In(Promoting phase, const Turn& turn) {
-  const ServerFacts& own = turn.own;
-  Settle(turn);
-  if (FollowsRedis(own)) return Step{Step::kLeaveRedis};
-  if (own.is_master()) return Step{};
-  // Once the sentinels are gone, this is how an operator gets a copy to play with.
-  const bool detaches = !phase.watched && !own.strict && own.has_master();
-  const bool stays = own.SharesVotes() && !detaches;
-  if (stays && own.has_master()) return Step{Step::kHandOver, own.name};
-  if (stays && own.strict) {
-    return Refuse(
+  if (const NodeFacts::Member* self = own.Find(own.name);
+      own.strict && self && self->votes) {
+    return Reject(
         turn,
-        "this server does not reach its master. The others may only be cut off "
-        "from it, and would lose their writes. If they are gone for good, run: "
-        "vigil-cli --address " +
+        "this server votes in a group with write-ack quorum. To make it "
+        "master, send FAILOVER to its master. "
+        "If most servers are gone for good, run: vigil-cli --address " +
             own.address + " recover");
   }
-  if (own.lineage.empty()) return seed_.empty() ? Step{} : Join("");
-  if (stays) return Step{Step::kTakeOver};
-  if (own.HasVoter(own.name) && !detaches) return Step{};  // it elects itself
-  // A takeover spares a second copy in memory. But it would depose a master that lives,
-  // which Redis leaves alone.
-  if (!settings_.stores && !own.has_master() && !own.syncing && !own.strict)
-    return Step{Step::kTakeOver};
-  return Fork();
+  return Detach();
 }
 
-// --- A real Redis as master
-
-Step Placement::ObeyRedis(const Turn& turn, bool from_file) {
+Step Placement::FollowRequest(const Turn& turn) {
   const ServerFacts& own = turn.own;
-  if (IsNew(own)) return FoundForRedis();
-  // After a migration, that Redis has old data, and its Sentinels may still give orders. An
-  // operator who wants to follow it deletes the keys first.
-  if (!own.is_master() || (own.has_keys && own.source.empty())) {
-    const std::string why =
-        "that is a Redis, which only a master without keys of its own can "
-        "follow";
-    if (!from_file) return Refuse(turn, why);
-    // A file gets no error reply, so its author counts on a replica. The order stays pending.
-    return {Step::kRefuse,
-            why +
-                ". This server takes no writes. Send it REPLICAOF NO ONE, or "
-                "start it without its folder"};
+  const ServerFacts* const target = AnswerOf(turn.probes, state_.master);
+  if (target && target->is_redis) return FollowRedis(turn);
+  if (!own.has_group())
+    return bootstrap_.kind < BootstrapPlan::kJoin ? Join(state_.master)
+                                                  : Step{};
+  const absl::Duration waited =
+      turn.now - requested_at_.value_or(node_.waiting_since);
+  const bool is_kin =
+      target && target->lineage == own.lineage && target->id != own.id;
+  const bool is_together =
+      is_kin && own.has_master() &&
+      (target->master == own.master || target->name == own.master);
+  if (is_together && !own.is_master()) {
+    state_.requested = false;
+    return {};
   }
-  return *In(FoundingForRedis{}, turn);
+  if (!is_together && target && target->has_master() && !target->pending &&
+      !target->loading) {
+    // Within a lineage the nodes may find each other, and then the data stay.
+    const bool may_link = is_kin && !AreForks(own, *target) &&
+                          (own.shares_votes() || !own.is_master());
+    if (may_link &&
+        (own.syncing || waited < kGracePeriod ||
+         (!own.has_master() && turn.now - node_.waiting_since < kGracePeriod)))
+      return {};
+    if (!requested_at_ && own.has_writes && !target->has_writes) return {};
+    const bool is_left_out =
+        is_kin && !own.has_master() && !target->Find(own.name);
+    if (own.strict && own.shares_votes() && !is_left_out &&
+        !node_.outranked_since)
+      return Reject(turn,
+                    "this server votes in another group; remove it there "
+                    "first, with vigil-cli member remove");
+    if (target->name == own.name)
+      state_.name = settings_.new_name;  // it is a clone of the target
+    return Join(state_.master);
+  }
+  if (!own.has_master()) node_.waiting_since = turn.now;
+  // As Redis' sentinels correct a server that has a wrong master.
+  if (own.shares_votes() && own.has_master() &&
+      (waited > kReclaimDelay || !requested_at_))
+    return Reject(
+        turn,
+        "that server has not become master, so this one stays in its group");
+  return is_together && target->votes ? Step{Step::kHandOver, target->name}
+                                      : Step{};
 }
 
-Step Placement::FoundForRedis() {
-  const Step found = seed_.empty() ? Step{} : Join(state_.master);
-  state_.intent = Intent::kFoundForRedis;
-  phase_ = FoundingForRedis{};
-  return found;
-}
-
-Placement::Next Placement::In(FoundingForRedis, const Turn& turn) {
-  if (!turn.own.is_master()) return Step{};
-  state_.intent = Intent::kFollowRedis;
-  phase_ = FollowingRedis{turn.now};
-  return Step{Step::kFollowRedis, state_.master};
-}
-
-Placement::Next Placement::In(FollowingRedis& phase, const Turn& turn) {
+Step Placement::FollowRedis(const Turn& turn) {
   const ServerFacts& own = turn.own;
-  // The data say whom they follow, so that no stale file undoes a promotion.
-  if (!FollowsRedis(own)) return Settle(turn);
-  state_.master = own.source;
-  if (!own.source_lost || !IsDue(phase.next_look, turn.now)) return Step{};
-  // A vigil-server may have taken that Redis' place. If it is empty, this is the only copy.
-  const auto master = MasterBehind(turn.look(own.source), turn.look);
-  const bool joins = master && master->lineage != own.lineage &&
-                     !master->lineage.empty() &&
-                     (master->has_history() || !own.has_history());
-  return joins ? Join(own.source) : Step{};
+  if (!own.has_group())
+    return bootstrap_.kind == BootstrapPlan::kFound ? Step{} : Found();
+  // After a migration, that Redis has old data, and its Sentinels may still send requests. An
+  // operator who wants to follow it deletes the keys first.
+  if (own.is_master() && (!own.has_keys || own.follows_redis)) {
+    state_.requested = false;
+    return {Step::kFollowRedis, state_.master};
+  }
+  const std::string why =
+      "that is a Redis, which only a master without keys of its own can follow";
+  if (requested_at_) return Reject(turn, why);
+  // A file gets no error reply, so its author counts on a replica. The request stays pending.
+  return {Step::kRefuse, why +
+                             ". This server takes no writes. Send it REPLICAOF "
+                             "NO ONE, or start it without its folder"};
+}
+
+// --- Other groups
+
+// A claim ends when the claimer changes its group.
+bool Placement::IsClaimedBy(const std::string& address,
+                            const ServerFacts& server) {
+  if (address == state_.superseded_by) return true;
+  const auto claim = node_.claims.find(address);
+  if (claim == node_.claims.end()) return false;
+  if (claim->second.lineage == 0) claim->second.lineage = server.lineage;
+  return claim->second.lineage == server.lineage;
+}
+
+std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  Resolution resolution = Resolution::kNone;
+  const ServerFacts* rival = nullptr;
+  for (const auto& [address, probe] : turn.probes) {
+    const ServerFacts* server = ProvenAnswerOf(turn.probes, address);
+    if (server == nullptr) continue;
+    const bool claimed = IsClaimedBy(address, *server);
+    if (server->has_master() && !server->is_master())
+      server = ProvenAnswerOf(turn.probes, server->master_address);
+    if (server == nullptr || server->has_master() != server->is_master())
+      continue;
+    const bool is_kin = server->lineage == own.lineage;
+    // A forced recovery has left this node out, and the node does not follow by itself.
+    if (own.retired && !own.has_master() && is_kin && server->is_master() &&
+        server->recovery > own.recovery)
+      return Join(server->address);
+    if (claimed && own.is_master() && !is_kin && server->has_writes &&
+        !server->has_master()) {
+      node_.alarm =
+          "its replica " + server->address +
+          " has older data that this master lacks, and does not follow it. "
+          "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
+          "the other servers `REPLICAOF` with its address. To give them up, "
+          "send each replica `REPLICAOF` with this master's address.";
+    }
+    const bool has_members_address =
+        std::ranges::count(own.members, server->address,
+                           &NodeFacts::Member::address) > 0;
+    const bool known =
+        state_.peers.contains(server->name) || (claimed && has_members_address);
+    const Resolution next = Resolve(own, *server, {known, claimed});
+    // Of two losers, the one with a master takes writes that would be lost.
+    if (next > resolution || (next == resolution && server->is_master())) {
+      resolution = next;
+      rival = server;
+    }
+  }
+  if (resolution >= Resolution::kRefuseWrites)
+    return Yield(turn, *rival, resolution == Resolution::kFollow);
+  // A winner that is out of reach goes on, and only quorum writes promise more than Redis does.
+  const ServerFacts* const winner =
+      ProvenAnswerOf(turn.probes, state_.superseded_by);
+  const bool is_unsettled =
+      !winner || (!winner->is_master() && winner->lineage != own.lineage);
+  if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled)
+    return Step{};
+  state_.superseded_by.clear();
+  node_.outranked_since.reset();
+  if (resolution == Resolution::kNone || own.has_master() != own.is_master())
+    return std::nullopt;
+  return Prevail(turn, *rival);
+}
+
+Step Placement::Prevail(const Turn& turn, const ServerFacts& loser) const {
+  const ServerFacts& own = turn.own;
+  const auto is_better = [&](const auto& probe) {
+    const std::optional<ServerFacts>& peer = probe.second;
+    return peer && peer->lineage == own.lineage &&
+           (peer->has_master() ||
+            (peer->promotable && std::tie(peer->position, peer->name) >
+                                     std::tie(own.position, own.name)));
+  };
+  // The loser waits for a master of these data, and the sentinels do not know them.
+  const bool takes_over =
+      !own.strict && own.promotable &&
+      turn.now - node_.waiting_since > kGracePeriod &&
+      Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
+      absl::c_none_of(turn.probes, is_better);
+  return {takes_over ? Step::kTakeOver : Step::kStay,
+          {},
+          {loser.address},
+          own.address};
+}
+
+Step Placement::Yield(const Turn& turn, const ServerFacts& winner,
+                      bool follows) {
+  const ServerFacts& own = turn.own;
+  if (!node_.outranked_since) node_.outranked_since = turn.now;
+  const absl::Duration waited = turn.now - *node_.outranked_since;
+  // The nodes or an operator may yet settle it.
+  const bool is_related =
+      own.lineage == winner.lineage || AreForks(own, winner);
+  if (is_related && !own.pending && waited < kReclaimDelay) return {};
+  state_.superseded_by = winner.address;
+  Step step;
+  if (follows && own.pending && (!own.has_writes || waited >= kYieldDelay))
+    step = Join(winner.address);
+  // Otherwise its replicas would elect another master, and go on.
+  step.claimed = {own.replicas.begin(), own.replicas.end()};
+  step.claimer = winner.address;
+  return step;
+}
+
+Step Placement::DropDetached(const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  Step step;
+  int voters_left = own.voters();
+  for (const auto& [name, address] : std::map(state_.peers)) {
+    const ServerFacts* const server = ProvenAnswerOf(turn.probes, address);
+    if (!server || server->name != name || !server->listed ||
+        !AreForks(own, *server))
+      continue;
+    state_.peers.erase(name);
+    if (const NodeFacts::Member* member = own.Find(name)) {
+      step = {Step::kRemoveMember, name};
+      // No quorum is left to commit the removal, and no voter that could object.
+      if (member->votes && --voters_left == 1 && !own.strict)
+        return {Step::kTakeOver};
+    }
+  }
+  return step;
+}
+
+Step Placement::FollowReplicaOf(const Turn& turn) {
+  const ServerFacts& own = turn.own;
+  const ServerFacts* const target = ProvenAnswerOf(turn.probes, state_.master);
+  if (target == nullptr || target->loading) return {};
+  const bool fails_over = own.votes || own.watched;
+  if (own.has_master() && target->name == own.master) {
+    node_.confirmed_master = own.master;
+  } else if (own.has_master() && fails_over) {
+    state_.master = own.master_address;  // as Redis' sentinels would correct it
+  }
+  // Its own group comes first. Sentinels need this long to promote a single survivor.
+  const absl::Duration waited = turn.now - node_.waiting_since;
+  if (own.witnessed || own.has_quorum_writes() ||
+      (fails_over && waited < state_.down_after + 2 * kGracePeriod))
+    return {};
+  const bool is_fork =
+      AreForks(own, *target) &&
+      (target->lineage != own.lineage || (own.listed && target->listed));
+  if (!target->has_group() || !target->has_master() || target->pending ||
+      (target->lineage == own.lineage && !is_fork))
+    return {};
+  // An operator has sent the target to another group. As in Redis, its replicas go along.
+  const bool is_led_away = !target->is_master() && !own.Find(target->master);
+  const bool is_chosen =
+      is_fork || is_led_away || target->origin == Origin::kBackup ||
+      StartedEmptyBeside(own, *target) ||
+      (target->witnessed && !StartedEmptyBeside(*target, own));
+  if (!own.has_writes || (target->has_writes && is_chosen))
+    return Join(state_.master);
+  // The claim of a server without a vote only raises the alarm at that master.
+  if (fails_over || waited < kGracePeriod) return {};
+  return {Step::kStay, {}, {state_.master}, own.address};
 }
 
 }  // namespace vigil::redis

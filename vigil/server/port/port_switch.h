@@ -10,7 +10,7 @@
 // It holds few connections, and briefly. One that stays undecided is a Redis client, to
 // which that port's limits and time-outs apply.
 //
-// Thread-safety: Admit and RefuseClients on any thread; the rest one call at a time.
+// Thread-safety: Admit, RefuseClients and the methods that lock on any thread; the rest one call at a time.
 #ifndef VIGIL_SERVER_PORT_PORT_SWITCH_H_
 #define VIGIL_SERVER_PORT_PORT_SWITCH_H_
 
@@ -22,7 +22,8 @@
 #include <vector>
 
 #include "engine/concurrency/clock.h"
-#include "vigil/internal/hooks.h"
+#include "engine/concurrency/mutex.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/redis/net/sockets.h"
 
 namespace vigil::redis {
@@ -36,18 +37,29 @@ class PortSwitch final : public SharedPort {
   absl::StatusOr<int> Listen() override;  // opens all the sockets, once
   std::vector<int> Accept() override;
   void Leave() override;
-  std::optional<uint32_t> founding_protocol() const override {
-    return founding_protocol_;
+  NodeRoute route() const override {
+    const MutexLock lock(mutex_);
+    return route_;
   }
-  // Call it while no node is open.
-  void set_founding_protocol(std::optional<uint32_t> protocol) {
-    founding_protocol_ = protocol;
+  std::string note() const override {
+    const MutexLock lock(mutex_);
+    return note_;
+  }
+  void OnHandedOver(const std::string& address) override {
+    const MutexLock lock(mutex_);
+    successor_ = address;
   }
 
-  std::string initial_master() const override { return initial_master_; }
-  // Call it while no node is open.
-  void set_initial_master(std::string address) {
-    initial_master_ = std::move(address);
+  // Returns whether the route has changed.
+  bool Set(const NodeRoute& route, std::string note) {
+    const MutexLock lock(mutex_);
+    note_ = std::move(note);
+    return std::exchange(route_, route) != route;
+  }
+  // Returns the address of the last OnHandedOver, once. Empty: there was none.
+  std::string TakeSuccessor() {
+    const MutexLock lock(mutex_);
+    return std::exchange(successor_, {});
   }
 
   // For Serve(). Call it once, after Listen.
@@ -80,16 +92,19 @@ class PortSwitch final : public SharedPort {
 
   const RedisServerOptions options_;
   const bool is_shared_;
-  std::string initial_master_;
   std::vector<ListeningSocket> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
   std::weak_ptr<const PortSockets>
       in_use_;  // the same, also when they are taken
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1}, to_redis_tls_{-1};
   std::list<Undecided> undecided_;  // the oldest first
-  std::optional<uint32_t> founding_protocol_;
   std::atomic<Hosts> admitted_ = Hosts::kNone;
   std::atomic<bool> refuses_clients_ = false;
+
+  mutable Mutex mutex_;
+  NodeRoute route_ ABSL_GUARDED_BY(mutex_);
+  std::string note_ ABSL_GUARDED_BY(mutex_);
+  std::string successor_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace vigil::redis

@@ -453,8 +453,7 @@ std::string MasterView::WhyNoSuccessor() const {
   auto recorded = static_cast<int64_t>(voters());
   for (const auto& [name, server] : servers_)
     recorded = std::max<int64_t>(
-        recorded, std::ranges::count_if(server.info.Facts().members, Votes,
-                                        &MemberStatus::kind));
+        recorded, server.info.Facts().voters());
   const int64_t needed = recorded == 2 ? 1 : recorded / 2 + 1;
   if (survivors >= needed) return "";
   return absl::StrCat("With write-ack quorum, a failover needs ", needed,

@@ -25,7 +25,7 @@
 #include "vigil/redis/config/endpoint.h"
 #include "vigil/redis/config/sentinel_config.h"
 #include "vigil/redis/resp/reply.h"
-#include "vigil/server/placement/server_facts.h"
+#include "vigil/server/peers/server_info.h"
 #include "vigil/witness.h"
 
 namespace vigil::redis {

@@ -1,0 +1,86 @@
+#include "vigil/internal/config/server_route.h"
+
+#include "replication/protocol/member_state.h"
+
+namespace vigil {
+namespace {
+
+Origin OriginOf(Lineage lineage) {
+  const auto tag =
+      static_cast<Origin>(lineage.value & replication::kLineageTagMask);
+  return tag == Origin::kOwnDump || tag == Origin::kBackup ? tag
+                                                           : Origin::kEmpty;
+}
+
+}  // namespace
+
+NodeFacts ToNodeFacts(const replication::MemberView& view) {
+  const replication::Configuration& group = view.configuration;
+  NodeFacts facts{
+      .name = view.name,
+      .address = view.address,
+      .id = view.id.value,
+      .votes = group.Find(view.id) != nullptr,
+      .listed = group.Names(view.id),
+      .promotable = view.priority > 0 && view.healthy && !view.old_copy,
+      .position = {view.position.epoch.number, view.position.index}};
+  if (view.role == replication::Role::kMaster) {
+    facts.master = view.name;
+    facts.master_address = view.address;
+  } else if (view.linked) {
+    facts.master = view.master;
+    if (const replication::Member* master = group.Find(view.master))
+      facts.master_address = master->address;
+  }
+  // The first record of a log is an epoch record, and the second names the members.
+  if (view.position.index < 2) return facts;
+  facts.lineage = view.lineage.value;
+  facts.origin = OriginOf(view.lineage);
+  facts.is_founder =
+      view.lineage == replication::TaggedLineage(view.id, view.lineage.value);
+  facts.founded_ms = group.policy ? group.policy->founded_ms : 0;
+  facts.strict = group.Is(replication::Mode::kStrict);
+  for (const replication::Member& member : group.everybody())
+    facts.members.push_back(
+        {member.name, member.address, !group.IsReader(member.id)});
+  facts.members_version = group.version;
+  facts.recovery = group.recovery.number;
+  return facts;
+}
+
+NodeFacts ToNodeFacts(const replication::ReplicatorStatus& member,
+                      const sentinel::Status& sentinel) {
+  NodeFacts facts = ToNodeFacts(member.view);
+  // The address that the node dials may begin a tunnel.
+  if (facts.has_master()) facts.master_address = member.master_address;
+  facts.syncing = member.syncing;
+  facts.chained = !member.view.relay.empty();
+  facts.retired = member.view.old_copy;
+  facts.watched = sentinel.watched;
+  facts.witnessed = sentinel.witnessed;
+  for (const auto& [replica, progress] : member.replicas) {
+    if (progress.linked) facts.replicas.push_back(replica.address);
+  }
+  return facts;
+}
+
+void ApplyRoute(const NodeRoute& route, replication::Options& options) {
+  options.await_witness = options.policy.mode == replication::Mode::kAvailable;
+  if (route.founded_ms != 0) options.policy.founded_ms = route.founded_ms;
+  if (!route.accepts_calls) options.autopilot.reset();
+}
+
+void ApplyRoute(const NodeRoute& route, sentinel::Options& options) {
+  options.join = route.seeds;
+  if (route.may_chain) options.upstream = route.operators_seed;
+  if (options.asks_for_takeovers())
+    options.initial_master = route.initial_master;
+}
+
+uint64_t LineageTagOf(const NodeRoute& route, bool restored) {
+  if (route.seeds.empty()) return static_cast<uint64_t>(route.origin);
+  // A restored directory founds a group whatever the route says.
+  return restored ? static_cast<uint64_t>(Origin::kBackup) : 0;
+}
+
+}  // namespace vigil

@@ -1,0 +1,152 @@
+#include "vigil/server/placement/bootstrap.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+
+namespace vigil::redis {
+namespace {
+
+struct Bootstrap {
+  const PlacementSettings& settings;
+  const PlacementState& state;
+  const Probes& probes;
+
+  bool IsInitial(const std::string& address) const {
+    return absl::c_linear_search(settings.initial_members, address);
+  }
+  bool IsHinted(const std::string& address) const {
+    return absl::c_linear_search(settings.hints, address);
+  }
+
+  // A single stale address may be a stranger's by now.
+  bool HasOurGroup(const std::string& address,
+                   const ServerFacts& server) const {
+    if (!server.has_group() || server.loading) return false;
+    if (address == state.master) return true;
+    // Each replica of a Redis follows it in a group of its own, so that Redis' Sentinels see it.
+    if (!server.proven || (server.follows_redis && !state.master.empty()))
+      return false;
+    if (server.Find(state.name) || state.peers.contains(server.name))
+      return true;
+    if (IsInitial(address))
+      return IsInitial(state.address) || !state.follows_operator();
+    const auto is_hinted = [&](const NodeFacts::Member& each) {
+      return IsHinted(each.address);
+    };
+    return IsHinted(state.address) &&
+           (address == settings.hints.front() ||
+            absl::c_count_if(server.members, is_hinted) > 1);
+  }
+
+  // Whether the dump of this server outranks the data of that group (split_brain.h).
+  bool DumpOutranks(const ServerFacts& server) const {
+    if (state.follows_operator() || settings.strict ||
+        !settings.initial_members.empty())
+      return settings.dump == Origin::kBackup && !server.has_writes;
+    const bool started_empty =
+        server.origin == Origin::kEmpty && state.backup_ms != 0 &&
+        state.backup_ms < server.founded_ms && !server.Find(state.name);
+    return settings.dump != Origin::kEmpty &&
+           (!server.has_writes || started_empty);
+  }
+
+  // The address of the best server that has our group; empty: none has.
+  std::string FindGroup() const {
+    const auto rank = [&](const std::string& address) {
+      const ServerFacts& server = *probes.at(address);
+      return std::tuple(!DumpOutranks(server), address == state.master,
+                        server.witnessed, server.Find(state.name) != nullptr,
+                        server.has_writes, server.is_master());
+    };
+    std::string best;
+    for (const auto& [address, server] : probes) {
+      if (server && HasOurGroup(address, *server) &&
+          (best.empty() || rank(address) > rank(best)))
+        best = address;
+    }
+    return best;
+  }
+
+  // The address of a server that has not answered; empty: all have.
+  std::string FindSilent() const {
+    for (const auto& [address, server] : probes) {
+      const bool counts =
+          settings.initial_members.empty() || IsInitial(address);
+      if (counts && ProvenAnswerOf(probes, address) == nullptr) return address;
+    }
+    return {};
+  }
+
+  bool MayFound() const {
+    if (settings.strict || !settings.initial_members.empty())
+      return IsInitial(state.address) &&
+             (!state.follows_operator() || IsInitial(state.master));
+    return !state.follows_operator() &&
+           (state.master.empty() || settings.dump != Origin::kEmpty ||
+            FindSilent().empty());
+  }
+
+  bool IsBetterFounder(const ServerFacts& server) const {
+    return server.may_found &&
+           std::tuple(server.dump, server.replicaof.empty(), state.name) >
+               std::tuple(settings.dump, state.master.empty(), server.name);
+  }
+};
+
+}  // namespace
+
+BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
+                            const PlacementState& state, const Probes& probes,
+                            absl::Duration waited) {
+  using enum BootstrapPlan::Kind;
+  const Bootstrap own{settings, state, probes};
+  const bool has_list = !settings.initial_members.empty();
+  if (const std::string group = own.FindGroup(); !group.empty()) {
+    if (!own.DumpOutranks(*probes.at(group))) return {kJoin, group};
+    if (has_list || !own.MayFound()) {
+      return {kWait,
+              "this server has a backup in its dir, and follows " + group +
+                  " only when that has had a write. To pass the backup over, "
+                  "send this server REPLICAOF with that address. "
+                  "To restore it, " +
+                  (settings.strict ? "stop the other servers, and start them "
+                                     "without their folders"
+                                   : "send this server REPLICAOF NO ONE, and "
+                                     "the others REPLICAOF with its address")};
+    }
+  }
+  if (!own.MayFound()) {
+    if (state.follows_operator() || (!settings.strict && !has_list)) return {};
+    return {
+        kWait,
+        "this server has no data, and only joins a group. To join one, give it "
+        "replicaof. "
+        "To begin a new group, give each server the line `initial-members " +
+            state.address +
+            " HOST:PORT ...`, with the addresses of all of them"};
+  }
+  const bool gives_way = absl::c_any_of(probes, [&](const auto& each) {
+    return each.second && own.IsBetterFounder(*each.second);
+  });
+  for (const auto& [address, server] : probes) {
+    if (server && (server->loading || server->may_found))
+      return {kDefer,
+              "this server has no data, and waits for " + address +
+                  (has_list ? " and the other initial-members" : ""),
+              !gives_way};
+  }
+  if (const std::string silent = own.FindSilent();
+      !silent.empty() && (has_list || waited < kGracePeriod)) {
+    return {kWait,
+            "this server has no data, and waits for " + silent +
+                (has_list ? ", because a group begins only when all its "
+                            "initial-members answer"
+                          : " for up to five seconds"),
+            true};
+  }
+  return {kFound, {}, true};
+}
+
+}  // namespace vigil::redis

@@ -1,0 +1,189 @@
+#include "vigil/server/placement_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace vigil::redis {
+namespace {
+
+constexpr absl::Duration kProbePeriod = absl::Seconds(1);
+
+// A server that has lost its folder still has the comments in its redis.conf.
+Placement PlacementOf(PlacementState state, PlacementSettings settings,
+                      const KnownServers& known, bool is_new) {
+  settings.replicaof_is_generated =
+      !known.last_master.empty() && known.last_master == settings.replicaof;
+  for (size_t i = 0; i < known.voters.size(); ++i)
+    settings.hints.push_back(i == 0 ? state.address : known.voters[i]);
+  if (is_new) {
+    for (const std::string& name : known.names) state.peers.try_emplace(name);
+  }
+  return Placement(std::move(state), std::move(settings), is_new);
+}
+
+}  // namespace
+
+std::vector<std::string> ServersOfGroup(const Placement& placement) {
+  constexpr size_t kJoinMax = 16;
+  const PlacementState& state = placement.state();
+  std::vector<std::string> servers = {state.address, state.master};
+  for (const auto& [name, address] : state.peers) servers.push_back(address);
+  // Version 0.4 has saved only the names of the peers.
+  if (const auto& hints = placement.settings().hints; !state.peers.empty())
+    servers.insert(servers.end(), hints.begin(), hints.end());
+  std::erase(servers, "");
+  servers.resize(std::min(servers.size(), kJoinMax));
+  return servers;
+}
+
+PlacementDriver::PlacementDriver(Host& host, PlacementState saved,
+                                 PlacementSettings settings, KnownServers known,
+                                 bool is_new)
+    : host_(host),
+      placement_(
+          PlacementOf(std::move(saved), std::move(settings), known, is_new)),
+      replicaof_(placement_.settings().replicaof),
+      known_(std::move(known)) {}
+
+// The data go first. After a crash in between, the server is empty and still knows its peers.
+absl::Status PlacementDriver::BeforeOpen() {
+  wants_reopen_ = has_writes_ = false;
+  next_probe_ = {INT64_MIN};
+  if (std::exchange(replaces_, false)) {
+    if (absl::Status s = host_.SetDataAside(); !s.ok()) return s;
+    return host_.Save(placement_.state());
+  }
+  // A server that has data must start on a full disk. Persist tries again.
+  host_.Save(placement_.state()).IgnoreError();
+  return absl::OkStatus();
+}
+
+ServerFacts PlacementDriver::Refresh(MonoTime now) {
+  ServerFacts own = host_.ReadFacts();
+  own.has_writes = has_writes_ =
+      has_writes_ || (own.has_group() && host_.HasWrites());
+  own.follows_redis = own.is_master() && !own.source.empty();
+  own = placement_.Observe(std::move(own), now);
+  host_.Publish(placement_, own);
+  return own;
+}
+
+PlacementDriver::Query PlacementDriver::QueryOf(const ServerFacts& own) const {
+  return {placement_.ToProbe(own),
+          own.follows_redis && !own.pending
+              ? own.source
+              : placement_.state().operators_master,
+          own, requests_};
+}
+
+std::optional<PlacementDriver::Query> PlacementDriver::Plan(MonoTime now) {
+  if (wants_reopen_) return std::nullopt;
+  const ServerFacts own = Refresh(now);
+  Persist(own);
+  if (own.has_group() && !own.pending && now < next_probe_) return std::nullopt;
+  return QueryOf(own);
+}
+
+// A master speaks for its group, and an empty server may know one that has the data.
+Probes PlacementDriver::Probe(Host& host, Query query) {
+  Probes probes = host.Probe(query);
+  query.addresses.clear();
+  for (const auto& [address, server] : probes) {
+    if (!server || !server->proven || server->is_master()) continue;
+    const bool is_together = server->lineage == query.own.lineage &&
+                             server->master == query.own.master;
+    if (server->has_group() && is_together) continue;
+    const std::string& next =
+        server->has_group() ? server->master_address : server->replicaof;
+    if (!next.empty() && next != query.own.address && !probes.contains(next))
+      query.addresses.insert(next);
+  }
+  probes.merge(host.Probe(query));
+  // An alias may lead back to this server.
+  std::erase_if(probes, [&](const auto& each) {
+    return each.second && each.second->address == query.own.address &&
+           each.second->name == query.own.name;
+  });
+  return probes;
+}
+
+absl::Status PlacementDriver::Advance(const Query& query, const Probes& probes,
+                                      MonoTime now) {
+  if (wants_reopen_ || query.requests != requests_) return absl::OkStatus();
+  if (!probes.empty()) next_probe_ = now + kProbePeriod;
+  return Decide(probes, now, nullptr);
+}
+
+absl::Status PlacementDriver::Request(const std::string& master, MonoTime now) {
+  if (wants_reopen_)
+    return absl::UnavailableError("this server is changing its role already");
+  ++requests_;
+  const Placement before = placement_;
+  placement_.OnRequest(master, now);
+  const ServerFacts own = Refresh(now);
+  const absl::Status done = Decide(Probe(host_, QueryOf(own)), now, &before);
+  const bool is_old = !master.empty() && before.state().master == master &&
+                      !placement_.state().requested && !own.is_master();
+  return done.ok() && is_old ? absl::AlreadyExistsError("") : done;
+}
+
+absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
+                                     const Placement* before_request) {
+  using Step = Placement::Step;
+  const ServerFacts own = Refresh(now);
+  const Placement before = placement_;
+  const Step step = placement_.Decide(own, probes, now);
+  const bool refuses = step.kind == Step::kRefuse;
+  const absl::Status done =
+      refuses ? absl::FailedPreconditionError(step.text) : host_.Execute(step);
+  if (!done.ok() && (before_request || !refuses))
+    placement_ = before_request ? *before_request : before;
+  replaces_ = done.ok() && step.kind == Step::kReplace;
+  // A running node cannot change its name.
+  wants_reopen_ = replaces_ || placement_.state().name != before.state().name;
+  if (!replaces_) {
+    Persist(Refresh(now));
+    return done;
+  }
+  // So that a request which has got its OK outlasts a crash. The rest belongs to the next node.
+  host_.Save(before.state()).IgnoreError();
+  return done;
+}
+
+void PlacementDriver::OnClaimed(const std::string& claimer, MonoTime now) {
+  if (wants_reopen_) return;
+  placement_.OnClaimed(claimer, now);
+  next_probe_ = now;
+}
+
+void PlacementDriver::OnHandedOver(const std::string& successor) {
+  if (wants_reopen_) return;
+  placement_.OnHandedOver(successor);
+  Persist({});
+}
+
+// The host reports failures. A file that cannot be rewritten is tried again at the next change.
+void PlacementDriver::Persist(const ServerFacts& own) {
+  const PlacementState& state = placement_.state();
+  KnownServers known = known_;
+  if (own.shares_votes() || (own.has_group() && state.peers.empty()))
+    known = {};
+  if (own.shares_votes()) {
+    known.voters = {state.address};
+    for (const auto& [name, address] : state.peers) {
+      known.names.push_back(name);
+      if (!address.empty()) known.voters.push_back(address);
+    }
+  }
+  known.last_master =
+      state.follows_operator() || own.follows_redis ? "" : state.master;
+  if (state.master != replicaof_ || known != known_) {
+    replicaof_ = state.master;
+    known_ = known;
+    if (host_.RewriteConfig(replicaof_, known_).ok())
+      placement_.OnFileRewritten();
+  }
+  host_.Save(state).IgnoreError();
+}
+
+}  // namespace vigil::redis
