@@ -100,7 +100,8 @@ absl::Status TakeFirstMembers(const Identity& identity, bool restored,
                               MemberState& state) {
   const Member* const self = state.configurations.newest().Find(state.name);
   if (Configuration first = state.configurations.newest();
-      first.Find(state.id) != nullptr && !IsPrivate(identity)) {
+      first.size() == 1 && first.Find(state.id) != nullptr &&
+      !IsPrivate(identity)) {
     // The node has detached, and has stopped before its new group had a record.
     first.members = {{state.name, identity.address, state.id}};
     state.configurations = first;

@@ -64,6 +64,15 @@ TEST_F(MemberIdentity, IsMadeOnceAndKept) {
   EXPECT_EQ(Open(Mine())->id, id);
 }
 
+TEST_F(MemberIdentity, OneOfSeveralFirstMembersIsNotTakenForADetachedNode) {
+  MemberState state = *Open(Mine());
+  Configuration first = state.configurations.newest();
+  first.members[0].id = state.id;
+  state.configurations = first;
+  ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
+  EXPECT_GT(Open(Mine())->configurations.newest().size(), 1);
+}
+
 TEST_F(MemberIdentity, ARollbackWindowBeginsWithTheFirstStartOfAVersion) {
   const auto hours_left = [&](uint32_t protocol) {
     Identity mine = Mine();
