@@ -19,6 +19,9 @@ constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
 // A Redis that is failed over goes on taking writes, which are lost.
 constexpr absl::Duration kSurveyPause = absl::Milliseconds(100);
 
+// A master drops a server that has detached within about a second.
+constexpr absl::Duration kResetDelayMax = absl::Seconds(4);
+
 bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
   const auto plain = info.Number("tcp_port"), tls = info.Number("tls_port");
   return one != other &&
@@ -126,6 +129,19 @@ void MasterMonitor::RemoveTheDead(const MasterView& seen) {
   }
 }
 
+bool MasterMonitor::ListsASecondMaster(const MasterView& seen) const {
+  if (!seen.master()) return false;
+  return std::ranges::any_of(seen.servers(), [&](const auto& each) {
+    const bool is_listed = std::ranges::count(seen.report().nodes, each.first,
+                                              &WitnessReport::Node::name) > 0;
+    if (stopping_ || !is_listed || each.second.address == seen.master())
+      return false;
+    auto connection = ConnectTo(each.second.address, seen.config());
+    return connection.ok() &&
+           connection->Info().value_or(ServerInfo()).is_master();
+  });
+}
+
 // --- The rounds
 
 void MasterMonitor::OnNews() {
@@ -137,7 +153,12 @@ MonoTime MasterMonitor::Step() {
   absl::Duration& pause = own_.pause;
   pause = has_news_.exchange(false) ? kRoundPauseMin
                                     : std::min(2 * pause, kRoundPauseMax);
-  if (resetting_.exchange(false)) {
+  const MonoTime now = SystemClock().Mono();
+  if (resetting_.exchange(false)) own_.reset_by = now + kResetDelayMax;
+  // While the group lists a server that has detached, a new witness would learn of it again.
+  if (own_.reset_by &&
+      (now >= *own_.reset_by || !ListsASecondMaster(Snapshot()))) {
+    own_.reset_by.reset();
     RemoveTheDead(Snapshot());
     link_.Reset();
     WithView([](MasterView& view) { view.Reset(SteadyNow()); });

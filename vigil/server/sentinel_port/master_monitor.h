@@ -74,6 +74,7 @@ class MasterMonitor {
   void Ask(const std::string& name, const Endpoint& address,
            const MonitorConfig& config);
   void PassOnTimes(const MasterView& seen);
+  bool ListsASecondMaster(const MasterView& seen) const;
   void RemoveTheDead(const MasterView& seen);
   void WarnOnce(const std::string& what, const absl::Status& status) {
     owner_.process.WarnOnce(what, status, own_.errors[what]);
@@ -95,6 +96,8 @@ class MasterMonitor {
     std::map<std::string, ServerConnection> connections;  // by address
     std::map<std::string, std::string> passed_on;  // to each run of a node
     std::map<std::string, absl::Status> errors;    // the last of each kind
+    std::optional<MonoTime>
+        reset_by;  // the deadline of a pending SENTINEL RESET
     RedisSurveyor surveyor;
     absl::Duration pause;  // after the last round
   } own_;

@@ -452,8 +452,7 @@ std::string MasterView::WhyNoSuccessor() const {
   // The servers also count those that have lost their disks. Of two, the sentinels replace one.
   auto recorded = static_cast<int64_t>(voters());
   for (const auto& [name, server] : servers_)
-    recorded = std::max<int64_t>(
-        recorded, server.info.Facts().voters());
+    recorded = std::max<int64_t>(recorded, server.info.Facts().voters());
   const int64_t needed = recorded == 2 ? 1 : recorded / 2 + 1;
   if (survivors >= needed) return "";
   return absl::StrCat("With write-ack quorum, a failover needs ", needed,
