@@ -102,7 +102,8 @@ TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
 
   survey.topology.nodes.push_back({{"c"}});
   a.peers.emplace_back().name = "c";
-  EXPECT_THAT(survey.SentinelWarning(), HasSubstr("only a majority"));
+  EXPECT_THAT(survey.SentinelWarning(),
+              HasSubstr("not if its machine fell silent"));
   a.peers.back().sdown = true;
   EXPECT_TRUE(survey.FailoverLacksSentinels());
 
@@ -182,6 +183,14 @@ TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {
     enter(*survey.nodes["a"], *survey.nodes["b"]);
     EXPECT_THAT(Remedies(survey), Contains(HasSubstr(command)));
   }
+}
+
+TEST(Remedies, NoDataAreGivenUpForAFormerMasterThatHasReturnedEmpty) {
+  Survey survey = GroupOfTwo();
+  survey.nodes["a"] = NodeStatus{};
+  survey.nodes["a"]->unavailable_reason = "no quorum";
+  EXPECT_THAT(Remedies(survey),
+              ::testing::Each(::testing::Not(HasSubstr("stop b"))));
 }
 
 TEST(Remedies, ANodeThatIsUnavailableNeedsOneButANodeThatIsDownDoesNot) {

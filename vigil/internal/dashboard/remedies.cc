@@ -33,7 +33,8 @@ std::string RemedyOfGroup(const Survey& survey) {
            "set`. If it cannot commit its writes, check the disks with "
            "`vigil-cli info persistence --node NAME`, and the network's MTU.";
   }
-  return "Start the members that are down, and mount any volume that is "
+  return "Start the members and sentinels that are down, and mount any volume "
+         "that is "
          "missing. If a member cannot open its damaged data_dir, run `mv "
          "DATA_DIR DATA_DIR.old` on its machine, and start it. If too many "
          "members or their disks are gone for good, run `vigil-cli recover`. "
@@ -62,6 +63,10 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
         StartEmpty(name),
         ". If it has no vote then, run `vigil-cli member add ", name, "`.");
   }
+  // The last master may have returned empty. Then the other nodes have the only data.
+  if (master != nullptr && master->role.role != NodeRole::kMaster &&
+      master->last_index == 0)
+    return {};
   if (node != nullptr && master != nullptr && !node->lineage.empty() &&
       node->lineage != master->lineage && node->last_index > 0) {
     return absl::StrCat(

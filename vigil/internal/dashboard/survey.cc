@@ -280,7 +280,10 @@ std::string Survey::SentinelWarning() const {
                          " sentinels that must agree");
   text += FailoverLacksSentinels()
               ? ", so the master would not be replaced if it failed."
-              : ", so only a majority of the servers could replace the master.";
+          : master->failover_mode == "strict"
+              ? ", so clients may not find the next master."
+              : ", so the master would be replaced if its process died, but "
+                "not if its machine fell silent.";
   text +=
       " Start the sentinels. If the servers have new addresses, send each "
       "sentinel `SENTINEL REMOVE`, and `SENTINEL MONITOR` with the master's "
