@@ -23,6 +23,10 @@ TOOLS = CLIENTS.parents[2] / "build/tools"
 os.environ["PATH"] = f"{TOOLS}:{os.environ['PATH']}"
 
 
+def takes_writes(server):
+    return not server.redis.info().get("unavailable_reason")
+
+
 class ToolTest(Test):
     def tool(self, port, *command, password=None):
         """Another program, which ends with the deployment. It is not started yet."""
@@ -43,7 +47,7 @@ class Clients(ToolTest):
             strict(self.servers)
         for process in self.servers + self.sentinels:
             process.start()
-        until(lambda: all_vote(self.servers))
+        until(lambda: all_vote(self.servers) and takes_writes(self.servers[0]))
         for sentinel in self.sentinels:
             until(lambda: all_found(sentinel.ready(), "s6l", replicas=2, sentinels=3))
             # Until then, a client that asks for a replica may be given the master.
@@ -259,6 +263,7 @@ class Twemproxy(ToolTest):
             process.start()
         until(lambda: all(votes(server) and server.redis.info().get("members_change") is None
                           for server in servers))
+        until(lambda: all(map(takes_writes, masters)))
         first, second, third = (proxy.start().ready().redis for proxy in proxies)
 
         data = {f"key:{i}": str(i) for i in range(3000)}

@@ -694,6 +694,22 @@ class WhoseDataWin(WithFiles):
         self.become_one_group(servers, "after")
         self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
 
+    def test_a_reset_releases_a_replica_that_has_just_detached(self):
+        master, _, copy = servers = [server.start() for server in self.hosts(3)]
+        sentinel = self.sentinel(master, "sentinel quorum m 1").start()
+        until(lambda: all(map(votes, servers)) and len(sentinel.redis.sentinel_slaves("m")) == 2)
+        copy.redis.slaveof()
+        sentinel.redis.execute_command("SENTINEL", "RESET", "m")
+        until(lambda: f" {copy.port}\n" not in (sentinel.folder / "sentinel.conf").read_text())
+        self.assertEqual(copy.redis.role()[0], "master")
+
+    def test_the_append_only_file_of_a_master_outranks_the_dump_of_its_replica(self):
+        master, replica, _ = servers = strict(self.hosts(3, "--appendonly", "yes"))
+        (master.folder / "appendonly.aof").write_bytes(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n")
+        (replica.folder / "dump.rdb").write_bytes(b"REDIS0009\xfe\0\0\1k\3old\xff" + bytes(8))
+        self.group_of_three(servers)
+        self.assertEqual(replica.redis.get("k"), "new")
+
     def test_the_available_mode_promises_no_quorum(self):
         self.assertRegex(redis_cli(self.server().start().ready().port, "client ack quorum"),
                          "^ERR .* write-ack quorum")

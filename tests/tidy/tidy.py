@@ -356,6 +356,9 @@ def public_header(tree, source):
             yield 1, "vigil/ itself holds only the API: what vigil/vigil.h includes"
         return
     for number, include in source.includes:
+        # These are exported but not installed, so they may include each other.
+        if source.path.startswith("vigil/internal/") and re.fullmatch(r'"vigil/internal/\w+\.h"', include):
+            continue
         if not PUBLIC_INCLUDE.fullmatch(include) or include.endswith('.pb.h"'):
             yield number, f"an application shall not see {include}"
     for number, _ in source.find("^namespace vigil"):

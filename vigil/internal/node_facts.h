@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#pragma GCC visibility push(default)
 namespace vigil {
 
 // Where the first data of a group came from. The numbers are tags in stored lineages.
@@ -97,5 +98,6 @@ struct NodeRoute {
 };
 
 }  // namespace vigil
+#pragma GCC visibility pop
 
 #endif  // VIGIL_INTERNAL_NODE_FACTS_H_

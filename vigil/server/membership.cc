@@ -169,7 +169,9 @@ void Membership::Tick() {
   if (has_moved_ && node.WaitUntilReady(absl::ZeroDuration()).ok() &&
       node.admin().SyncLog({.timeout = kStepTimeout}).ok()) {
     has_moved_ = false;
-    RemoveReplaced(folder_.path(), &node);
+    for (const std::string& removed : RemoveReplaced(folder_.path(), &node))
+      process_.Notice("The former data in " + removed +
+                      " are outdated, and have been removed");
   }
 }
 
@@ -256,6 +258,7 @@ ServerFacts Membership::ReadFacts() {
   Node& node = *service_->node();
   ServerFacts facts{FactsOf(node)};
   const RedisFollowerStatus following = service_->follower->status();
+  facts.is_moving = has_moved_;
   facts.source = following.source;
   facts.source_lost = !following.linked;
   // The status is costly, and the keys matter only to a pending request.
@@ -275,10 +278,15 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
     if (!server || process_.stopping().stop_requested()) continue;
     if (const auto answer = proven.find(address); answer != proven.end()) {
       NodeFacts node = answer->second;
-      // Version 0.4 has the rest of its facts only in INFO.
+      // Version 0.4 has the rest of its facts only in INFO. A stranger at the dialled address could
+      // have relayed the proof, so the password goes to the address that the server gives itself.
+      const auto trusted = address == query.operators_master
+                               ? server
+                               : Endpoint::Parse(node.address);
       if (node.note.empty())
-        node.note =
-            LogIn(*server).value_or(ServerFacts{.loading = true}).ToNote();
+        node.note = (trusted ? LogIn(*trusted) : std::nullopt)
+                        .value_or(ServerFacts{.loading = true})
+                        .ToNote();
       facts = ServerFacts::FromNote(std::move(node));
     } else if (address == query.operators_master && address == own.replicaof) {
       facts = LogIn(*server);
@@ -333,6 +341,7 @@ absl::Status Membership::Execute(const Placement::Step& step) {
   switch (step.kind) {
     case kStay:
     case kRefuse:
+    case kReopen:
     case kReplace:
       break;
     case kHandOver:

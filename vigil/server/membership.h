@@ -96,7 +96,8 @@ class Membership final : private PlacementDriver::Host {
   std::atomic<bool> wants_reopen_ = false;
   Certificate certificate_;     // that the Redis port has read
   Service* service_ = nullptr;  // since Attach
-  bool has_moved_ = false;      // since the last RemoveReplaced with a node
+  std::atomic<bool> has_moved_ =
+      false;  // since the last RemoveReplaced with a node
 
   Mutex mutex_;
   std::optional<PlacementDriver> driver_ ABSL_GUARDED_BY(mutex_);

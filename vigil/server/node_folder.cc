@@ -94,9 +94,11 @@ absl::StatusOr<fs::path> SetDataAside(const fs::path& folder) {
   return aside;
 }
 
-void RemoveReplaced(const fs::path& folder, const Node* node) {
+std::vector<std::string> RemoveReplaced(const fs::path& folder,
+                                        const Node* node) {
   std::vector<std::string> names = NamesIn(folder.parent_path());
   std::ranges::sort(names, std::greater());
+  std::vector<std::string> removed;
   bool has_newer_tail = false;
   for (const std::string& name : names) {
     const fs::path aside = folder.parent_path() / name;
@@ -107,8 +109,11 @@ void RemoveReplaced(const fs::path& folder, const Node* node) {
     const bool is_outdated = extra == ExtraWrites::kTail &&
                              WasGivenUpOnRequest(aside) &&
                              std::exchange(has_newer_tail, true);
-    if (extra <= ExtraWrites::kNone || is_outdated) RemoveCopy(aside);
+    if (extra > ExtraWrites::kNone && !is_outdated) continue;
+    RemoveCopy(aside);
+    removed.push_back(aside);
   }
+  return removed;
 }
 
 Options OptionsAlone(const std::string& data_dir, const Options& node) {

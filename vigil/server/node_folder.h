@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -36,7 +37,9 @@ absl::StatusOr<std::filesystem::path> SetDataAside(
 // - A folder that an operator's REPLICAOF has given up, and of which `node` lacks only the last
 //   writes, unless it is the newest of this kind. Each failover by hand leaves such a folder.
 // It keeps a folder that it cannot read, or that has dropped writes or damaged files.
-void RemoveReplaced(const std::filesystem::path& folder, const Node* node);
+// Returns the paths that it has removed.
+std::vector<std::string> RemoveReplaced(const std::filesystem::path& folder,
+                                        const Node* node);
 
 // For a store without a group in `data_dir`, which has the limits of `node`.
 Options OptionsAlone(const std::string& data_dir, const Options& node);

@@ -140,12 +140,13 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
     placement_ = before_request ? *before_request : before;
   replaces_ = done.ok() && step.kind == Step::kReplace;
   // A running node cannot change its name.
-  wants_reopen_ = replaces_ || placement_.state().name != before.state().name;
+  wants_reopen_ = replaces_ || step.kind == Step::kReopen ||
+                  placement_.state().name != before.state().name;
   if (!replaces_) {
     Persist(Refresh(now));
     return done;
   }
-  // So that a request which has got its OK outlasts a crash. The rest belongs to the next node.
+  // A server without a vote repeats the request after a crash. The rest belongs to the next node.
   host_.Save(before.state()).IgnoreError();
   return done;
 }

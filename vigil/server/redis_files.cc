@@ -241,8 +241,8 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
   const std::string file = ChooseRedisFile(config);
   const bool is_dump = file == config.Text("dbfilename");
   if (!file.empty() && (!is_dump || MayHaveKeys(file)))
-    settings.dump = is_dump && SeenFiles(config).IsNew(file) ? Origin::kBackup
-                                                             : Origin::kOwnDump;
+    settings.dump =
+        SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
   // A server that stores nothing takes the same file for new at each start.
   if (data_dir.empty()) return;
   if (settings.dump == Origin::kBackup) {

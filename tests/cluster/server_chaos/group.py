@@ -159,14 +159,14 @@ class Group(Deployment):
             raise TimeoutError(f"no {what} within {seconds} s: {error}") from None
 
     def master_of_whole(self):
-        """The master, if all sentinels name it, and both other servers follow it and vote."""
+        """The master, if it takes writes, all sentinels name it, and both other servers follow it and vote."""
         named = {host.named_master() for host in self.hosts}
         master = next((host for host in self.hosts if {host.ip} == named), None)
         if not master:
             return None
         for host in self.hosts:
             info = host.info()
-            in_place = (info.get("role") == "master" if host is master else
+            in_place = (info.get("role") == "master" and not info.get("unavailable_reason") if host is master else
                         (info.get("master_host"), info.get("master_link_status")) == (master.ip, "up"))
             voters = [member for name, member in info.items()
                       if name.startswith("group_member") and member["kind"] == "member"]

@@ -210,6 +210,21 @@ TEST_P(Deployment, SentinelsTakeBackAReplicaThatFollowsAStrangerButOnlyThat) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(Deployment, AReplicaThatIsMovedToAStrangerJoinsNoTwoGroups) {
+  Deploy(/*watched=*/false);
+  if (Toss()) a().Kill();
+  ASSERT_EQ(c().ReplicaOf("d"), absl::OkStatus());
+  Run(4);
+  ASSERT_EQ(c().ReplicaOf(""), absl::OkStatus());
+  Run(0.1);
+  ASSERT_EQ(stranger().ReplicaOf("c"), absl::OkStatus());
+  RunUpTo(10);
+  a().Start();
+  Run(80);
+  EXPECT_TRUE(a().Has("old") && b().Has("old") && a().Set("new"));
+  EXPECT_TRUE(c().Has("strange") && c().Set("own"));
+}
+
 TEST_P(Deployment, SentinelsTakeBackAReplicaThatWasDetachedInTheirAbsence) {
   DetachUnderSentinels();
 }
@@ -243,6 +258,7 @@ TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
   Run(3);
   EXPECT_TRUE(a().Has("old") && b().Has("old") && a().Set("new"));
   EXPECT_EQ(a().facts().Find("c"), nullptr) << "the voter was not dropped";
+  RunUpTo(4);
   for (VirtualWitness& sentinel : sentinels_)
     sentinel.RestartWith({"a"});  // SENTINEL RESET
   Run(30);

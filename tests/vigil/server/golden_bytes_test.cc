@@ -44,16 +44,25 @@ TEST(GoldenBytes, APlacementStateOfVersion04IsRead) {
   }
 }
 
+TEST(GoldenBytes, TheMasterOfAVoterOfVersion04GetsNoPasswordWithoutAProof) {
+  EXPECT_EQ(
+      PlacementState::Decode({"placement", kHead + std::string("voted yes\n")})
+          ->operators_master,
+      "");
+}
+
 TEST(GoldenBytes, TheNewLinesOfAPlacementStateAreCommentsToVersion04) {
   PlacementState state = State();
   state.operators_master = "c:3";
   state.requested = true;
   state.peers["d-4"] = "d:4";
   state.backup_ms = 5;
+  state.left = {7};
   const std::string text =
       kHead + std::string(
                   "#+ operators-master \"c:3\"\n"
                   "#+ backup-ms 5\n"
+                  "#+ left 7\n"
                   "#+ peer \"d-4\" \"d:4\"\n"
                   "ordered yes\nreplicated yes\ndown-after 7.5s\n");
   EXPECT_EQ(state.Encode(), text);

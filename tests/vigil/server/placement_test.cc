@@ -93,6 +93,27 @@ TEST(Placement, ReplicaOfNoOneDetachesAnyReplicaButAStrictVoter) {
   EXPECT_EQ(ServerB({.strict = true}).Request("", Server("b", 0)), kRefuse);
 }
 
+TEST(Placement, ReplicaOfNoOneMakesNoEmptyMasterInTheMiddleOfAMove) {
+  EXPECT_EQ(
+      ServerB().Request("", Server("b", 0, {Is(&ServerFacts::is_moving)})),
+      kRefuse);
+}
+
+TEST(Placement, AnOutdatedDirectoryIsOpenedOnceMore) {
+  ServerB b;
+  const ServerFacts node =
+      Server("b", 1, {Follows("a"), Members("abc"), Is(&ServerFacts::retired)});
+  EXPECT_EQ(b.Run(node), kReopen);
+  EXPECT_EQ(b.Run(node), kStay);
+}
+
+TEST(Placement, AnInitialMemberWaitsForServersThatHaveJoinedLater) {
+  PlacementSettings settings{
+      .strict = true, .initial_members = {"b:1"}, .hints = {"b:1", "c:1"}};
+  EXPECT_EQ(Bootstrap(settings, {}), "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("c", 0)}), "founds");
+}
+
 TEST(Placement, ReplicaOfAnotherServer) {
   EXPECT_EQ(ServerB().Request("x:1", kVoter, {Server("x", 2)}), kReplace);
   EXPECT_EQ(ServerB().Request("x:1", kStrictVoter, {Server("x", 2)}), kRefuse);

@@ -22,9 +22,9 @@
 
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/hooks.h"
-#include "vigil/internal/server_node.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/node/node_parts.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/transaction_impl.h"

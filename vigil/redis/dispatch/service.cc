@@ -128,6 +128,9 @@ NodeStatus Service::ShownStatus() const {
     status.role = {.epoch = status.role.epoch};
     status.linked = false;
   }
+  // A chained server still names the replica that it follows while its link is down.
+  status.chained |= !status.linked && status.kind == MemberKind::kNewcomer &&
+                    !standby_.master.empty();
   if (status.role.master.empty() ||
       (status.chained && !standby_.master.empty()))
     status.role.master_address = standby_.master;

@@ -60,7 +60,8 @@ ServerFacts ServerInfo::Facts() const {
   }
   for (const auto& [field, text] : fields_) {
     // name=...,address=...,kind=...
-    const std::vector<std::string> words = absl::StrSplit(text, absl::ByAnyChar("=,"));
+    const std::vector<std::string> words =
+        absl::StrSplit(text, absl::ByAnyChar("=,"));
     if (field.starts_with("group_member") && words.size() >= 6)
       facts.members.push_back({words[1], words[3], words[5] != "read_replica"});
   }

@@ -72,8 +72,10 @@ struct Bootstrap {
   // The address of a server that has not answered; empty: all have.
   std::string FindSilent() const {
     for (const auto& [address, server] : probes) {
-      const bool counts =
-          settings.initial_members.empty() || IsInitial(address);
+      // The group may have grown beyond the list. But who restores a backup has given that group up.
+      const bool counts = settings.initial_members.empty() ||
+                          IsInitial(address) ||
+                          settings.dump != Origin::kBackup;
       if (counts && ProvenAnswerOf(probes, address) == nullptr) return address;
     }
     return {};
@@ -86,6 +88,22 @@ struct Bootstrap {
     return !state.follows_operator() &&
            (state.master.empty() || settings.dump != Origin::kEmpty ||
             FindSilent().empty());
+  }
+
+  std::string WaitingFor(const std::string& silent) const {
+    const std::string text = "this server has no data, and waits for " + silent;
+    if (IsInitial(silent))
+      return text +
+             ", because a group begins only when all its initial-members "
+             "answer";
+    if (!settings.initial_members.empty())
+      return text +
+             ", which may have its group's data. If that server is gone for "
+             "good, remove it from #known-servers and sentinel.conf, and start "
+             "this one without its folder";
+    return text + (MayFound()
+                       ? " for up to five seconds"
+                       : ". To begin without data, send it REPLICAOF NO ONE");
   }
 
   bool IsBetterFounder(const ServerFacts& server) const {
@@ -117,8 +135,10 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
                                      "the others REPLICAOF with its address")};
     }
   }
+  const std::string silent = own.FindSilent();
   if (!own.MayFound()) {
-    if (state.follows_operator() || (!settings.strict && !has_list)) return {};
+    if (state.follows_operator()) return {};
+    if (!settings.strict && !has_list) return {kWait, own.WaitingFor(silent)};
     return {
         kWait,
         "this server has no data, and only joins a group. To join one, give it "
@@ -133,19 +153,13 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
   for (const auto& [address, server] : probes) {
     if (server && (server->loading || server->may_found))
       return {kDefer,
-              "this server has no data, and waits for " + address +
-                  (has_list ? " and the other initial-members" : ""),
+              has_list && !silent.empty()
+                  ? own.WaitingFor(silent)
+                  : "this server has no data, and waits for " + address,
               !gives_way};
   }
-  if (const std::string silent = own.FindSilent();
-      !silent.empty() && (has_list || waited < kGracePeriod)) {
-    return {kWait,
-            "this server has no data, and waits for " + silent +
-                (has_list ? ", because a group begins only when all its "
-                            "initial-members answer"
-                          : " for up to five seconds"),
-            true};
-  }
+  if (!silent.empty() && (has_list || waited < kGracePeriod))
+    return {kWait, own.WaitingFor(silent), true};
   return {kFound, {}, true};
 }
 

@@ -13,6 +13,7 @@ using Step = Placement::Step;
 
 // A group has 39 nodes at most.
 constexpr size_t kPeersMax = 64;
+constexpr size_t kLeftMax = 8;
 // A claim that lasts is repeated within six seconds.
 constexpr absl::Duration kClaimValidity = absl::Seconds(8);
 // Time for sentinels to reach a server that has just started, before it gives up any write.
@@ -24,6 +25,23 @@ constexpr absl::Duration kReclaimDelay = absl::Seconds(10);
 std::string RecordedAddress(const ServerFacts& own) {
   return own.listed && own.Find(own.name) ? own.Find(own.name)->address
                                           : own.address;
+}
+
+// See Relation::moved. A master passes a claim on to its replicas, so its move counts for them.
+bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other,
+                     const Probes& probes) {
+  const ServerFacts* const master = ProvenAnswerOf(probes, own.master_address);
+  return absl::c_linear_search(other.left, own.lineage) ||
+         absl::c_linear_search(own.left, other.lineage) ||
+         (master && absl::c_linear_search(master->left, other.lineage));
+}
+
+std::string AlarmAboutOlderData(const std::string& replica) {
+  return "its replica " + replica +
+         " has older data that this master lacks, and does not follow it. "
+         "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
+         "the other servers `REPLICAOF` with its address. To give them up, "
+         "send each replica `REPLICAOF` with this master's address.";
 }
 
 }  // namespace
@@ -85,6 +103,7 @@ ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
   own.may_found = !own.has_group() && bootstrap_.may_found;
   own.dump = settings_.dump;
   own.replicaof = state_.master;
+  own.left = state_.left;
   for (const auto& [name, address] : state_.peers) {
     if (!address.empty() && !own.Find(name)) own.dropped.push_back(name);
   }
@@ -96,6 +115,7 @@ void Placement::TrackGroup(const ServerFacts& own) {
   // A backup counts as one only once.
   settings_.dump = std::min(settings_.dump, Origin::kOwnDump);
   state_.backup_ms = 0;
+  if (!state_.requested) std::erase(state_.left, own.lineage);
   // As in Redis, a failover overrules the request to follow a server that is down.
   if (own.is_master() && node_.last && node_.last->shares_votes() &&
       !node_.last->has_master())
@@ -136,6 +156,8 @@ std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
   if (!state_.requested && !own.follows_redis) {
     addresses.insert(state_.superseded_by);
     for (const auto& [claimer, claim] : node_.claims) addresses.insert(claimer);
+    if (!node_.claims.empty() || !state_.superseded_by.empty())
+      addresses.insert(own.master_address);
     if (own.is_master() || !own.has_master()) {
       addresses.insert(settings_.hints.begin(), settings_.hints.end());
       addresses.insert(settings_.initial_members.begin(),
@@ -229,11 +251,21 @@ Step Placement::Decide(const ServerFacts& own, const Probes& probes,
     return joins ? Join(own.source) : Step{};
   }
   if (const std::optional<Step> step = ResolveSplitBrain(turn)) return *step;
+  // An outdated directory gets a new identity, and so a vote, when it is opened again.
+  if (own.retired && own.has_master() && !std::exchange(has_reopened_, true))
+    return {Step::kReopen};
   return own.is_master() ? DropDetached(turn) : FollowReplicaOf(turn);
 }
 
+void Placement::LeaveGroup() {
+  state_.peers.clear();
+  if (!node_.last || !node_.last->has_group()) return;
+  if (state_.left.size() >= kLeftMax) state_.left.erase(state_.left.begin());
+  state_.left.push_back(node_.last->lineage);
+}
+
 Step Placement::Join(std::string master) {
-  if (state_.requested) state_.peers.clear();
+  if (state_.requested) LeaveGroup();
   state_.master = std::move(master);
   state_.superseded_by.clear();
   bootstrap_ = {BootstrapPlan::kJoin};
@@ -251,9 +283,11 @@ Step Placement::Found() {
 }
 
 Step Placement::Detach() {
+  LeaveGroup();
   state_ = {.name = state_.name,
             .address = state_.address,
             .file_master = state_.file_master,
+            .left = state_.left,
             .down_after = state_.down_after};
   settings_.hints.clear();
   node_ = {};
@@ -297,6 +331,14 @@ Step Placement::Promote(const Turn& turn) {
   state_.requested = false;
   if (own.follows_redis) return {Step::kLeaveRedis};
   if (own.is_master() || (own.votes && !own.shares_votes())) return {};
+  if (own.is_moving && !own.listed && !own.has_master()) {
+    return Reject(
+        turn,
+        "this server has set its data aside, and has not copied its master's "
+        "yet. To go on with its former data, stop it, "
+        "and put the newest vigil-PORT.replaced-* in the place of vigil-PORT. "
+        "To go on without them, only restart it. Then send this command again");
+  }
   if (!own.has_group()) {
     if (!settings_.strict) return Found();
     return Reject(turn,
@@ -414,20 +456,20 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
         server->recovery > own.recovery)
       return Join(server->address);
     if (claimed && own.is_master() && !is_kin && server->has_writes &&
-        !server->has_master()) {
-      node_.alarm =
-          "its replica " + server->address +
-          " has older data that this master lacks, and does not follow it. "
-          "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
-          "the other servers `REPLICAOF` with its address. To give them up, "
-          "send each replica `REPLICAOF` with this master's address.";
-    }
+        !server->has_master())
+      node_.alarm = AlarmAboutOlderData(server->address);
     const bool has_members_address =
         std::ranges::count(own.members, server->address,
                            &NodeFacts::Member::address) > 0;
     const bool known =
         state_.peers.contains(server->name) || (claimed && has_members_address);
-    const Resolution next = Resolve(own, *server, {known, claimed});
+    Resolution next =
+        Resolve(own, *server,
+                {known, claimed, HasMovedBetween(own, *server, turn.probes)});
+    // The memory of a refusal is no reason to give up data.
+    if (own.is_master() && own.has_writes && !known &&
+        !node_.claims.contains(address))
+      next = std::min(next, Resolution::kRefuseWrites);
     // Of two losers, the one with a master takes writes that would be lost.
     if (next > resolution || (next == resolution && server->is_master())) {
       resolution = next;
@@ -480,6 +522,13 @@ Step Placement::Yield(const Turn& turn, const ServerFacts& winner,
   const bool is_related =
       own.lineage == winner.lineage || AreForks(own, winner);
   if (is_related && !own.pending && waited < kReclaimDelay) return {};
+  // SENTINEL RESET may have released this server since the last claim.
+  const auto is_recent = [&](const auto& claim) {
+    return claim.second.until - turn.now > kClaimValidity - absl::Seconds(2);
+  };
+  if (AreForks(own, winner) && own.is_master() && !own.pending &&
+      absl::c_none_of(node_.claims, is_recent))
+    return {};
   state_.superseded_by = winner.address;
   Step step;
   if (follows && own.pending && (!own.has_writes || waited >= kYieldDelay))

@@ -15,7 +15,7 @@
 // Invariants:
 // - Two servers never yield to each other. A server shows that it is pending before it probes the
 //   other for the last time, and yields to none that is pending (Dekker's algorithm).
-// - A node founds a group only if this process has just decided so.
+// - An empty node founds a group only if this process has just decided so.
 // - Only an operator's request makes a server give up its data on an answer without a proof.
 //
 // Pure. Thread-compatible. To undo a step that has failed, go back to a copy.
@@ -46,6 +46,7 @@ class Placement {
       kDetach,
       kFollowRedis,  // at the address `text`
       kLeaveRedis,
+      kReopen,
       kReplace,  // close the node, set its data aside, and open an empty one with route()
     };
     Kind kind = kStay;
@@ -104,6 +105,7 @@ class Placement {
   };
 
   void TrackGroup(const ServerFacts& own);
+  void LeaveGroup();
   Step Join(std::string master);
   Step Found();
   Step Detach();
@@ -125,6 +127,7 @@ class Placement {
   std::optional<MonoTime>
       requested_at_;  // nullopt: no client has sent the request to this process
   bool is_starting_ = true;
+  bool has_reopened_ = false;
   Observations node_;
 };
 

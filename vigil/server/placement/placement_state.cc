@@ -28,6 +28,8 @@ std::string PlacementState::Encode() const {
       Quoted(file_master), "\nsuperseded-by ", Quoted(superseded_by), kNewLine,
       "operators-master ", Quoted(operators_master));
   if (backup_ms != 0) absl::StrAppend(&text, kNewLine, "backup-ms ", backup_ms);
+  for (const uint64_t lineage : left)
+    absl::StrAppend(&text, kNewLine, "left ", lineage);
   for (const auto& [peer, at] : peers)
     absl::StrAppend(&text, kNewLine, "peer ", Quoted(peer), " ", Quoted(at));
   return absl::StrCat(text, requested ? "\nordered yes" : "",
@@ -51,8 +53,10 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     const std::string& value = line.values[0];
     if (texts.contains(line.name)) {
       *texts.at(line.name) = value;
-    } else if (line.name ==
-               "master") {  // version 0.4 has no line for the second
+    } else if (line.name == "left") {
+      if (!absl::SimpleAtoi(value, &state.left.emplace_back()))
+        return line.Error("no number");
+    } else if (line.name == "master") {
       state.master = state.operators_master = value;
     } else if (line.name == "peer") {
       state.peers[value] = line.values.size() > 1 ? line.values[1] : "";
@@ -71,6 +75,10 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
       return line.Error("unknown; was it written by a newer version?");
     }
   }
+  // Version 0.4 does not say who has named the master. For a voter, a failover may have done so.
+  if (!state.requested &&
+      std::ranges::count(*lines, "voted", &ConfigLine::name) > 0)
+    state.operators_master.clear();
   if (state.name.empty() || !Endpoint::Parse(state.address))
     return absl::DataLossError(file.path + " does not name this server");
   return state;

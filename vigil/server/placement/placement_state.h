@@ -47,6 +47,8 @@ struct PlacementState {
   // The other servers of its group, and those that a takeover has dropped: their addresses by their
   // names. A server that it knows only from a former group has an empty address.
   std::map<std::string, std::string> peers = {};
+  // The lineages of the last groups that it has left on an operator's request.
+  std::vector<uint64_t> left = {};
   // The address of a server whose group outranks its own. It takes no writes.
   std::string superseded_by = {};
   // PlacementSettings::backup_ms, until the server has a group. Only one start finds a file new.

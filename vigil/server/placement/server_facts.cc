@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -26,6 +27,7 @@ std::string ServerFacts::ToNote() const {
   for (const auto& [word, flag] : kFlags) {
     if (this->*flag) absl::StrAppend(&text, " ", word, "=1");
   }
+  if (!left.empty()) absl::StrAppend(&text, " left=", absl::StrJoin(left, ","));
   return absl::StrCat(text, " dropped=", absl::StrJoin(dropped, ","));
 }
 
@@ -36,6 +38,10 @@ ServerFacts ServerFacts::FromNote(NodeFacts node) {
   for (const auto& [word, flag] : kFlags) facts.*flag = fields.contains(word);
   facts.dump = static_cast<Origin>(ParseInteger(fields["dump"]).value_or(1));
   facts.dropped = absl::StrSplit(fields["dropped"], ',', absl::SkipEmpty());
+  for (const auto word : absl::StrSplit(fields["left"], ',')) {
+    if (uint64_t lineage = 0; absl::SimpleAtoi(word, &lineage))
+      facts.left.push_back(lineage);
+  }
   facts.replicaof = fields["replicaof"];
   return facts;
 }

@@ -26,8 +26,9 @@ struct ServerFacts : NodeFacts {
   bool may_found = false;        // it has no group, and would found one
   Origin dump = Origin::kEmpty;  // what it would found that group with
   std::string replicaof = {};
-  std::vector<std::string> dropped =
-      {};  // the names of members that a takeover has dropped
+  // The names of members that a takeover has dropped.
+  std::vector<std::string> dropped = {};
+  std::vector<uint64_t> left = {};  // see PlacementState
 
   // False if the facts come from the Redis port, where a server does not prove who it is.
   bool proven = true;
@@ -35,6 +36,8 @@ struct ServerFacts : NodeFacts {
 
   // The rest is known only of the own server.
   bool has_keys = false;
+  // This process has set data aside for a move, and does not have the new group's yet.
+  bool is_moving = false;
   std::string source = {};   // the address of the Redis that it follows
   bool source_lost = false;  // its link to that Redis is down
 

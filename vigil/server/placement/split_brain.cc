@@ -75,6 +75,7 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other,
   if (!relation.known && !relation.claimed) return kNone;
   const bool is_reclaimed =
       relation.claimed && other.witnessed && other.is_master();
+  if (relation.moved && !is_reclaimed) return kNone;
   // As in Redis, sentinels also take back a replica that has been sent to a stranger.
   const bool has_strayed = is_reclaimed && own.has_master() &&
                            !own.is_master() && other.Find(own.name);

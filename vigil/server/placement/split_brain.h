@@ -20,8 +20,10 @@ namespace vigil::redis {
 // Why two servers count as parts of one deployment. An address alone may be a stranger's by now.
 struct Relation {
   bool known = false;  // the own server knows the other one by its name
-  bool claimed =
-      false;  // the other group, or one of its sentinels, counts the own server as its own
+  // The other group, or one of its sentinels, counts the own server as its own.
+  bool claimed = false;
+  // An operator has moved that server from one group to the other, so it proves no relation.
+  bool moved = false;
 };
 
 // In rising order of their effect on the own server.
