@@ -7,10 +7,19 @@
 
 #include <string>
 
+#include "absl/status/status.h"
+
 namespace vigil {
 
 inline constexpr char kOwnerLockFile[] = "OWNER";
 inline constexpr char kOwnerSocketFile[] = "redis.sock";
+
+inline constexpr char kJournalFolder[] = "invalidations";
+inline constexpr char kHostLogFile[] = "host-log.txt";
+
+// kPermissionDenied: the data in `dir` are another user's, who could not use the files that this
+// process would add.
+absl::Status CheckSameUser(const std::string& dir);
 
 // Whether `path` still names the open file: it may have been removed or
 // renamed, and another one made.

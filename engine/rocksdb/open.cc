@@ -298,7 +298,8 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
     const bool was_ours = std::ranges::any_of(*names, IsDamagedFolder);
     for (const std::string& name : *names) {
       if (IsOfVolume(name) || name == kOwnerLockFile ||
-          name == kOwnerSocketFile)
+          name == kOwnerSocketFile || name == kJournalFolder ||
+          name.starts_with(kHostLogFile))
         continue;
       if (!IsOurFile(name) && !was_ours)
         return Foreign(dir, "there is a file " + name);

@@ -82,6 +82,7 @@ absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
                                 : Denied(dir, "cannot be locked", errno);
   }
   if (!IsAt(fd, dir)) return DirectoryInUse(dir);
+  if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
   if (absl::Status s = CheckWritable(dir); !s.ok()) return s;
   return lock;
 }
@@ -129,7 +130,9 @@ absl::Status DirectoryInUse(const std::string& dir) {
   return absl::FailedPreconditionError(absl::StrCat(
       "data_dir '", dir, "' is in use by another node. To reach that node, ",
       access(socket.c_str(), F_OK) == 0
-          ? "use vigil_open of the C API, or a Redis client on " + socket
+          ? "use vigil_open of the C API with `shared yes`, or a Redis client "
+            "on " +
+                socket
           : "use a Client of its group, or give it a RedisServer"));
 }
 
