@@ -4,6 +4,7 @@
 #define VIGIL_UNTYPED_CACHE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -63,6 +64,26 @@ class UntypedCache {
   absl::StatusOr<Receipt> Invalidate(const CacheKey& key) const;
   Deferred<Receipt> DeferSet(std::string_view key, LoadedEntry entry) const;
   Deferred<Receipt> DeferInvalidate(const CacheKey& key) const;
+
+  // --- For the Redis port, so only on a node.
+
+  struct Peeked {
+    std::string value;
+    // For this long a copy is good, unless HookedNode::ListenToKeys names the entry.
+    absl::Duration valid_for;
+  };
+  // As GetIfPresent, but it changes no statistics.
+  absl::StatusOr<Peeked> Peek(std::string_view key) const;
+  void CountAnswers(uint64_t hits, uint64_t misses) const;
+
+  struct Updated {
+    Receipt receipt;
+    bool was_present = false;
+    int64_t sum = 0;
+  };
+  // Runs the rule "cache.update" on the master. Only a deletion is kept after an error.
+  Deferred<Updated> DeferUpdate(std::string_view key, int64_t kind,
+                                int64_t number, std::string_view value) const;
 
   const std::string& name() const;
   // What an invalidation waits for at present.

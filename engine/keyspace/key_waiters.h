@@ -18,9 +18,11 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/command/cache_update.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/keyspace/key_observer.h"
 #include "engine/keyspace/wait_queues.h"
+#include "engine/record/cache_marks.h"
 #include "engine/record/databases.h"
 
 namespace vigil::engine {
@@ -28,9 +30,9 @@ namespace vigil::engine {
 class KeyWaiters final : public KeyObserver {
  public:
   using Ticket = WaitQueues::Ticket;
-  // No `key`: any may have changed.
-  using Listener =
-      std::function<void(std::optional<std::string_view> key, bool by_command)>;
+  // No `key`: any may have changed. `of_cache`: the key is one of kCacheDatabase, or kAnyCacheEntry.
+  using Listener = std::function<void(std::optional<std::string_view> key,
+                                      bool by_command, bool of_cache)>;
 
   Ticket Join(absl::Span<const KeyName> keys, std::string_view queue,
               MonoTime since, WaitQueues::Wake wake) {
@@ -67,17 +69,26 @@ class KeyWaiters final : public KeyObserver {
     // An external replica notes its position with each write.
     if (database == kOwnDatabase && ConcernsDatabases(key))
       return key == kExternalReplicaKey ? WakeAll() : OnAnyChange();
+    if (database == kCacheDatabase) return OnCacheChange(key);
+    if (database == kOwnDatabase && IsBucketOfManyEntries(key))
+      return OnCacheChange(kAnyCacheEntry);
     if (IsHidden(database) || (!listened_ && CountOf(key) == 0)) return;
     const MutexLock lock(mu_);
     queues_.OnChange(key);
     if (database == kProtectedDatabase) return;
-    for (const Listener* listener : listeners_) (*listener)(key, by_command);
+    for (const Listener* listener : listeners_)
+      (*listener)(key, by_command, false);
+  }
+  void OnCacheChange(std::string_view key) {
+    if (!listened_) return;
+    const MutexLock lock(mu_);
+    for (const Listener* listener : listeners_) (*listener)(key, false, true);
   }
   void OnAnyChange() override {
     const MutexLock lock(mu_);
     queues_.OnAnyChange();
     for (const Listener* listener : listeners_)
-      (*listener)(std::nullopt, false);
+      (*listener)(std::nullopt, false, false);
   }
 
  private:

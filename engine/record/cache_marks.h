@@ -56,6 +56,12 @@ class BucketKey {
 };
 
 inline constexpr std::string_view kMarkPrefix = "mark/";
+// Whether `own_key` is a bucket with the marks of tags or of whole caches.
+inline bool IsBucketOfManyEntries(std::string_view own_key) {
+  return own_key.starts_with(kMarkPrefix) &&
+         own_key.size() > kMarkPrefix.size() &&
+         own_key[kMarkPrefix.size()] != static_cast<char>(CacheScope::kEntry);
+}
 // Of the table for CacheScope::kCache. A mark's bucket is its hash modulo this.
 inline constexpr size_t kClearBuckets = 64;
 // Returns the number of the bucket if `own_key` is one of that table.

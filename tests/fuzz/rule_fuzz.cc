@@ -101,6 +101,9 @@ std::vector<std::string> CacheInputs() {
                   keys(engine::TagKey("t"), engine::ClearKey())),
           TupleOf(EntryKey("b"), "cache.set", keys(), 0) + entry,
           TupleOf(EntryKey("a"), "cache.fill", keys(claim), 0) + entry,
+          TupleOf(EntryKey("c"), "cache.update", keys(engine::ClearKey()), 0,
+                  5000) +
+              "1",
           TupleOf(claim, "cache.claim", keys(EntryKey("a")), 1, 1000, 5000)};
 }
 

@@ -71,9 +71,9 @@ class HookedNode : public Node {
   // A Watch without delay: `listener` is told of each key that changes on this node, before
   // anybody can read the change. No `key`: any may have changed. `by_command`: it does not
   // expire, and is neither evicted nor rewound. It runs on the thread that applies the change,
-  // and has the limits of `wake` above.
-  using KeyListener =
-      std::function<void(std::optional<std::string_view> key, bool by_command)>;
+  // and has the limits of `wake` above. `of_cache`: the key is the name of a CacheKey, or engine::kAnyCacheEntry.
+  using KeyListener = std::function<void(std::optional<std::string_view> key,
+                                         bool by_command, bool of_cache)>;
   [[nodiscard]] virtual Subscription ListenToKeys(KeyListener listener) = 0;
 
   // As Update with all_keys, but never forwarded. The body may write to an external replica, may read one

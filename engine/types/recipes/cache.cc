@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "absl/strings/numbers.h"
+#include "engine/command/cache_update.h"
 #include "engine/record/cache_entry.h"
 #include "engine/record/cache_marks.h"
 #include "engine/types/invocation.h"
@@ -159,12 +161,62 @@ void CacheClaim(Invocation& op) {
   }
 }
 
+// A Set or an invalidation that depends on the present entry. The keys are the entry and its cache.
+// An entry counts as present while it has a fresh value. The command's value is that for kAdd.
+// CacheUpdateKind, the increment or the time to live ─▶ whether it was present, the new number
+void CacheUpdateEntry(Invocation& op) {
+  using enum CacheUpdateKind;
+  const int64_t code = op.in.Integer(), number = op.in.Integer();
+  const auto kind = static_cast<CacheUpdateKind>(code);
+  const KeyRef key = op.Locate();
+  const KeyRef cache = op.Locate(1);
+  if (!MayUseCaches(op)) return;
+  op.Fail(op.limits().CheckKey(key.key));
+  if (kind < kAdd || kind > kDelete)
+    op.Fail(absl::InvalidArgumentError("the kind of the update is unknown"));
+  CacheEntry entry;
+  const auto value = entry.DecodeHeader(op.Peek(key));
+  const bool is_present = value && entry.kind == CacheEntry::Kind::kValue &&
+                          op.now() < entry.fresh_until &&
+                          MarkOfKey(op, cache) <= entry.position;
+  // The marks of its tags are not locked.
+  if (is_present && !entry.tags.empty())
+    op.Fail(absl::InvalidArgumentError(
+        "an entry with tags can only be set or invalidated"));
+  int64_t sum = 0;
+  if (is_present && kind == kIncrement &&
+      (!absl::SimpleAtoi(std::string(*value), &sum) ||
+       __builtin_add_overflow(sum, number, &sum)))
+    op.Fail(absl::InvalidArgumentError(
+        "the value is not an integer, or the sum does not fit into 64 bits"));
+  if (!op.ok()) return;
+  op.out.Add(is_present, sum);
+  if (kind != kDelete && is_present == (kind == kAdd)) return;
+
+  if (kind == kDelete || (kind != kIncrement && number <= 0)) {
+    if (op.draft().Read(key).exists) op.Delete(key);
+    return LeaveMark(op, key);
+  }
+  if (kind == kIncrement) {
+    entry.value = std::to_string(sum);
+  } else {
+    const WallTime end{op.now().ms + std::min(number, kDurationMsMax)};
+    entry = {.fresh_until = end,
+             .expires_at = end,
+             .value = std::string(kind == kAdd ? op.value() : *value)};
+  }
+  entry.position = kOwnIndex;
+  op.Set(key, entry.Encode(), entry.cell_expiry());
+  LeaveMark(op, key);
+}
+
 constexpr int kCacheWrite = Rule::kWrites | Rule::kOfCaches;
 constexpr Rule kCacheRules[] = {
     {"cache.invalidate", "", kCacheWrite | Rule::kOnMaster, CacheInvalidate,
      OperationKind::kDelete},
     {"cache.set", "ii", kCacheWrite, CacheSet, OperationKind::kSet},
     {"cache.fill", "ii", kCacheWrite, CacheFill, OperationKind::kSet},
+    {"cache.update", "ii", kCacheWrite, CacheUpdateEntry, OperationKind::kSet},
     {"cache.claim", "iiib", kCacheWrite, CacheClaim, OperationKind::kSet},
 };
 

@@ -26,7 +26,8 @@ class CacheWorkload {
   CacheWrite Next(Random& random, uint64_t index) {
     const std::string name = std::to_string(random.Uniform(kKeys));
     const std::string key = EntryKey(name);
-    const uint64_t kind = random.Uniform(20);
+    const uint64_t kind = random.Uniform(24);
+    if (kind >= 20) return NextUpdate(name, index, kind % 3);
     if (kind == 0)
       return CacheWrite::Claim(name, /*owner=*/1, UINT64_MAX,
                                kClaimMs + static_cast<int64_t>(index));
@@ -88,6 +89,27 @@ class CacheWorkload {
   static constexpr int kKeys = 4;
   static constexpr int64_t kClaimMs = 3'600'000;
 
+  // Only updates make fresh entries. To them, the others count as missing.
+  CacheWrite NextUpdate(const std::string& name, uint64_t index,
+                        uint64_t choice) {
+    using enum CacheUpdateKind;
+    constexpr int64_t kCenturyMs = 3'000'000'000'000;
+    const std::string key = EntryKey(name);
+    marks_[key] = index;
+    CacheEntry& entry = entries_[key];
+    if (entry.fresh_until == WallTime{} ||
+        entry.position < MarkOf(ClearKey())) {
+      entry = {
+          .position = index, .fresh_until = CacheEntry::kNever, .value = "1"};
+      return CacheWrite::Update(name, kAdd, kCenturyMs, entry.value);
+    }
+    entry.position = index;
+    if (choice == 0) return CacheWrite::Update(name, kTouch, kCenturyMs);
+    entry.value = std::to_string(std::stoi(entry.value) + 2);
+    if (choice == 2) return CacheWrite::Update(name, kIncrement, 2);
+    entries_.erase(key);
+    return CacheWrite::Update(name, kDelete);
+  }
   static std::vector<std::string> AllKeys() {
     std::vector<std::string> keys = {TagKey("t"), ClearKey()};
     for (int i = 0; i < kKeys; ++i) keys.push_back(EntryKey(std::to_string(i)));

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/command/cache_update.h"
 #include "engine/command/command.h"
 #include "engine/record/cache_entry.h"
 #include "engine/record/cache_marks.h"
@@ -48,6 +49,13 @@ struct CacheWrite {
     CacheWrite write{"cache.fill", EntryKey(key),
                      TupleOf(entry.cell_expiry().ms), entry.Encode()};
     if (ends_claim) write.AddKey(ClaimKey(key));
+    return write;
+  }
+  static CacheWrite Update(std::string_view key, CacheUpdateKind kind,
+                           int64_t number = 0, const std::string& value = "") {
+    CacheWrite write{"cache.update", EntryKey(key),
+                     TupleOf(static_cast<int64_t>(kind), number), value};
+    write.AddKey(ClearKey());
     return write;
   }
   static CacheWrite Claim(std::string_view key, uint64_t owner, uint64_t seen,

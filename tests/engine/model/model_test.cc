@@ -90,8 +90,8 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
         "string.set_range"})
     idle.erase(name);
   // CacheWorkload calls these.
-  for (const char* name :
-       {"cache.invalidate", "cache.set", "cache.fill", "cache.claim"})
+  for (const char* name : {"cache.invalidate", "cache.set", "cache.fill",
+                           "cache.claim", "cache.update"})
     idle.erase(name);
   ManualClock clock;
   const auto engine =

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/cache_update.h"
 #include "tests/simulation/checks/convergence.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -253,6 +254,16 @@ void CacheClients::ChangeSource(Application& application) {
   const CacheShape& cache = AnyCache();
   const CacheRef& ref = *application.caches[cache.name];
   const std::string key = AnyKey(cache);
+  // An increment by 0 writes the present value again. It must bring no invalidated one back.
+  const std::string updated = ref.cache->entry_prefix + key;
+  internal::Request update(
+      {.rule = "cache.update",
+       .key = {updated, {engine::kCacheDatabase}},
+       .timeout = kCacheTimeout},
+      static_cast<int64_t>(engine::CacheUpdateKind::kIncrement), 0);
+  update.AddKey({ref.cache->clear_key, {engine::kCacheDatabase}});
+  if (world_.random.Uniform(4) == 0)
+    application.process.caches().Send(update.command(), [](const auto&) {});
   const uint64_t kind = world_.random.Uniform(12);
   const std::string name =
       kind == 0 ? ref.cache->clear_key

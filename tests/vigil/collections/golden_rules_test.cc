@@ -357,6 +357,11 @@ void CallCaches(Recorder& store) {
   store.RunOnCache(CacheWrite::Invalidate(
       {engine::EntryKey("k"), engine::TagKey("t"), engine::ClearKey()}));
   store.RunOnCache(CacheWrite::Set("k", entry));
+  using enum engine::CacheUpdateKind;
+  store.RunOnCache(CacheWrite::Update("n", kAdd, 50'000, "1"));
+  store.RunOnCache(CacheWrite::Update("n", kIncrement, 2));
+  store.RunOnCache(CacheWrite::Update("n", kTouch, 60'000));
+  store.RunOnCache(CacheWrite::Update("n", kDelete));
 }
 
 void CallAll(Recorder& store) {

@@ -161,6 +161,48 @@ TEST_F(RedisCache, SharesItsEntriesWithTheApplication) {
   EXPECT_EQ(client_("cache.getifpresent c a"), kNil);
 }
 
+TEST_F(RedisCache, AnUpdateDependsOnThePresentValue) {
+  const std::pair<const char*, const char*> steps[] = {
+      {"cache.update c n incrby 1", "$-1"},
+      {"cache.update c n touch 3600000", ":0"},
+      {"cache.update c n add 3600000 5", ":1"},
+      {"cache.update c n add 3600000 6", ":0"},
+      {"cache.update c n incrby -7 timeout 60000", ":-2"},
+      {"cache.update c n incrby -9223372036854775807", "-ERR"},
+      {"cache.clear c timeout 60000", "+OK"},
+      {"cache.update c n touch 3600000", ":0"},
+      {"cache.update c n add 3600000 text", ":1"},
+      {"cache.update c n incrby 1", "-ERR"},
+      {"cache.update c n delete", ":1"},
+      {"cache.update c n delete", ":0"},
+      {"cache.set c n 1 tag t", "+OK"},
+      {"cache.update c n incrby 1", "-ERR an entry with tags"},
+      {"cache.update c n add 1", "-ERR syntax"},
+      {"cache.update c n other 1", "-ERR syntax"}};
+  for (const auto& [command, reply] : steps)
+    EXPECT_THAT(client_(command), StartsWith(reply)) << command;
+}
+
+TEST_F(RedisCache, AnUpdateDiscardsALoad) {
+  const std::string fill = FillOf("cache.get c k");
+  client_("cache.update c k delete");
+  client_(fill + "value v");
+  EXPECT_EQ(client_("cache.peek c k"), kNil);
+}
+
+TEST_F(RedisCache, AClientThatTracksIsToldOfEachKindOfInvalidation) {
+  for (const char* write :
+       {"cache.set c k w", "cache.invalidate c k", "cache.invalidatetag c t",
+        "cache.clear c", "flushall"}) {
+    TestClient tracker(service_);
+    tracker("hello 3"), tracker("client tracking on");
+    client_("cache.set c k v tag t");
+    EXPECT_THAT(tracker("cache.peek c k"), StartsWith("*2\r\n$1\r\nv"));
+    client_(write);
+    EXPECT_THAT(tracker.Next(), HasSubstr("invalidate")) << write;
+  }
+}
+
 TEST_F(RedisCache, OneLoadHasAllMissingKeys) {
   client_("cache.set c a v");
   const std::string read = "cache.mget c 3 a b c notfoundttl 3600000";

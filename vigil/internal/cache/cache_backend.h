@@ -40,6 +40,8 @@ class CacheBackend {
   virtual std::optional<LogEnd> log_end() const = 0;
   // For a hit in data(), so that the master does not evict the entry.
   virtual void NoteHit(std::string_view key) = 0;
+  // Tells clients that keep copies of entries about an invalidation that the data do not show yet.
+  virtual void NoteLocalInvalidation(std::string_view /*key*/) {}
   // Calls `done` with one observation for each query, on any thread. A node reads data() at once.
   // A client asks the master, and waits if `may_block`. It cannot fail: without an answer, a client
   // has no position and no marks.

@@ -343,8 +343,11 @@ void CacheService::OnFillsAnswered(size_t count,
 
 Invalidation CacheService::BeginInvalidation(NamedCache& cache,
                                              std::string key) {
-  const MutexLock lock(mu_);
-  return core_.Invalidate(cache, std::move(key));
+  Invalidation begun = WithCore(
+      [&](CacheCore& core) { return core.Invalidate(cache, std::move(key)); });
+  WithBackend(
+      [&](CacheBackend& backend) { backend.NoteLocalInvalidation(begun.key); });
+  return begun;
 }
 
 void CacheService::EndInvalidation(const Invalidation& invalidation,

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/command/cache_update.h"
 #include "vigil/cache.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -275,6 +276,80 @@ Deferred<Receipt> UntypedCache::DeferInvalidate(const CacheKey& key) const {
     if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
     return handle->BeginWrite(key, handle->InvalidateCommand(key),
                               std::move(done));
+  };
+}
+
+absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(
+    std::string_view key) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  const CacheRef& ref = *handle_->ref;
+  CacheBackend& backend = ref.service->backend();
+  const WallTime now = backend.clock().Wall();
+  KeyRead read{.cache = *ref.cache,
+               .options = ref.options,
+               .query = {std::string(ref.cache->entry_prefix).append(key)},
+               .may_load = false};
+  CacheDecision found{CacheDecision::kObserveAgain};
+  while (found.kind == CacheDecision::kObserveAgain) {
+    ref.service->WithCore([&](CacheCore& core) { core.Prepare(read); });
+    Observation seen =
+        Observe(*handle_->data, backend.log_end().value(), read.query, now);
+    found = ref.service->WithCore([&](CacheCore& core) {
+      return core.Decide(read, std::move(seen), now, {});
+    });
+  }
+  if (found.kind != CacheDecision::kFresh ||
+      found.entry->kind != engine::CacheEntry::Kind::kValue)
+    return absl::NotFoundError("");
+  backend.NoteHit(read.query.key);
+  // A pending fill can become invalid without any change of a stored entry.
+  return Peeked{found.entry->value,
+                absl::Milliseconds(found.is_pending
+                                       ? 0
+                                       : found.entry->fresh_until.ms - now.ms)};
+}
+
+void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {
+  if (!handle_->Check().ok()) return;
+  handle_->ref->cache->answers.Add(NamedCache::kHit, hits);
+  handle_->ref->cache->answers.Add(NamedCache::kMiss, misses);
+}
+
+Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(
+    std::string_view key, int64_t kind, int64_t number,
+    std::string_view value) const {
+  return [cache = *this, entry = CacheKey::OfEntry(name(), key), kind, number,
+          bytes = std::string(value)](Done<Updated> done) {
+    const CacheHandle& handle = *cache.handle_;
+    if (absl::Status s = handle.Check(); !s.ok()) return OperationOf(s);
+    CacheBackend& backend = handle.ref->service->backend();
+    const KeyName name = entry;
+    if (absl::Status s = backend.limits().CheckKey(name.name); !s.ok())
+      return OperationOf(s);
+    std::shared_ptr<InvalidatingWrite> deletion;
+    if (kind == static_cast<int64_t>(engine::CacheUpdateKind::kDelete))
+      deletion = std::make_shared<InvalidatingWrite>(*handle.ref, name.name);
+    if (absl::Status s = backend.CheckDeliverable(); !s.ok())
+      return OperationOf(s);
+    // The master would decide by a value that this node knows to be invalid.
+    if (!deletion && cache.status().undelivered_invalidations > 0)
+      return OperationOf(absl::UnavailableError(
+          "this node has yet to deliver invalidations of the cache"));
+    Request request({.rule = "cache.update",
+                     .key = entry,
+                     .value = bytes,
+                     .ack = handle.ResolveAck(),
+                     .timeout = handle.ref->options.timeout},
+                    kind, number);
+    request.AddKey(CacheKey::OfCache(handle.name));
+    return backend.Begin(
+        request.command(), [deletion, done = std::move(done)](
+                               const absl::StatusOr<Outcome>& outcome) mutable {
+          if (deletion) deletion->End(outcome).IgnoreError();
+          if (!outcome.ok()) return done(outcome.status());
+          TupleReader result(outcome->tuple.view());
+          done(Updated{outcome->receipt, result.Bool(), result.Integer()});
+        });
   };
 }
 

@@ -2,7 +2,16 @@
 
 #include <algorithm>
 
+#include "engine/keyspace/key_waiters.h"
+
 namespace vigil {
+
+void NodeCacheBackend::NoteLocalInvalidation(std::string_view key) {
+  const bool is_entry =
+      engine::MarkId::Of(key).scope == engine::CacheScope::kEntry;
+  ports_.engine.waiters()->OnCacheChange(is_entry ? key
+                                                  : engine::kAnyCacheEntry);
+}
 
 // A replica in a full sync could send its fills, but would have to keep them until the sync ends.
 bool NodeCacheBackend::reaches_master() const {

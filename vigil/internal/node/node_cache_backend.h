@@ -53,6 +53,7 @@ class NodeCacheBackend final : public CacheBackend {
   void NoteHit(std::string_view key) override {
     ports_.commands.recent_reads().Note({key, {engine::kCacheDatabase}});
   }
+  void NoteLocalInvalidation(std::string_view key) override;
 
   bool reaches_master() const override;
   absl::Status CheckDeliverable() const override;

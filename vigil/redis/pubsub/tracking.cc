@@ -114,14 +114,15 @@ void Tracking::ForgetAll() {
   key_bytes_ = 0;
 }
 
-void Tracking::OnChange(std::optional<std::string_view> key, bool by_command) {
+void Tracking::OnChange(std::optional<std::string_view> key, bool by_command,
+                        bool of_cache) {
   const MutexLock lock(mutex_);
   const uint64_t except = by_command ? writer_ : 0;
   try {
     if (!key) return ForgetAll();
     if (const auto read = keys_.find(*key); read != keys_.end())
       Forget(read, except);
-    Broadcast(*key, except);
+    if (!of_cache) Broadcast(*key, except);
   } catch (const std::bad_alloc&) {
     // A client drops its cache when it is disconnected.
     for (const auto& [id, tracker] : trackers_) {

@@ -78,7 +78,8 @@ class Tracking {
   // By client: the changed keys that its session has yet to send. A task in its mailbox owns them.
   using Batches = std::map<uint64_t, std::weak_ptr<Batch>>;
 
-  void OnChange(std::optional<std::string_view> key, bool by_command);
+  void OnChange(std::optional<std::string_view> key, bool by_command,
+                bool of_cache);
   void Broadcast(std::string_view key, uint64_t except)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SendBatch(uint64_t client, Batch& batch);

@@ -1,10 +1,12 @@
 // CACHE.GET, CACHE.INVALIDATE and their kin: vigil::Cache, whose loader is the client.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/cache_update.h"
 #include "vigil/reason.h"
 #include "vigil/redis/recipes/cache_read.h"
 #include "vigil/redis/recipes/groups.h"
@@ -19,6 +21,13 @@ constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
 
 ByteCache CacheOf(Call& call, const CacheOptions& options) {
   return ByteCache(*call.service().node(), call[1], options);
+}
+
+bool CheckTimeout(Call& call, const CacheOptions& options) {
+  return options.timeout <= kMaxTimeout ||
+         options.timeout == call.session().options().write_timeout ||
+         Reject(call, absl::StrCat("ERR the time-out is at most ",
+                                   absl::ToInt64Milliseconds(kMaxTimeout)));
 }
 
 // --- Reads.
@@ -36,10 +45,7 @@ void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
                       {"abandon", &options.abandon_load_after},
                       {"once", &options.once_per_group}}))
     return;
-  if (options.timeout > kMaxTimeout)
-    return call.reply.Error(
-        absl::StrCat("ERR the time-out is at most ",
-                     absl::ToInt64Milliseconds(kMaxTimeout)));
+  if (!CheckTimeout(call, options)) return;
   // The command would wait for a CACHE.FILL that can only come after it.
   if (CacheRead::IsLoading(call.session(), call[1], keys))
     return call.reply.Error(
@@ -73,6 +79,29 @@ void CacheGetIfPresent(Call& call) {
           if (absl::IsNotFound(found.status())) return &Reply::Null;
           return ReplyTo(std::move(found), std::mem_fn(&Reply::Bulk));
         });
+}
+
+// name key [HITS count] [MISSES count]
+void CachePeek(Call& call) {
+  uint64_t hits = 0, misses = 0;
+  if (!ParseKeywords(call, 3, {{"hits", &hits}, {"misses", &misses}})) return;
+  const internal::UntypedCache cache(*call.service().node(), call[1], {});
+  cache.CountAnswers(hits, misses);
+  auto found = cache.Peek(call[2]);
+  // Keys that are missing are not tracked. The second read misses no change before the tracking.
+  if (const auto& mode = call.session().state().tracking;
+      found.ok() && mode && mode->tracks_reads()) {
+    const CacheKey entry = CacheKey::OfEntry(call[1], call[2]);
+    for (const std::string_view key :
+         {static_cast<KeyName>(entry).name, engine::kAnyCacheEntry})
+      call.service().tracking().Remember(call.session().mailbox().id(), key);
+    found = cache.Peek(call[2]);
+  }
+  if (absl::IsNotFound(found.status())) return call.reply.Null();
+  if (!found.ok()) return call.reply.Error(CacheErrorOf(found.status()));
+  call.reply.Array(2);
+  call.reply.Bulk(found->value);
+  call.reply.Integer(absl::ToInt64Milliseconds(found->valid_for));
 }
 
 // --- The end of a load.
@@ -136,12 +165,15 @@ void CacheFail(Call& call) {
 
 // --- Writes.
 
+CacheOptions WriteOptionsOf(Call& call) {
+  return {.timeout = call.session().options().write_timeout,
+          .ack = call.session().client().AckFor(call.command.flags)};
+}
+
 // `write` takes an AsyncCache. A replica takes the write even if its port forwards no others,
 // because the write must take effect on this node in any case.
-void Write(Call& call, CacheOptions options, auto write) {
-  if (!AdmitUnlessStandby(call)) return;
-  options.ack = call.session().client().AckFor(call.command.flags);
-  options.timeout = call.session().options().write_timeout;
+void Write(Call& call, const CacheOptions& options, auto write) {
+  if (!CheckTimeout(call, options) || !AdmitUnlessStandby(call)) return;
   // What is returned runs only if the session is still there.
   Await(call, write(CacheOf(call, options).async()),
         [state = &call.session().state()](absl::StatusOr<Receipt> written) {
@@ -154,15 +186,16 @@ void Write(Call& call, CacheOptions options, auto write) {
         });
 }
 
-// name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TAG tag]...
+// name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TIMEOUT ms] [TAG tag]...
 void CacheSet(Call& call) {
-  CacheOptions options;
+  CacheOptions options = WriteOptionsOf(call);
   CacheEntryOptions entry;
   if (!ParseKeywords(call, 4,
                      {{"ttl", &entry.ttl.emplace(options.ttl)},
                       {"jitter", &options.jitter},
                       {"swr", &options.stale_while_revalidate},
                       {"sie", &options.stale_if_error},
+                      {"timeout", &options.timeout},
                       {"tag", &entry.tags}}))
     return;
   Write(call, options, [&](const auto& cache) {
@@ -170,9 +203,50 @@ void CacheSet(Call& call) {
   });
 }
 
-// `invalidate` takes an AsyncCache or a CacheInTransaction.
+// name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
+void CacheUpdate(Call& call) {
+  using enum engine::CacheUpdateKind;
+  constexpr std::string_view kKinds[] = {"add", "incrby", "touch", "delete"};
+  const int64_t code =
+      std::ranges::find_if(kKinds,
+                           [&](auto word) { return Is(call[3], word); }) -
+      kKinds;
+  const auto kind = static_cast<engine::CacheUpdateKind>(code);
+  const size_t end = kind == kAdd ? 6 : kind == kDelete ? 4 : 5;
+  if (kind > kDelete || call.size() < end)
+    return call.reply.Error(kSyntaxError);
+  int64_t number = 0;
+  CacheOptions options = WriteOptionsOf(call);
+  if ((kind != kDelete && !ParseArgument(call, 4, &number)) ||
+      !ParseKeywords(call, end, {{"timeout", &options.timeout}}) ||
+      !CheckTimeout(call, options) || !AdmitUnlessStandby(call))
+    return;
+  const internal::UntypedCache cache(*call.service().node(), call[1], options);
+  Await(call,
+        cache.DeferUpdate(call[2], code, number, kind == kAdd ? call[5] : ""),
+        [kind, state = &call.session().state()](auto updated) {
+          return ReplyTo(std::move(updated), [kind, state](Reply& reply,
+                                                           const auto& result) {
+            state->last_write = result.receipt;
+            if (kind != kIncrement)
+              return reply.Integer(result.was_present != (kind == kAdd));
+            if (!result.was_present) return reply.Null();
+            reply.Integer(result.sum);
+          });
+        });
+}
+
+// `invalidate` takes an AsyncCache or a CacheInTransaction. The command may end with TIMEOUT ms.
 void Invalidate(Call& call, auto invalidate) {
-  if (!call.in_transaction()) return Write(call, {}, invalidate);
+  const auto required = static_cast<size_t>(-call.command.arity);
+  if (!call.in_transaction()) {
+    CacheOptions options = WriteOptionsOf(call);
+    if (ParseKeywords(call, required, {{"timeout", &options.timeout}}))
+      Write(call, options, invalidate);
+    return;
+  }
+  if (!ParseKeywords(call, required, {}))
+    return call.Abort(std::string(kSyntaxError));
   // There the Ack is that of the whole EXEC.
   const absl::Status status =
       invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
@@ -210,7 +284,9 @@ void AddCacheCommands(CommandTable& table) {
   table.Add("write", {loading("cache.fail", 4, CacheFail),
                       loading("cache.fill", -4, CacheFill),
                       loading("cache.get", -3, CacheGet),
-                      loading("cache.mget", -4, CacheMGet)});
+                      loading("cache.mget", -4, CacheMGet),
+                      {"cache.update", -4, kAny | kMayWrite | kNoMulti,
+                       CacheUpdate, kName}});
 
   const auto invalidating = [&](const char* name, int arity, void (*run)(Call&),
                                 CacheKey (*key)(Arguments)) {
@@ -221,18 +297,19 @@ void AddCacheCommands(CommandTable& table) {
   table.Add(
       "", {
               invalidating(
-                  "cache.clear", 2, CacheClear,
+                  "cache.clear", -2, CacheClear,
                   [](Arguments words) { return CacheKey::OfCache(words[1]); }),
-              invalidating("cache.invalidate", 3, CacheInvalidate,
+              invalidating("cache.invalidate", -3, CacheInvalidate,
                            [](Arguments words) {
                              return CacheKey::OfEntry(words[1], words[2]);
                            }),
-              invalidating("cache.invalidatetag", 3, CacheInvalidateTag,
+              invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
                            [](Arguments words) {
                              return CacheKey::OfTag(words[1], words[2]);
                            }),
               {"cache.getifpresent", 3, kAny | kReadOnly | kNoMulti,
                CacheGetIfPresent, kName},
+              {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
               {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
           });
 }
