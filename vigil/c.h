@@ -8,11 +8,11 @@
  * Get, set and delete are calls. Everything else is a Redis command, sent through the
  * socket that vigil_connect returns. docs/c.md has examples.
  *
- * Processes: several may open the same data_dir. The first is its *owner*, and runs the node. The
- * others *attach* to the owner through the Unix socket `redis.sock` in that directory, so each of
- * their calls costs a round trip. When the owner ends, an attached process takes over, and calls
- * wait for that. A forked child can use its parent's vigil_node: it attaches, but never takes
- * over. Without a data_dir, the child's calls return VIGIL_FAILED_PRECONDITION.
+ * Processes: by default the node runs in this process, and no other one can open its data_dir. With
+ * the option `shared yes` it runs in a *host* process, to which every opener attaches through the
+ * Unix socket `redis.sock` in that directory. Each call then costs a round trip. The first opener
+ * starts the host, and any opener starts another if it dies; calls wait for that. A forked child
+ * can use its parent's vigil_node only if that is shared, and gets VIGIL_FAILED_PRECONDITION otherwise.
  *
  * Errors: a function returns VIGIL_OK or another code. A NULL pointer is VIGIL_INVALID_ARGUMENT,
  * except for `options`, `receipt`, `error`, and a key or a value of size 0. No C++ exception leaves
@@ -21,7 +21,7 @@
  * Threads: any thread may call any function at any time, but not a signal handler.
  * Exit: call vigil_close. C's exit() does so, but **a Go program never calls exit()**, and neither
  * does _exit() or a fatal signal. Then the last writes with the Ack "memory" are lost.
- * Before exit() on a thread other than the main one, call vigil_close or vigil_stop_standby.
+ * A shared node does not end with this process, and so loses nothing.
  */
 #ifndef VIGIL_C_H_
 #define VIGIL_C_H_
@@ -46,7 +46,7 @@ enum {
   VIGIL_FAILED_PRECONDITION = 9,
   VIGIL_ABORTED = 10,  /* the write of a receipt was lost; or a lock is taken */
   VIGIL_INTERNAL = 13, /* the disk has failed */
-  VIGIL_UNAVAILABLE = 14, /* there is no master, or no owner; try again */
+  VIGIL_UNAVAILABLE = 14, /* there is no master, or no host; try again */
   VIGIL_DATA_LOSS = 15
 };
 
@@ -91,7 +91,7 @@ void vigil_options_destroy(vigil_options* options);
 
 /* --- The node. */
 
-/* Loads the node's data and joins its group, or attaches to the owner. On failure `*node` is NULL.
+/* Loads the node's data and joins its group, or attaches to the host. On failure `*node` is NULL.
  *
  * `lines` has a line for each option: its name, a space, and its value. Lines that begin
  * with # are comments. "" is a private store in memory. The names and values are those of
@@ -105,23 +105,26 @@ void vigil_options_destroy(vigil_options* options);
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
  *
- * All processes of a data_dir must give the same options, but for log_descriptor:
- * VIGIL_FAILED_PRECONDITION names those that differ. An owner that is still loading is given five
- * minutes to answer. */
+ * These say where the node runs. The last three are only for a shared node, which logs to the file
+ * `host-log.txt` in its directory.
+ *
+ *   shared yes
+ *   socket_dir PATH     for the socket of a node without a data_dir
+ *   idle_timeout 30s    a host that this process starts closes when nobody has been attached for so long
+ *   open_timeout 5m     if the host has not answered by then, the call returns VIGIL_OK, and later calls
+ *                       report any failure of its start
+ *   revision 0          a number that you raise when you change an option or Vigil's version
+ *
+ * An opener replaces a host of a lower revision, and accepts one of a higher revision. With the same
+ * revision it must give the same options: VIGIL_FAILED_PRECONDITION names those that differ.
+ * VIGIL_PERMISSION_DENIED: the directory is another user's. Root may attach to a running host. */
 int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 
 /* Waits until the node has its group's data, and is the master or is linked to it. */
 int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
                      vigil_error** error);
 
-/* 1 if the node runs in this process, so that a get reads local memory; otherwise 0. */
-int vigil_is_owner(vigil_node* node);
-
-/* From now on this process does not take the directory over. Waits for a takeover that has begun.
- * It is for a process that will soon end, and would load the data for nothing. */
-int vigil_stop_standby(vigil_node* node, vigil_error** error);
-
-/* The owner first answers what attached processes have sent. A master hands its role over; then the
+/* Of a shared node, this only detaches. Otherwise a master hands its role over; then the
  * data are synced, and the node's memory is freed. Calls of this process that wait are cancelled.
  * `node` itself stays valid, and takes a few KiB for ever: later calls return VIGIL_CANCELLED, and
  * vigil_close the same as before. */
@@ -134,7 +137,7 @@ int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
               size_t key_size, char** value, size_t* value_size,
               vigil_error** error);
 
-/* Writes on any node: a replica forwards to the master. If the owner ends before its answer, the
+/* Writes on any node: a replica forwards to the master. If the host ends before its answer, the
  * result is VIGIL_DEADLINE_EXCEEDED, and the write is not sent again. `*receipt` becomes a short
  * text for the option `freshness`, on any node: give it to vigil_free. It is NULL after a failure. */
 int vigil_set(vigil_node* node, const vigil_options* options, const char* key,
@@ -151,10 +154,23 @@ int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
 
 /* Makes `*socket` a new connection to the node that speaks Redis' protocol, for any Redis client
  * that can use a descriptor. It is blocking and close-on-exec, and the caller closes it. It ends
- * when the owner does. Its writes wait for default_ack, or for what CLIENT ACK says. The call waits
- * five seconds for an owner. On failure `*socket` is -1.
+ * when the node or its host does. Its writes wait for default_ack, or for what CLIENT ACK says. The call waits
+ * five seconds for a host. On failure `*socket` is -1.
  * As with any socket, a write after the connection has ended raises SIGPIPE: use MSG_NOSIGNAL. */
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
+/* The same, with another time to wait for a host. */
+int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket,
+                         vigil_error** error);
+
+/* --- The host. */
+
+/* Closes the host of a data_dir or socket_dir, if there is one, and waits until its data are synced.
+ * A process that is still attached starts another. */
+int vigil_stop_host(const char* directory, vigil_error** error);
+
+/* The main() of the program vigil-host, which must be in the folder of this library. It takes the
+ * whole process over, so applications do not call it. */
+int vigil_host_main(int count, char** arguments);
 
 #ifdef __cplusplus
 }

@@ -5,6 +5,7 @@
 
 import array
 import datetime
+import inspect
 import os
 import pathlib
 import re
@@ -13,15 +14,13 @@ import subprocess
 import sys
 import unittest
 
+import redis
+
 import programs
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 LIBRARY = pathlib.Path(sys.argv[1])
-os.environ.update(VIGIL_LIBRARY=str(LIBRARY), PYTHONPATH=str(ROOT / "vigil/python"))
-sys.path.append(str(ROOT / "vigil/python"))
-
-import redis  # pylint: disable=wrong-import-position
-import vigil  # pylint: disable=wrong-import-position
+vigil = programs.import_vigil()
 
 # Evaluates each line of its input, and prints the result.
 MEMBER = """
@@ -46,29 +45,6 @@ class C(programs.ProgramTest):
                         "-o", hello], check=True)
         self.assertEqual(self.finish(self.start(hello)), "hello, world\n")
 
-    def test_a_process_may_exit_while_it_takes_over(self):
-        (self.directory / "leave.c").write_text(f"""
-            #include <stdio.h>
-            #include <unistd.h>
-            #include <vigil/c.h>
-            int main(void) {{
-              vigil_node* node;
-              if (vigil_open("data_dir d\\ngroup g\\nnode_id a\\nmembers a={programs.free_addresses(1)[0]}", &node, NULL))
-                return 1;
-              puts("open"), fflush(stdout);
-              int microseconds = 0;
-              if (scanf("%d", &microseconds) != 1) return 0;
-              while (access("d/OWNER", F_OK) != 0) usleep(100);
-              return usleep(microseconds);
-            }}""")
-        subprocess.run(["cc", "-I", ROOT, "leave.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}"], cwd=self.directory, check=True)
-        for microseconds in range(0, 30_000, 2_000):  # into the takeover
-            (owner := self.start("./a.out")).stdout.readline()
-            (attached := self.start("./a.out")).stdout.readline()
-            self.finish(owner)
-            print(microseconds, file=attached.stdin)
-            self.finish(attached)
-
     def test_the_library_exports_the_header_and_nothing_else(self):
         declared = re.findall(r"^\S.* (vigil_\w+)\(", (ROOT / "vigil/c.h").read_text(), re.M)
         symbols = subprocess.check_output(
@@ -78,8 +54,19 @@ class C(programs.ProgramTest):
 
 
 class Python(programs.ProgramTest):
-    def run_python(self, code):
-        return self.finish(self.start(sys.executable, "-B", "-c", "import os, sys, threading, vigil\n" + code))
+    def test_the_package_passes_mypy_and_pyflakes(self):
+        for check in ["mypy", "--cache-dir=/dev/null"], ["pyflakes", ".", "build-wheel"]:
+            subprocess.run([sys.executable, "-m", *check], cwd=ROOT / "vigil/python", check=True)
+
+    def test_each_option_is_a_keyword_argument(self):
+        names = re.findall(r'OptionRow\("(?:\w+\.)?(\w+)"', (ROOT / "vigil/internal/option_table.h").read_text())
+        self.assertEqual(set(names) - set(inspect.signature(vigil.Node).parameters), set())
+        vigil.Node(close_timeout=1.5, key_bytes_max=100).close()
+        self.assertRaises(ValueError, vigil.Node, secret=None)
+
+    def test_redis_py_reaches_a_directory_with_a_long_path(self):
+        with vigil.Node(data_dir=self.directory / ("d" * 200)) as node:
+            self.assertTrue(node.redis().ping())
 
     def test_calls_and_redis_py_share_the_data(self):
         with vigil.Node() as node:
@@ -149,8 +136,8 @@ class Python(programs.ProgramTest):
     def test_the_descriptor_of_the_log_outlasts_the_interpreter(self):
         self.assertEqual(self.run_python("""
 import gc
-descriptor = vigil._open_nodes[vigil.Node()].descriptor
-vigil._before_exit(), vigil._open_nodes.clear(), gc.collect()
+descriptor = vigil.Node()._log.descriptor
+vigil._node._before_exit(), vigil._node._open_nodes.clear(), gc.collect()
 print(os.get_blocking(descriptor))
 """), "False\n")
 
@@ -181,7 +168,7 @@ print(vigil.Node(data_dir="data").get("k"))
 """), "b'99'\n")
 
     def test_a_wrong_option_is_named_and_a_signal_ends_a_wait(self):
-        self.assertRaisesRegex(vigil.Error, "option max_memroy", vigil.Node, secret=["a", "b"], max_memroy=1)
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "option max_memory", vigil.Node, secret=["a", "b"], max_memory="x")
         members = dict(zip("abc", programs.free_addresses(3)))
         self.run_python(f"""
 import signal
@@ -206,30 +193,6 @@ node.set("k", "v")
 
 
 class SeveralProcesses(programs.ProgramTest):
-    run_python = Python.run_python
-
-    def start_owner(self):
-        owner = self.start(sys.executable, "-B", "-c", """
-import os, sys, vigil
-node = vigil.Node(data_dir="data")
-node.set("k", "first", ack="disk")
-node.connect()
-if os.fork() == 0:  # it outlives the owner, and must not keep its lock or its socket
-    os._exit(len(sys.stdin.read()))
-print(flush=True)
-sys.stdin.read()
-""")
-        owner.stdout.readline()
-        return owner
-
-    def test_an_attached_process_takes_over_from_an_owner_that_is_killed(self):
-        owner = self.start_owner()
-        with vigil.Node(data_dir=self.directory / "data") as node:
-            client = node.redis()
-            self.assertEqual((node.is_owner, node.get("k"), client.get("k")), (False, b"first", b"first"))
-            owner.kill(), owner.wait()
-            self.assertEqual((node.get("k", timeout=60), node.is_owner, client.get("k")), (b"first", True, b"first"))
-
     def test_the_socket_is_private_and_outlasts_garbage(self):
         with vigil.Node(data_dir=self.directory / "a b") as node, socket.socket(socket.AF_UNIX) as stranger:
             path = self.directory / "a b/redis.sock"
@@ -243,32 +206,19 @@ sys.stdin.read()
             self.assertEqual([client.execute_command("VIGIL.CALL", verb, "k", "")[0] for verb in ("get", "set", "delete")],
                              [5, 7, 7])
 
-    def test_a_directory_of_another_user_is_refused(self):
-        if os.getuid() != 0:
-            self.skipTest("only root can become another user")
-        self.start_owner()
-        self.directory.chmod(0o755)
-        self.assertRegex(self.run_python("""
-os.setuid(65534)
-try:
-    vigil.Node(data_dir="data")
-except vigil.Error as error:
-    print(error.code, error)
-"""), "^7 data_dir .* cannot be used: Permission denied")
-
     def test_a_directory_of_something_else_is_left_as_it_was(self):
         for name in "notes", "redis.sock":
             (self.directory / name).touch()
-        self.assertRaisesRegex(vigil.Error, "notes", vigil.Node, data_dir=self.directory)
+            self.assertRaisesRegex(vigil.Error, name, vigil.Node, data_dir=self.directory)
         self.assertCountEqual(os.listdir(self.directory), ["notes", "redis.sock"])
 
-    def test_a_forked_child_attaches_if_there_is_a_directory(self):
+    def test_a_forked_child_can_use_only_a_shared_node(self):
         self.assertEqual(self.run_python("""
-node, private = vigil.Node(data_dir="data"), vigil.Node()
+node, private = vigil.Node(data_dir="data", shared=True), vigil.Node(data_dir="own")
 client = node.redis()
 client.set("k", "parent")
 if os.fork() == 0:
-    print(node.get("k"), client.append("k", "+child"), node.is_owner)
+    print(node.get("k"), client.append("k", "+child"))
     try:
         private.get("k")
     except vigil.Error as error:
@@ -276,7 +226,7 @@ if os.fork() == 0:
     node.close(), private.close()
     sys.exit()
 print(os.wait()[1], client.get("k"), private.get("k"))
-"""), "b'parent' 12 False\n9\n0 b'parent+child' None\n")
+"""), "b'parent' 12\n9\n0 b'parent+child' None\n")
 
 
 if __name__ == "__main__":

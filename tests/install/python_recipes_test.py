@@ -1,4 +1,4 @@
-"""The queue, the lock, the rate limiter, the cache and asyncio of the Python module.
+"""The queue, the lock, the rate limiter and asyncio of the Python module.
 
     python_recipes_test.py LIBRARY PUSH_JOBS
 """
@@ -16,31 +16,25 @@ import time
 import unittest
 import unittest.mock
 
+import redis
+
 import programs
+from programs import until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-os.environ.update(VIGIL_LIBRARY=sys.argv[1], PYTHONPATH=str(ROOT / "vigil/python"))
-sys.path.append(str(ROOT / "vigil/python"))
 PUSH_JOBS = sys.argv[2]
-
-import redis  # pylint: disable=wrong-import-position
-import vigil  # pylint: disable=wrong-import-position
+vigil = programs.import_vigil()
 
 logging.getLogger("vigil").disabled = True
 
 HOLDER = """
 import sys, vigil
-lock = vigil.Lock(vigil.Node(data_dir="data"), "l", ttl=1)
+lock = vigil.Lock(vigil.Node(data_dir="data", shared=True), "l", ttl=1)
 lock.acquire()
 print(lock.token, flush=True)
 sys.stdin.readline()
 print(lock.held, lock.release())
 """
-
-
-def until(condition):
-    while not condition():
-        time.sleep(0.01)
 
 
 class NodeTest(programs.ProgramTest):
@@ -132,7 +126,7 @@ class Queue(NodeTest):
         self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", """
 import logging, os, sys, vigil
 logging.disable()
-queue = vigil.Queue(vigil.Node(data_dir="data"), "q", max_attempts=1)
+queue = vigil.Queue(vigil.Node(data_dir="data", shared=True), "q", max_attempts=1)
 def handler(job):
     if os.fork() != 0:
         os.wait()
@@ -203,7 +197,7 @@ class Lock(NodeTest):
         self.assertEqual((other.release(), other.release()), (True, False))
 
     def test_a_holder_that_was_paused_knows_of_its_loss(self):
-        node = self.open(data_dir=self.directory / "data")
+        node = self.open(data_dir=self.directory / "data", shared=True)
         holder = self.start(sys.executable, "-B", "-c", HOLDER)
         token = int(holder.stdout.readline())
         holder.send_signal(signal.SIGSTOP)
@@ -212,16 +206,20 @@ class Lock(NodeTest):
             self.assertEqual(self.finish(holder), "False False\n")
             self.assertGreater(lock.token, token)
 
-    def test_a_call_ends_although_the_owner_is_stopped(self):
-        owner = self.start(sys.executable, "-B", "-c", HOLDER)
-        owner.stdout.readline()
-        node = self.open(data_dir=self.directory / "data")
-        queue = vigil.Queue(node, "q")
+    def test_a_call_ends_although_the_host_is_stopped(self):
+        queue = vigil.Queue(self.open(data_dir=self.directory / "data", shared=True), "q")
         queue.push("x")
-        owner.send_signal(signal.SIGSTOP)
-        os.waitpid(owner.pid, os.WUNTRACED)
-        with unittest.mock.patch.object(vigil, "_REPLY_SECONDS", 0):
-            self.assertRaisesRegex(vigil.Error, "unknown", queue.push, "y")
+        programs.pause_host_in(self.directory)
+        with unittest.mock.patch("vigil._port.REPLY_SECONDS", 0):
+            self.assertRaises(vigil.OutcomeUnknownError, queue.push, "y")
+
+    def test_a_signal_before_the_first_line_of_exit_ends_the_renewals(self):
+        def interrupt(*_):
+            raise KeyboardInterrupt
+
+        with self.assertRaises(KeyboardInterrupt), vigil.Lock(self.node, "l", ttl=1) as lock:
+            sys.settrace(interrupt)  # at the next call, once
+        until(lambda: not lock.held)
 
     def test_a_block_whose_lock_is_lost_raises(self):
         with self.assertRaisesRegex(vigil.Error, "lost"), vigil.Lock(self.node, "l", ttl=1) as lock:
@@ -239,52 +237,6 @@ class Lock(NodeTest):
         self.assertEqual((first.result(), second.result()), (None, "finished"))
 
 
-class Caches(NodeTest):
-    def test_callers_that_miss_together_share_one_load(self):
-        cache, loads = vigil.Cache(self.node, "c", timeout=60), []
-
-        def load():
-            loads.append(1)
-            until(lambda: self.node.redis().info("commandstats")["cmdstat_cache.mget"]["calls"] >= 4)
-            return "value"
-
-        results = self.threads.map(lambda _: cache.get("k", load), range(4))
-        self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
-
-    def test_a_loader_gets_the_missing_keys_and_sets_their_options(self):
-        cache, asked = vigil.Cache(self.node, "c", not_found_ttl=3600), []
-
-        def load(keys):
-            asked.append(sorted(keys))
-            return {"tagged": vigil.CacheEntry("t", tags=["x"]), "brief": vigil.CacheEntry(b"", ttl=0)}
-
-        cache.set("set", "s")
-        for _ in range(2):
-            self.assertEqual(cache.get_many(["set", "tagged", "none", "brief"], load), [b"s", b"t", None, b""])
-        self.assertEqual(asked, [["brief", "none", "tagged"], ["brief"]])
-        self.assertEqual(cache.get_many(["text"], lambda _: {b"text": "v"}), [b"v"])
-        cache.invalidate_tag("x")
-        self.assertEqual((cache.get_if_present("tagged"), cache.get_if_present("set")), (None, b"s"))
-        pipeline = self.node.redis().pipeline()
-        cache.clear(pipeline=pipeline)
-        self.assertEqual(cache.get_if_present("set"), b"s")
-        pipeline.execute()
-        self.assertIsNone(cache.get_if_present("set"))
-        cache.set("set", "s")
-        cache.invalidate("set")
-        self.assertIsNone(cache.get_if_present("set"))
-
-    def test_the_exception_of_a_loader_is_raised_unless_there_is_a_stale_value(self):
-        cache = vigil.Cache(self.node, "c", stale_if_error=3600)
-        self.assertRaises(redis.ResponseError, cache.get, "a", lambda: self.node.redis().execute_command("NONSENSE"))
-        self.assertRaisesRegex(vigil.Error, "is loading", cache.get, "b", lambda: cache.get("b", str))
-        self.assertRaises(SystemExit, cache.get, "c", sys.exit)
-        self.assertEqual(cache.get("c", lambda: "next"), b"next")
-        cache.set("d", "stale", ttl=0.001)
-        until(lambda: cache.get_if_present("d") is None)
-        self.assertEqual(cache.get("d", lambda: 1 / 0), b"stale")
-
-
 class Others(NodeTest):
     def test_a_limiter_refuses_beyond_its_limit(self):
         limiter = vigil.RateLimiter(self.node, "logins", limit=2, window=3600)
@@ -297,8 +249,8 @@ class Others(NodeTest):
         self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", prelude + code)), "b'order:7'\n")
 
     def test_the_recipes_of_the_page_run(self):
-        page = (ROOT / "docs/python.md").read_text().partition("## Queues, locks and limits")[2]
-        blocks = re.findall(r"```python\n(.*?)```", page.partition("\n## ")[0], re.S)
+        page = (ROOT / "docs/python.md").read_text().partition("## A cache")[2]
+        blocks = re.findall(r"```python\n(.*?)```", page, re.S)
         self.assertTrue(blocks)
         self.stop.set()
         for code in blocks:

@@ -1,33 +1,50 @@
-"""An application for workers_test.py: a Flask site with tasks for Celery and RQ, on one node."""
+"""An application for workers_test.py: a Django site with tasks for Celery and RQ, on one shared node."""
 
 import json
 import os
 
-import flask
+from django.conf import settings
+from django.core.cache import cache
+from django.core.wsgi import get_wsgi_application
+from django.http import HttpResponse
+from django.urls import path
+from django.views.decorators.cache import cache_page
 
 import vigil
 
-node = vigil.Node(**json.loads(os.environ["NODE_OPTIONS"]))
-site = flask.Flask(__name__)
+OPTIONS = json.loads(os.environ["NODE_OPTIONS"])
+settings.configure(
+    ROOT_URLCONF=__name__, SECRET_KEY="test", ALLOWED_HOSTS=["*"], DEBUG_PROPAGATE_EXCEPTIONS=True, USE_I18N=False,
+    CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": OPTIONS},
+            "sessions": {"BACKEND": "vigil.django.DurableCache", "LOCATION": "sessions", "OPTIONS": OPTIONS}},
+    SESSION_ENGINE="vigil.django", SESSION_CACHE_ALIAS="sessions",
+    MIDDLEWARE=["django.contrib.sessions.middleware.SessionMiddleware"])
+node = cache.node
 
 
-@site.put("/<key>")
-def put(key):
+@cache_page(3600)
+def page(_, name):
+    return HttpResponse(f"{name} {os.urandom(8).hex()}")
+
+
+def login(request, name):
     try:
-        return node.set(key, key, timeout=60)
+        request.session["name"] = name
+        request.session.create()
+        return HttpResponse(request.session.session_key)
     except vigil.Error as error:
-        return str(error), 503
+        return HttpResponse(str(error), status=503)
+    finally:
+        request.session.modified = False
 
 
-@site.get("/<key>")
-def get(key):
-    return node.get(key, b"", freshness="linearizable", timeout=60)
+def name_of(request, key):
+    return HttpResponse(type(request.session)(key).get("name", "unknown"))
 
 
-@site.get("/")
-def process():
-    node.wait_until_ready(60)
-    return {"worker": os.getpid(), "owner": node.redis().info()["process_id"]}
+urlpatterns = [path("page/<name>", page), path("login/<name>", login), path("name/<key>", name_of),
+               path("worker", lambda _: HttpResponse(os.getpid()))]
+site = get_wsgi_application()
 
 
 def record(number):

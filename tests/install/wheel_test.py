@@ -46,7 +46,8 @@ class Wheel(programs.ProgramTest):
         return self.finish(self.start(*WITHOUT_LIBRARIES, *command))
 
     def group(self):
-        return GROUP.format(members=dict(zip("abc", programs.free_addresses(3))))
+        return GROUP.format(members=dict(zip("abc", programs.free_addresses(3)))).replace(
+            "data_dir=name", "data_dir=name, shared=name == 'a'")
 
     def test_a_fresh_environment_runs_a_group(self):
         self.assertEqual(self.run_without_libraries(self.built / "venv/bin/python", "-I", "-c", self.group()),

@@ -1,4 +1,4 @@
-"""The real gunicorn, Celery and RQ, with their default workers, on the application shop.py.
+"""The real Django, gunicorn, Celery and RQ, with their default workers, on the application shop.py.
 
     workers_test.py LIBRARY
 """
@@ -8,29 +8,19 @@ import http.client
 import itertools
 import json
 import os
-import pathlib
 import signal
 import socket
 import subprocess
 import sys
 import threading
-import time
 import unittest
 
+import redis
+
 import programs
+from programs import until
 
-HERE = pathlib.Path(__file__).resolve().parent
-MODULES = HERE.parents[1] / "vigil/python"
-os.environ.update(VIGIL_LIBRARY=sys.argv[1], PYTHONPATH=f"{MODULES}:{HERE}", PYTHONDONTWRITEBYTECODE="1")
-sys.path.append(str(MODULES))
-
-import vigil  # pylint: disable=wrong-import-position
-
-
-def eventually(condition):
-    while not (result := condition()):
-        time.sleep(0.05)
-    return result
+vigil = programs.import_vigil()
 
 
 class ShopTest(programs.ProgramTest):
@@ -49,94 +39,104 @@ class ShopTest(programs.ProgramTest):
 
 
 class Site:
-    """One gunicorn with four workers, which are recycled. Its socket outlasts it."""
+    """One gunicorn with two workers, which are recycled. Its socket outlasts it."""
 
     def __init__(self, test, options, flags):
         self.test, self.options, self.flags = test, options, flags
         self.listener = test.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.turn = threading.RLock()  # so that no request is under way in a worker that is killed
         self.start()
 
     def start(self):
+        self.is_up = True
         self.arbiter = self.test.start_shop(
-            self.options, "-m", "gunicorn", "--workers=4", "--max-requests=60", "--max-requests-jitter=60",
+            self.options, "-m", "gunicorn", "--workers=2", "--max-requests=60", "--max-requests-jitter=60",
             "--timeout=200", "--log-level=warning", f"--bind=fd://{self.listener.fileno()}", *self.flags,
             "shop:site", pass_fds=[self.listener.fileno()])
 
-    def ask(self, method, key=""):
+    def ask(self, path):
         """The body; None after an error."""
-        with contextlib.closing(http.client.HTTPConnection(*self.listener.getsockname())) as connection:
+        with self.turn, contextlib.closing(http.client.HTTPConnection(*self.listener.getsockname())) as connection:
             with contextlib.suppress(OSError, http.client.HTTPException):
-                connection.request(method, "/" + key)
+                connection.request("GET", path, headers={"Host": "shop"})
                 response = connection.getresponse()
                 return response.read().decode() if response.status == 200 else None
         return None
 
-    def owner(self):
-        return json.loads(eventually(lambda: self.ask("GET")))["owner"]
+    def reload(self):
+        self.arbiter.send_signal(signal.SIGHUP)
 
-    def kill_owner(self):
-        owner = self.owner()
-        if owner == self.arbiter.pid:  # with --preload; a supervisor would start it again
+    def kill_worker(self):
+        with self.turn, contextlib.suppress(ProcessLookupError):  # it was recycled
+            os.kill(worker := int(self.ask("/worker")), signal.SIGKILL)
+            until(lambda: os.kill(worker, 0))
+
+    def kill_host(self):
+        programs.kill_hosts_in(self.test.directory / self.options["data_dir"])
+
+    def kill_machine(self):
+        with self.turn:
+            self.is_up = False
             self.test.kill(self.arbiter)
-            self.start()
-        else:
-            with contextlib.suppress(ProcessLookupError):  # it was recycled
-                os.kill(owner, signal.SIGKILL)
-        eventually(lambda: self.owner() != owner)
+            self.kill_host()
 
 
 class Gunicorn(ShopTest):
-    def test_no_quorum_write_is_lost_through_recycling_hup_and_kills(self):
+    def test_no_cached_page_fails_and_no_session_is_lost(self):
         members = dict(zip("abc", programs.free_addresses(3)))
-        sites = [Site(self, {"group": "shop", "node_id": name, "members": members, "data_dir": name,
-                             "default_ack": "quorum"}, flags)
-                 for name, flags in zip("abc", [[], ["--preload"], []])]
-        written, ending = [], threading.Event()
+        a, b, c = sites = [Site(self, {"group": "shop", "node_id": name, "members": members, "data_dir": name,
+                                       "idle_timeout": 2, "open_timeout": 200}, flags)
+                           for name, flags in zip("abc", [[], ["--preload"], []])]
+        pages, sessions, ending = [], {}, threading.Event()
 
-        def write():
-            for number, site in enumerate(itertools.cycle(sites)):
-                if ending.is_set():
-                    return
-                if site.ask("PUT", str(number)):
-                    written.append(str(number))
+        def browse(site):
+            for number in itertools.takewhile(lambda _: not ending.wait(0.01), itertools.count()):
+                with site.turn:
+                    if site.is_up:
+                        pages.append(site.ask(f"/page/{number // 4}"))
+                    if site.is_up and number % 4 == 0 and (key := site.ask(f"/login/{number}")):
+                        sessions[key] = str(number)
 
-        def after_more_writes():
-            goal = len(written) + 100
-            eventually(lambda: len(written) >= goal)
+        def await_more_sessions():
+            goal = len(sessions) + 15
+            until(lambda: len(sessions) >= goal)
 
-        writer = threading.Thread(target=write, daemon=True)
+        users = [threading.Thread(target=browse, args=[site], daemon=True) for site in sites]
         self.addCleanup(ending.set)
-        writer.start()
-        for site in sites[:2]:
-            after_more_writes()
-            site.arbiter.send_signal(signal.SIGHUP)
-            after_more_writes()
-            site.kill_owner()
-        after_more_writes()
+        until(lambda: len({site.ask("/page/shared") or site for site in sites}) == 1)
+        for user in users:
+            user.start()
+        for fault in a.reload, b.reload, a.kill_worker, a.kill_host, b.kill_host, c.kill_machine, c.start:
+            fault()
+            await_more_sessions()
         ending.set()
-        writer.join()
-        for name in "abc":  # as a further process, since a request for each key would take long
-            with vigil.Node(**dict(sites[0].options, node_id=name, data_dir=self.directory / name)) as node:
-                node.wait_until_ready(60)
-                self.assertEqual(node.get(written[-1], freshness="linearizable", timeout=60), written[-1].encode())
-                self.assertEqual([key for key in written if node.get(key, timeout=60) is None], [])
-        self.assertEqual(eventually(lambda: sites[1].ask("GET", written[0])), written[0])
+        for user in users:
+            user.join()
+
+        self.assertNotIn(None, pages)
+        for (key, name), site in zip(sessions.items(), itertools.cycle(sites)):
+            self.assertEqual(until(lambda: site.ask("/name/" + key)), name)
+        for site in sites:
+            with redis.Redis(unix_socket_path=f"{self.directory}/{site.options['data_dir']}/redis.sock") as host:
+                # A host that has such invalidations would wait for its peers.
+                until(lambda: not host.info("caches").get("cache0", {}).get("undelivered_invalidations"))
+        for site in sites:
+            self.kill(site.arbiter)
+        until(lambda: not programs.hosts_in(self.directory))
 
 
 class JobQueues(ShopTest):
-    """The worker is the owner, and runs each job in a forked child. This process is attached."""
+    """The worker runs each job in a forked child."""
 
     JOBS = 20
 
     def start_worker(self, *arguments):
-        options = {"data_dir": str(self.directory / "data"), "default_ack": "disk"}
+        options = {"data_dir": str(self.directory / "data"), "default_ack": "disk", "shared": True}
         self.start_shop(options, *arguments)
-        eventually((self.directory / "data/redis.sock").exists)
         return self.enterContext(vigil.Node(**options))
 
     def await_jobs(self, node):
-        eventually(lambda: len(node.redis().keys("done:*")) == self.JOBS)
-        self.assertFalse(node.is_owner)
+        until(lambda: len(node.redis().keys("done:*")) == self.JOBS)
 
     def test_celery(self):
         import celery  # pylint: disable=import-outside-toplevel
@@ -147,7 +147,6 @@ class JobQueues(ShopTest):
         self.await_jobs(node)
 
     def test_rq(self):
-        import redis  # pylint: disable=import-outside-toplevel
         import rq  # pylint: disable=import-outside-toplevel
         node = self.start_worker("-c", """if True:
             import rq, shop
@@ -155,7 +154,7 @@ class JobQueues(ShopTest):
         queue = rq.Queue(connection=redis.Redis.from_url(node.url))
         for number in range(self.JOBS):
             queue.enqueue("shop.record", number)
-        eventually(lambda: queue.finished_job_registry.count == self.JOBS)
+        until(lambda: queue.finished_job_registry.count == self.JOBS)
         self.await_jobs(node)
 
 

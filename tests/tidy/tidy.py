@@ -57,7 +57,7 @@ FOLDERS = {
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
               "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
-              "redis/replica", "c", "internal/dashboard",
+              "redis/replica", "c", "c/program", "internal/dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }
@@ -107,7 +107,7 @@ NOT_IN_THE_LIBRARY = [
      r"\babsl::((flat|node)_hash|btree)_\w+"),
     ("it ends the process if an allocation fails (use Sprintf)", TOOLS,
      r"\babsl::Str(Append)?Format\b"),
-    ("the process belongs to the application", TOOLS,
+    ("the process belongs to the application", (*TOOLS, "vigil/c/host.cc"),
      r"(?<![\w.>:])(fork|signal|sigaction|exit|_exit|system)\s*\("
      r"|\bstd::(cout|cerr|clog|exit)\b|\b(printf|fprintf|puts)\s*\("),
     ("a system-call filter may kill the process for it", (),

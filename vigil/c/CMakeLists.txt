@@ -2,7 +2,7 @@
 
 # For its tests, too. They link the node after it.
 add_library(vigil_c_parts OBJECT)
-vigil_target(vigil_c_parts SOURCES *.cc LINK vigil_redis_parts absl::cleanup)
+vigil_target(vigil_c_parts SOURCES *.cc LINK vigil_redis_parts absl::cleanup ${CMAKE_DL_LIBS})
 target_compile_definitions(vigil_c_parts PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 if(VIGIL_SANITIZE)
   return()
@@ -20,8 +20,15 @@ target_link_options(vigil_c PRIVATE LINKER:--version-script=${exports},--no-unde
 set_target_properties(vigil_c PROPERTIES OUTPUT_NAME vigil-c EXPORT_NAME c LINKER_LANGUAGE CXX
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
   INSTALL_RPATH_USE_LINK_PATH ON LINK_DEPENDS ${exports})
+
+# The library starts it from its own folder.
+add_executable(vigil-host program/main.cc)
+target_link_libraries(vigil-host PRIVATE vigil_c)
+set_target_properties(vigil-host PROPERTIES INSTALL_RPATH $ORIGIN
+  RUNTIME_OUTPUT_DIRECTORY $<TARGET_FILE_DIR:vigil_c>)
+
 if(NOT PROJECT_IS_TOP_LEVEL AND NOT VIGIL_INSTALL)
-  set_target_properties(vigil_c vigil_c_parts PROPERTIES EXCLUDE_FROM_ALL ON)
+  set_target_properties(vigil_c vigil_c_parts vigil-host PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 if(BUILD_SHARED_LIBS)
   set_target_properties(vigil_c PROPERTIES INSTALL_RPATH $ORIGIN)
@@ -30,6 +37,7 @@ endif()
 if(VIGIL_INSTALL)
   include(GNUInstallDirs)
   install(TARGETS vigil_c EXPORT vigilTargets INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+  install(TARGETS vigil-host DESTINATION ${CMAKE_INSTALL_LIBDIR})
   cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_INCLUDEDIR
     BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR} OUTPUT_VARIABLE lib_to_include)
   configure_file(vigil-c.pc.in vigil-c.pc @ONLY)

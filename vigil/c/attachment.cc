@@ -32,20 +32,29 @@ std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
 Attempt Attachment::Connect(MonoTime deadline,
                             std::optional<OwnerConnection>& connection) const {
   absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
-  if (!opened.ok())
-    return {opened.status(), absl::IsUnavailable(opened.status())};
+  const bool is_absent = absl::IsUnavailable(opened.status());
+  if (!opened.ok()) return {opened.status(), is_absent, is_absent};
   const auto answer =
-      opened->Ask({kAttachCommand, config_.lines}, WaitFor(deadline));
+      opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
-  if (answer->status.ok()) connection = *std::move(opened);
-  return {answer->status};
+  const auto host = HostRank::Parse(answer->result.value_or(""));
+  if (host && host->YieldsTo({config_.sharing.revision}))
+    return {absl::UnavailableError("the host has an earlier revision"),
+            /*repeat=*/true, /*needs_host=*/true, /*replaces_host=*/true};
+  if (!answer->status.ok() &&
+      !(host && host->revision > config_.sharing.revision))
+    return {answer->status};
+  connection = *std::move(opened);
+  return {};
 }
 
 Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline,
                         TakeResult take) {
   std::optional<OwnerConnection> connection = TakeIdle();
   if (!connection) {
-    if (Attempt made = Connect(deadline, connection); !connection) return made;
+    if (Attempt made = Connect(deadline + kAnswerGrace, connection);
+        !connection)
+      return made;
     CloseOnFork(connection->descriptor());
   }
   const auto answer =

@@ -20,6 +20,9 @@ struct Attempt {
   absl::Status status;
   // No owner was reached, and nothing was applied. `status` says why.
   bool repeat = false;
+  // No owner listens, or this process must replace it.
+  bool needs_host = false;
+  bool replaces_host = false;
 };
 
 class Attachment {
@@ -28,7 +31,7 @@ class Attachment {
   Attachment(const NodeConfig& config, const std::atomic<bool>& closed)
       : config_(config), closed_(closed) {}
 
-  // Makes `connection` a new one, to an owner that has the same options.
+  // Makes `connection` a new one, to an owner that has the same options or a later revision.
   Attempt Connect(MonoTime deadline,
                   std::optional<OwnerConnection>& connection) const;
   // A write whose answer is lost is kDeadlineExceeded, and not to be repeated.

@@ -1,27 +1,24 @@
 #include "vigil/c.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <new>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
+#include "vigil/c/host.h"
+#include "vigil/c/node_handle.h"
 #include "vigil/c/option_lines.h"
-#include "vigil/c/shared_node.h"
 #include "vigil/store.h"
 
 // Never freed, so that a call after vigil_close finds out instead of crashing.
 struct vigil_node {
   // A forked child replaces it, and leaves its parent's alone.
-  std::atomic<vigil::c::SharedNode*> shared;
+  std::atomic<vigil::c::NodeHandle*> handle;
   vigil_node* older = nullptr;
 };
 
@@ -35,9 +32,6 @@ struct vigil_error {
 
 namespace vigil::c {
 namespace {
-
-// Longer than loading takes for any data that fit into memory.
-constexpr absl::Duration kOpenTimeout = absl::Minutes(5);
 
 // The head of a list of all nodes.
 std::atomic<vigil_node*> newest_node = nullptr;
@@ -86,13 +80,13 @@ bool IsValid(const char* bytes, size_t size) {
 int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
   return Guard(error, [&]() -> absl::Status {
     if (node == nullptr || !valid) return NullPointerError();
-    if (SharedNode* parents = node->shared; parents->forked()) {
+    if (NodeHandle* parents = node->handle; parents->forked()) {
       auto own = parents->ForChild();
       if (!own.ok()) return own.status();
-      if (node->shared.compare_exchange_strong(parents, own->get()))
+      if (node->handle.compare_exchange_strong(parents, own->get()))
         own->release();
     }
-    return work(*node->shared);
+    return work(*node->handle);
   });
 }
 
@@ -100,8 +94,8 @@ int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
 int RunRequest(vigil_node* node, bool valid, const ApiRequest& request,
                char** bytes, size_t* size, vigil_error** error) {
   if (bytes != nullptr) *bytes = nullptr;
-  return WithNode(node, valid, error, [&](SharedNode& shared) {
-    return shared.Run(request, [&](std::string_view result) {
+  return WithNode(node, valid, error, [&](NodeHandle& handle) {
+    return handle.Run(request, [&](std::string_view result) {
       if (bytes == nullptr) return;
       *bytes = static_cast<char*>(std::malloc(result.size() + 1));
       if (*bytes == nullptr) throw std::bad_alloc();
@@ -118,67 +112,34 @@ const RequestOptions& OrDefaults(const vigil_options* options) {
   return options != nullptr ? *options : *defaults;
 }
 
-void StopStandbys() {
-  for (vigil_node* node = newest_node; node != nullptr; node = node->older)
-    vigil_stop_standby(node, nullptr);
-}
-
-// A takeover constructs static objects of RocksDB, gRPC and OpenSSL, and exit() would destroy those
-// under it before any handler of ours. Only the exiting thread's own objects go earlier still.
-[[gnu::constructor]] void StopStandbysWhenMainExits() {
-  if (gettid() != getpid()) return;
-  thread_local const absl::Cleanup at_exit = &StopStandbys;
-}
-
 // A node's own handler would leave its connections open, and their thread running.
 void CloseAll() {
-  StopStandbys();
   for (vigil_node* node = newest_node; node != nullptr; node = node->older)
     vigil_close(node, nullptr);
 }
 
-// After each open: it must run before what that has registered.
-void CloseAllAtExit() { std::atexit(CloseAll); }
-
-absl::StatusOr<NodeConfig> ConfigOf(const std::string& lines) {
-  absl::StatusOr<Options> options = ParseOptionLines(lines);
-  if (!options.ok()) return options.status();
-  if (absl::Status s = options->Validate(); !s.ok()) return s;
-  if (auto& tls = options->security.tls) {
-    for (std::string* file :
-         {&tls->certificate_file, &tls->key_file, &tls->ca_file})
-      if (!file->empty()) *file = std::filesystem::absolute(*file);
-  }
-  if (!options->data_dir.empty()) {
-    const absl::StatusOr<std::string> dir = MakeDataDir(options->data_dir);
-    if (!dir.ok()) return dir.status();
-    options->data_dir = *dir;
-  }
-  return NodeConfig{lines, *options, options->data_dir};
-}
-
 absl::StatusOr<vigil_node*> Open(const char* lines) {
-  absl::StatusOr<NodeConfig> config = ConfigOf(lines);
+  absl::StatusOr<NodeConfig> config = NodeConfig::Of(lines);
   if (!config.ok()) return config.status();
   auto node = std::make_unique<vigil_node>();
-  auto shared =
-      std::make_unique<SharedNode>(*std::move(config), CloseAllAtExit);
-  if (absl::Status s = shared->Open(kOpenTimeout); !s.ok()) return s;
-  node->shared = shared.release();
+  auto handle = std::make_unique<NodeHandle>(*std::move(config));
+  if (absl::Status s = handle->Open(); !s.ok()) return s;
+  node->handle = handle.release();
   while (!newest_node.compare_exchange_weak(node->older, node.get())) {
   }
-  CloseAllAtExit();
+  std::atexit(
+      CloseAll);  // after each open: it must run before what that has registered
   return node.release();
 }
 
 // In steps, because an owner that closes waits for the requests of attached processes.
-absl::Status WaitReady(SharedNode& shared, absl::Duration timeout) {
+absl::Status WaitReady(NodeHandle& handle, absl::Duration timeout) {
   const MonoTime deadline = SystemClock().Mono() + timeout;
   for (;;) {
     const RequestOptions step{
         .timeout = std::clamp(deadline - SystemClock().Mono(),
                               absl::ZeroDuration(), absl::Milliseconds(100))};
-    const absl::Status ready = shared.Run({ApiRequest::Verb::kWaitReady, step},
+    const absl::Status ready = handle.Run({ApiRequest::Verb::kWaitReady, step},
                                           [](std::string_view) {});
     if (!absl::IsDeadlineExceeded(ready) && !absl::IsUnavailable(ready))
       return ready;
@@ -192,10 +153,10 @@ absl::Status WaitReady(SharedNode& shared, absl::Duration timeout) {
 
 using vigil::c::Guard;
 using vigil::c::IsValid;
+using vigil::c::NodeHandle;
 using vigil::c::NullPointerError;
 using vigil::c::OrDefaults;
 using vigil::c::RunRequest;
-using vigil::c::SharedNode;
 using vigil::c::WithNode;
 using Verb = vigil::c::ApiRequest::Verb;
 
@@ -248,33 +209,35 @@ int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
 
 int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
                      vigil_error** error) {
-  return WithNode(node, true, error, [&](SharedNode& shared) {
-    return vigil::c::WaitReady(shared, absl::Milliseconds(timeout_ms));
+  return WithNode(node, true, error, [&](NodeHandle& handle) {
+    return vigil::c::WaitReady(handle, absl::Milliseconds(timeout_ms));
   });
 }
 
-int vigil_is_owner(vigil_node* node) {
-  if (node == nullptr) return 0;
-  const SharedNode* const shared = node->shared;
-  return !shared->forked() && shared->is_owner();
-}
-
-int vigil_stop_standby(vigil_node* node, vigil_error** error) {
+int vigil_stop_host(const char* directory, vigil_error** error) {
   return Guard(error, [&] {
-    if (node == nullptr) return NullPointerError();
-    if (SharedNode* shared = node->shared; !shared->forked())
-      shared->StopStandby();
-    return absl::OkStatus();
+    return directory ? vigil::c::StopHost(directory) : NullPointerError();
   });
+}
+
+int vigil_host_main(int count, char** arguments) {
+  vigil_error* error = nullptr;
+  const int code = Guard(&error, [&] {
+    return vigil::c::RunHostProgram(
+        {arguments + std::min(count, 1), arguments + count});
+  });
+  if (code != VIGIL_OK) vigil::c::PrintHostError(vigil_error_message(error));
+  vigil_error_destroy(error);
+  return code == VIGIL_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 int vigil_close(vigil_node* node, vigil_error** error) {
   // A child that cannot attach has nothing to close.
-  const auto nothing = [](SharedNode&) { return absl::OkStatus(); };
+  const auto nothing = [](NodeHandle&) { return absl::OkStatus(); };
   if (node != nullptr && WithNode(node, true, nullptr, nothing) != VIGIL_OK)
     return VIGIL_OK;
   return WithNode(node, true, error,
-                  [](SharedNode& shared) { return shared.Close(); });
+                  [](NodeHandle& handle) { return handle.Close(); });
 }
 
 int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
@@ -309,9 +272,16 @@ int vigil_metrics(vigil_node* node, char** text, vigil_error** error) {
 }
 
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error) {
+  return vigil_connect_within(
+      node, absl::ToInt64Milliseconds(OrDefaults(nullptr).timeout), socket,
+      error);
+}
+
+int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket,
+                         vigil_error** error) {
   if (socket != nullptr) *socket = -1;
-  return WithNode(node, socket != nullptr, error, [&](SharedNode& shared) {
-    const auto connected = shared.Connect(OrDefaults(nullptr).timeout);
+  return WithNode(node, socket != nullptr, error, [&](NodeHandle& handle) {
+    const auto connected = handle.Connect(absl::Milliseconds(timeout_ms));
     *socket = connected.value_or(-1);
     return connected.status();
   });

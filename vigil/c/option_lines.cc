@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "vigil/c/owner_lock.h"
 #include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 
@@ -96,14 +98,25 @@ Allowed ParseOption(const std::string& name, const std::string& text,
 OptionTexts ComparableTexts(Options options) {
   std::ranges::sort(options.members, {}, &MemberAddress::name);
   std::ranges::sort(options.join);
-  options.data_dir.clear();
+  options.data_dir = options.data_dir.empty() ? "none" : "this directory";
   return FormatOptions(options);
 }
 
-}  // namespace
+Allowed ParseSharing(const std::string& name, const std::string& text,
+                     Sharing& sharing) {
+  if (name == "shared") return option_text::Parse(text, sharing.shared);
+  if (name == "socket_dir") return option_text::Parse(text, sharing.socket_dir);
+  if (name == "revision") return option_text::Parse(text, sharing.revision);
+  absl::Duration& time =
+      name == "idle_timeout" ? sharing.idle_timeout : sharing.open_timeout;
+  const absl::Duration least =
+      absl::Milliseconds(name == "idle_timeout" ? 100 : 0);
+  if (absl::ParseDuration(text, &time) && time >= least) return std::nullopt;
+  return "a time from " + absl::FormatDuration(least) + " to inf";
+}
 
-absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
-  Options options;
+// Calls `parse(name, value)` for each option.
+absl::Status ParseLines(const std::string& text, auto parse) {
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
   for (size_t i = 0; i < lines.size(); ++i) {
     absl::StripAsciiWhitespace(&lines[i]);
@@ -113,15 +126,69 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
     absl::StripAsciiWhitespace(&words.second);
     UpdateSpelling(words.first, words.second);
     // An empty value is most likely a variable that was not set, and would turn a disk off.
-    const Allowed allowed =
-        words.second.empty() ? "a name, a space, and a value"
-                             : ParseOption(words.first, words.second, options);
+    const Allowed allowed = words.second.empty()
+                                ? "a name, a space, and a value"
+                                : parse(words.first, words.second);
     if (allowed) {
       return absl::InvalidArgumentError(absl::StrCat(
           "line ", i + 1, " of the options is not valid; allowed: ", *allowed));
     }
   }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
+  Options options;
+  const absl::Status parsed =
+      ParseLines(text, [&](const std::string& name, const std::string& value) {
+        return ParseOption(name, value, options);
+      });
+  if (!parsed.ok()) return parsed;
   return options;
+}
+
+absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
+  NodeConfig config;
+  std::string of_host;
+  absl::Status valid = ParseLines(text, [&](const std::string& name,
+                                            std::string value) {
+    if (name == "revision" || name == "idle_timeout" || name == "open_timeout")
+      of_host = name;
+    if (name == of_host || name == "shared" || name == "socket_dir")
+      return ParseSharing(name, value, config.sharing);
+    if (name.starts_with("tls_") && name.ends_with("_file"))
+      value = std::filesystem::absolute(value);
+    if (name != "log_descriptor")
+      absl::StrAppend(&config.lines, name, " ", value, "\n");
+    return ParseOption(name, value, config.options);
+  });
+  valid.Update(config.options.Validate());
+  if (!valid.ok()) return valid;
+  if (!of_host.empty() && !config.sharing.shared)
+    return absl::InvalidArgumentError(of_host + " is only for a shared node");
+  std::string& data_dir = config.options.data_dir;
+  if (!data_dir.empty() && !config.sharing.socket_dir.empty())
+    return absl::InvalidArgumentError(
+        "socket_dir is only for a node without a data_dir");
+  std::string& dir = data_dir.empty() ? config.sharing.socket_dir : data_dir;
+  if (dir.empty() && config.sharing.shared)
+    return absl::InvalidArgumentError(
+        "a shared node needs a data_dir, or a socket_dir if it is to store "
+        "nothing");
+  if (dir.empty()) return config;
+  const absl::StatusOr<std::string> made = MakeDataDir(dir);
+  if (!made.ok()) return made.status();
+  config.dir = dir = *made;
+  return config;
+}
+
+std::string NodeConfig::HostLines() const {
+  return absl::StrCat(
+      lines, options.data_dir.empty() ? "socket_dir " : "data_dir ", dir,
+      "\nshared yes\nrevision ", sharing.revision, "\nidle_timeout ",
+      absl::FormatDuration(sharing.idle_timeout), "\n");
 }
 
 absl::Status CheckSameOptions(const std::string& owners_lines,
@@ -146,7 +213,8 @@ absl::Status CheckSameOptions(const std::string& owners_lines,
       absl::StrCat("another process has this data_dir open with ",
                    absl::StrJoin(differences, "; "),
                    ". Give all its processes the same options; to change one, "
-                   "stop them all first"));
+                   "raise the option revision, too, and restart a host that "
+                   "runs in the foreground"));
 }
 
 }  // namespace vigil::c

@@ -1,14 +1,18 @@
 #include "vigil/c/owner.h"
 
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "engine/base/owner_files.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/c/loaded_libraries.h"
 #include "vigil/c/option_lines.h"
@@ -96,57 +100,111 @@ void EndInputOf(redis::Mailbox& client) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Owner>> Owner::TryOpen(
-    const NodeConfig& config) {
-  std::unique_ptr<Owner> owner(new Owner);
+std::optional<HostRank> HostRank::Parse(const std::string& text) {
+  absl::string_view number = text;
+  HostRank rank{.foreground = absl::ConsumeSuffix(&number, " foreground")};
+  if (!absl::SimpleAtoi(number, &rank.revision)) return std::nullopt;
+  return rank;
+}
+
+std::string HostRank::ToString() const {
+  return absl::StrCat(revision, foreground ? " foreground" : "");
+}
+
+absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(
+    const NodeConfig& config, std::optional<HostRank> rank) {
+  std::unique_ptr<Owner> owner(new Owner(config, rank));
   if (!config.dir.empty()) {
     auto lock = OwnerLock::TryAcquire(config.dir);
     if (!lock.ok()) return lock.status();
     if (*lock == nullptr) return nullptr;
     owner->lock_ = *std::move(lock);
     owner->socket_ = SocketPath::In(config.dir);
+    // It is not known yet whether the directory is a node's, so only a dead socket is replaced.
+    if (struct stat file; lstat(owner->socket_.text.c_str(), &file) == 0 &&
+                          !S_ISSOCK(file.st_mode))
+      return absl::FailedPreconditionError(
+          absl::StrCat(config.dir, "/", kOwnerSocketFile,
+                       " is not a socket; move that file away"));
   }
-  if (!config.options.is_private()) {
-    if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
-  }
-  auto node = Node::Open(config.options);
-  if (!node.ok()) return node.status();
-  owner->node_ = *std::move(node);
-  // Of an owner that was killed. Only now is it sure that the directory is nobody else's.
-  if (owner->lock_ != nullptr) unlink(owner->socket_.text.c_str());
-  if (absl::Status s = owner->OpenPort(config); !s.ok()) return s;
+  auto sockets = redis::PortSockets::Open(owner->PortOptions());
+  if (!sockets.ok()) return sockets.status();
+  owner->listening_ = *std::move(sockets);
   return owner;
 }
 
+absl::Status Owner::Open(const TaskOptions& task) {
+  if (!config_.options.is_private()) {
+    if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
+  }
+  auto node = Node::Open(config_.options, task);
+  if (!node.ok()) return node.status();
+  node_ = *std::move(node);
+  return OpenPort();
+}
+
+RedisServerOptions Owner::PortOptions() const {
+  return {.port = std::nullopt,
+          .unix_socket = socket_.text,
+          .unix_socket_permissions = 0600,
+          .threads = 1,
+          .ack = config_.options.default_ack,
+          .forward_writes = config_.options.forward_writes};
+}
+
 // Also without a socket: the master runs the commands that replicas forward.
-absl::Status Owner::OpenPort(const NodeConfig& config) {
-  auto service = std::make_unique<redis::Service>(
-      node_.get(),
-      RedisServerOptions{.port = std::nullopt,
-                         .unix_socket = socket_.text,
-                         .unix_socket_permissions = 0600,
-                         .threads = 1,
-                         .ack = config.options.default_ack,
-                         .forward_writes = config.options.forward_writes});
+absl::Status Owner::OpenPort() {
+  auto service = std::make_unique<redis::Service>(node_.get(), PortOptions());
   redis::AddAllCommands(service->commands());
-  const auto attach = [this, lines = config.lines](redis::Call& call) {
+  const auto attach = [this](redis::Call& call) {
     // So each connection that may send a request is one that Close finds.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
-    ReplyOf(CheckSameOptions(lines, std::string(call[1])))(call.reply);
+    has_attached_ = true;
+    ReplyOf(CheckSameOptions(config_.lines, std::string(call[1])),
+            rank_ ? rank_->ToString() : "")(call.reply);
+  };
+  const auto stop = [this](redis::Call& call) {
+    const auto successor = HostRank::Parse(std::string(call[call.size() - 1]));
+    if (call.size() != (successor ? 2 : 1))
+      return call.reply.Error(redis::kSyntaxError);
+    ReplyOf(AskToStop(successor))(call.reply);
   };
   constexpr uint32_t kFlags =
       redis::kAdmin | redis::kSensitive | redis::kNoScript | redis::kNoMulti;
   service->commands().Add("", {{kAttachCommand, 2, kFlags, attach},
+                               {kStopCommand, -1, kFlags, stop},
                                {kCallCommand, -4, kFlags, CallCommand}});
   service_ = service.get();
-  auto port = redis::Serve(std::move(service));
+  auto port = redis::Serve(std::move(service), listening_);
   if (port.ok()) port_ = *std::move(port);
   return port.status();
 }
 
+absl::Status Owner::AskToStop(const std::optional<HostRank>& successor) {
+  if (!rank_ || (successor && !rank_->YieldsTo(*successor))) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("the process ", getpid(),
+                     rank_ ? " is the host of '" : " embeds the node of '",
+                     config_.dir, "'"));
+  }
+  is_asked_to_stop_ = true;
+  return absl::OkStatus();
+}
+
+bool Owner::WasUsed() {
+  return has_attached_.exchange(false) || service_->clients().size() > 0;
+}
+
+bool Owner::IsReachable() const {
+  return lock_ != nullptr && lock_->IsInPlace() &&
+         access(socket_.text.c_str(), F_OK) == 0;
+}
+
 absl::Status Owner::Close() {
   closing_ = true;
-  if (lock_ != nullptr) unlink(socket_.text.c_str());
+  // If the directory was replaced, the socket at this path is another owner's.
+  if (IsReachable()) unlink(socket_.text.c_str());
+  listening_->file.clear();
   const MonoTime end = SystemClock().Mono() + kLastRepliesTime;
   while (service_->clients().size() > 0 && SystemClock().Mono() < end) {
     for (const auto& client : service_->clients().List()) EndInputOf(*client);

@@ -1,58 +1,88 @@
-// Owner: the node of this process, and the Redis port through which attached processes reach it.
+// Owner: the node of this process, and the Redis port through which other processes reach it. The
+// process is a host (host.h), or an application that embeds the node.
 //
-// The port has two more commands than others. Both answer with an array of a status code, its
+// The port has three more commands than others. Each answers with an array of a status code, its
 // message, and the result if there is one. An error reply means that nothing was run.
 //
-//   VIGIL.ATTACH option-lines                             whether the owner has the same options
-//   VIGIL.CALL verb key value [option-name option-text]...    runs a ApiRequest
+//   VIGIL.ATTACH option-lines   whether the owner has the same options; the result is a HostRank
+//   VIGIL.STOP [rank]           ends a host; with a HostRank, only one that yields to it
+//   VIGIL.CALL verb key value [option-name option-text]...    runs an ApiRequest
 //
-// Thread-safety: thread-safe, but for Close.
+// Thread-safety: thread-safe between Open and Close.
 #ifndef VIGIL_C_OWNER_H_
 #define VIGIL_C_OWNER_H_
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "vigil/c/option_lines.h"
 #include "vigil/c/owner_lock.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"
 
 namespace vigil::redis {
 class Service;
-}
+struct PortSockets;
+}  // namespace vigil::redis
 
 namespace vigil::c {
 
 inline constexpr char kAttachCommand[] = "vigil.attach";
+inline constexpr char kStopCommand[] = "vigil.stop";
 inline constexpr char kCallCommand[] = "vigil.call";
 
-// What a process has asked for.
-struct NodeConfig {
-  std::string lines;  // as given to vigil_open
-  Options options;  // with absolute paths, since a takeover may follow a chdir
-  std::string dir;  // of the lock and the socket; empty: the node is not shared
+// Decides whether a host gives way to another one.
+struct HostRank {
+  static std::optional<HostRank> Parse(const std::string& text);
+  std::string ToString() const;
+
+  // A host in the foreground belongs to its supervisor, so it replaces the others, and never yields.
+  bool YieldsTo(const HostRank& other) const {
+    return !foreground && (other.foreground || revision < other.revision);
+  }
+
+  uint64_t revision = 0;
+  bool foreground = false;
 };
 
 class Owner {
  public:
-  // Null: another process is the owner. Errors: those of Node::Open and RedisServer::Start.
-  static absl::StatusOr<std::unique_ptr<Owner>> TryOpen(
-      const NodeConfig& config);
+  // Takes the directory, and listens. Connections wait until Open has returned.
+  // Null: another process is the owner. `rank` is that of a host.
+  static absl::StatusOr<std::unique_ptr<Owner>> TryListen(
+      const NodeConfig& config, std::optional<HostRank> rank = {});
+  // Loads the data, and serves. Errors: those of Node::Open and RedisServer::Start.
+  absl::Status Open(const TaskOptions& task = {});
 
   Node& node() { return *node_; }
   absl::StatusOr<int> Connect() { return port_->Connect(); }
+  // Whether a client is connected, or has been since the last call.
+  bool WasUsed();
+  bool is_asked_to_stop() const { return is_asked_to_stop_; }
+  // False if the lock or the socket has been removed, so that no further process can attach.
+  bool IsReachable() const;
   // Answers what clients have sent, and closes the node. The destructor frees the directory.
   absl::Status Close();
 
  private:
-  Owner() = default;
-  absl::Status OpenPort(const NodeConfig& config);
+  Owner(const NodeConfig& config, std::optional<HostRank> rank)
+      : config_(config), rank_(rank) {}
+  RedisServerOptions PortOptions() const;
+  absl::Status OpenPort();
+  absl::Status AskToStop(const std::optional<HostRank>& successor);
 
+  const NodeConfig config_;
+  const std::optional<HostRank> rank_;
   std::atomic<bool> closing_ = false;
+  std::atomic<bool> is_asked_to_stop_ = false;
+  std::atomic<bool> has_attached_ = false;
   std::unique_ptr<OwnerLock> lock_;
   SocketPath socket_{"", Descriptor(-1)};
+  std::shared_ptr<redis::PortSockets> listening_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<RedisServer> port_;
   redis::Service* service_ = nullptr;  // of port_, until the node closes

@@ -75,6 +75,11 @@ absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(
   return absl::DeadlineExceededError("the owner has not answered in time");
 }
 
+bool OwnerConnection::HasEnded() const {
+  pollfd socket{socket_.get(), POLLIN, 0};
+  return poll(&socket, 1, 0) > 0;
+}
+
 int OwnerConnection::Release() && {
   fcntl(socket_.get(), F_SETFL, 0);
   return socket_.Release();

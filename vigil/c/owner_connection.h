@@ -33,6 +33,8 @@ class OwnerConnection {
   //   kDeadlineExceeded  it was sent, but no answer came
   absl::StatusOr<Answer> Ask(const std::vector<std::string>& words, Wait wait);
 
+  // Between two commands: whether the owner has closed the connection. Does not wait.
+  bool HasEnded() const;
   int descriptor() const { return socket_.get(); }
   // For a Redis client: a blocking socket.
   int Release() &&;

@@ -44,6 +44,7 @@ absl::StatusOr<std::string> MakeDataDir(const std::string& dir) {
 
 absl::StatusOr<std::unique_ptr<OwnerLock>> OwnerLock::TryAcquire(
     const std::string& dir) {
+  if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
   const std::string path = dir + "/" + kOwnerLockFile;
   Descriptor file(
       open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -66,8 +67,20 @@ OwnerLock::OwnerLock(std::string path, Descriptor file)
 
 // Without the file, an open that has failed leaves the directory as it was.
 OwnerLock::~OwnerLock() {
-  if (held_) unlink(path_.c_str());
+  if (held_ && IsInPlace()) unlink(path_.c_str());
   CancelCloseOnFork(file_.get());
+}
+
+bool OwnerLock::IsInPlace() const { return IsAt(file_.get(), path_); }
+
+absl::StatusOr<Descriptor> OpenHostLog(const std::string& dir) {
+  if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
+  const std::string path = dir + "/" + kHostLogFile;
+  Descriptor log(open(path.c_str(),
+                      O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+                      0600));
+  if (log.get() < 0) return DataDirError(dir, "used", errno);
+  return log;
 }
 
 SocketPath SocketPath::In(const std::string& dir) {

@@ -24,6 +24,9 @@ class OwnerLock {
       const std::string& dir);
   ~OwnerLock();
 
+  // False if somebody has removed or moved the directory.
+  bool IsInPlace() const;
+
  private:
   OwnerLock(std::string path, Descriptor file);
 
@@ -31,6 +34,10 @@ class OwnerLock {
   const Descriptor file_;
   bool held_ = false;
 };
+
+// Opens the log of the directory's hosts for appending. A flock on it is the *start lock*, which is
+// held from the decision to start a host until that host listens.
+absl::StatusOr<Descriptor> OpenHostLog(const std::string& dir);
 
 // A name for the socket of a directory that fits into a socket's address, however long the path is.
 struct SocketPath {

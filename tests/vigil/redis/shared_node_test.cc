@@ -1,7 +1,5 @@
 // Several openers of one directory, within one process. The nodes keep their data in memory, so
-// that ThreadSanitizer can run this. tests/install/c_test.py has real processes and directories.
-#include "vigil/c/shared_node.h"
-
+// that ThreadSanitizer can run this. tests/install/c_test.py has real hosts and directories.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +8,6 @@
 
 #include <atomic>
 #include <filesystem>
-#include <fstream>
 #include <list>
 #include <string>
 #include <thread>
@@ -19,32 +16,33 @@
 #include "engine/base/listen.h"
 #include "tests/support/nodes.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/c/node_handle.h"
 #include "vigil/c/option_lines.h"
 
 namespace vigil::c {
 namespace {
 
 using Verb = ApiRequest::Verb;
-using test::Eventually;
 using testing::HasSubstr;
 
 class SharedDirectory : public testing::Test {
  protected:
   ~SharedDirectory() override {
-    for (SharedNode& node : nodes_) node.Close().IgnoreError();
+    for (NodeHandle& node : nodes_) node.Close().IgnoreError();
   }
 
-  SharedNode& New(const std::string& lines = "") {
+  NodeHandle& New(const std::string& lines) {
     return nodes_.emplace_back(
-        NodeConfig{lines, ParseOptionLines(lines).value(), dir_});
+        NodeConfig::Of(lines + "\nsocket_dir " + dir_).value());
   }
-  SharedNode& Opened() {
-    SharedNode& node = New();
-    EXPECT_EQ(node.Open(absl::Minutes(1)), absl::OkStatus());
+  NodeHandle& Opened(const std::string& lines = "") {
+    NodeHandle& node = New(lines);
+    EXPECT_EQ(node.Open(), absl::OkStatus());
     return node;
   }
+  NodeHandle& Attached() { return Opened("shared yes"); }
   // The result, or the error.
-  static std::string Call(SharedNode& node, Verb verb,
+  static std::string Call(NodeHandle& node, Verb verb,
                           std::string_view value = {},
                           const RequestOptions& options = {
                               .timeout = absl::Minutes(1)}) {
@@ -59,12 +57,11 @@ class SharedDirectory : public testing::Test {
 
   const TempDir temp_;
   std::string dir_ = temp_.path();
-  std::list<SharedNode> nodes_;
+  std::list<NodeHandle> nodes_;
 };
 
-TEST_F(SharedDirectory, TheSecondOpenerAttachesAndGetsTheOwnersAnswers) {
-  SharedNode &owner = Opened(), &attached = Opened();
-  EXPECT_TRUE(owner.is_owner() && !attached.is_owner());
+TEST_F(SharedDirectory, AnAttachedOpenerGetsTheOwnersAnswers) {
+  NodeHandle &owner = Opened(), &attached = Attached();
   EXPECT_EQ(Call(attached, Verb::kGet), Call(owner, Verb::kGet));
   for (const std::string& value : {std::string(), std::string(1 << 20, '\0')}) {
     EXPECT_PRED1(IsReceipt, Call(attached, Verb::kSet, value));
@@ -81,26 +78,23 @@ TEST_F(SharedDirectory, TheSecondOpenerAttachesAndGetsTheOwnersAnswers) {
 
 TEST_F(SharedDirectory, OtherOptionsAreRefused) {
   Opened();
-  EXPECT_THAT(New("max_memory 64mb").Open(absl::Minutes(1)).ToString(),
+  EXPECT_THAT(New("shared yes\nmax_memory 64mb").Open().ToString(),
               HasSubstr("max_memory '0', not '67108864'"));
 }
 
-TEST_F(SharedDirectory, AnIdleProcessTakesOverUnlessItHasStoppedItsStandby) {
-  SharedNode &owner = Opened(), &leaving = Opened(), &next = Opened();
-  leaving.StopStandby();
-  ASSERT_TRUE(owner.Close().ok());
-  EXPECT_TRUE(Eventually([&] { return next.is_owner(); }));
-  EXPECT_PRED1(IsReceipt, Call(leaving, Verb::kSet, "v"));
-  ASSERT_TRUE(next.Close().ok());
-  EXPECT_THAT(Call(leaving, Verb::kSet, "v", {.timeout = {}}),
-              HasSubstr("nothing was applied"));
-  EXPECT_TRUE(std::filesystem::is_empty(dir_));
+TEST_F(SharedDirectory, ASecondEmbeddedNodeIsToldToShare) {
+  Opened();
+  EXPECT_THAT(New("").Open().ToString(), HasSubstr("shared=True"));
+}
+
+TEST_F(SharedDirectory, AMissingProgramIsNamed) {
+  EXPECT_THAT(New("shared yes").Open().ToString(),
+              HasSubstr("vigil-host: No such file"));
 }
 
 TEST_F(SharedDirectory, AnOwnerThatClosesLeavesNoWriteUnknown) {
-  SharedNode* owner = &Opened();
-  SharedNode& attached = Opened();
-  attached.StopStandby();
+  NodeHandle* owner = &Opened();
+  NodeHandle& attached = Attached();
   std::atomic<int> writes = 0;
   const auto write = [&](const std::stop_token& stop) {
     for (; !stop.stop_requested(); ++writes)
@@ -115,30 +109,12 @@ TEST_F(SharedDirectory, AnOwnerThatClosesLeavesNoWriteUnknown) {
   }
 }
 
-TEST_F(SharedDirectory, CloseWaitsForATakeoverThatAnotherThreadIsStopping) {
-  std::atomic<bool> begun = false, may_end = false;
-  SharedNode& owner = Opened();
-  SharedNode& next = nodes_.emplace_back(NodeConfig{"", {}, dir_}, [&] {
-    begun = true;
-    while (!may_end) std::this_thread::yield();
-  });
-  ASSERT_TRUE(next.Open(absl::Minutes(1)).ok() && owner.Close().ok());
-  EXPECT_TRUE(Eventually([&] { return begun.load(); }));
-  {
-    const std::jthread stopping([&] { next.StopStandby(); });
-    const std::jthread closing([&] { next.Close().IgnoreError(); });
-    for (int i = 0; i < 1000; ++i) std::this_thread::yield();
-    may_end = true;
-  }
-  EXPECT_FALSE(next.is_owner());
-}
-
 TEST_F(SharedDirectory, ALongPathAndAStaleSocketFileDoNoHarm) {
   dir_ += "/" + std::string(200, 'd');
   std::filesystem::create_directory(dir_);
-  std::ofstream(dir_ + "/redis.sock") << "garbage";
+  ASSERT_TRUE(ListenOnUnixSocket(SocketPath::In(dir_).text, std::nullopt).ok());
   Opened();
-  EXPECT_PRED1(IsReceipt, Call(Opened(), Verb::kSet, "v"));
+  EXPECT_PRED1(IsReceipt, Call(Attached(), Verb::kSet, "v"));
 }
 
 TEST_F(SharedDirectory, AWriteWhoseAnswerIsLostIsUnknownAndAReadIsRepeated) {
@@ -156,17 +132,18 @@ TEST_F(SharedDirectory, AWriteWhoseAnswerIsLostIsUnknownAndAReadIsRepeated) {
       {ok, ""},
       {ok, "*3\r\n:0\r\n$0\r\n\r\n$1\r\nv\r\n"}};  // the read
   const std::jthread dying([&] {
+    Descriptor of_monitor(-1);
     for (const auto& answers : script) {
-      const Descriptor client(accept(listener.get(), nullptr, nullptr));
+      Descriptor client(accept(listener.get(), nullptr, nullptr));
       for (const std::string& answer : answers) {
         char command[1024];
         EXPECT_GT(recv(client.get(), command, sizeof command, 0), 0);
         send(client.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
       }
+      if (answers == std::vector{ok}) of_monitor = std::move(client);
     }
   });
-  SharedNode& attached = Opened();
-  attached.StopStandby();
+  NodeHandle& attached = Attached();
   for (int i = 0; i < 2; ++i)
     EXPECT_THAT(Call(attached, Verb::kSet, "v"),
                 testing::ContainsRegex("^DEADLINE_EXCEEDED.*unknown"));

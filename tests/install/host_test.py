@@ -1,0 +1,120 @@
+"""The life of vigil-host, in real processes.
+
+    host_test.py LIBRARY
+"""
+
+import os
+import pathlib
+import socket
+import sys
+import unittest
+
+import programs
+from programs import hosts_in, kill_hosts_in, until
+
+vigil = programs.import_vigil()
+
+
+class Host(programs.ProgramTest):
+    def open(self, **options):
+        return self.enterContext(vigil.Node(data_dir=self.directory / "data", shared=True, **options))
+
+    def log(self):
+        return (self.directory / "data/host-log.txt").read_text()
+
+    def test_twenty_processes_that_open_at_once_start_one_host(self):
+        self.assertEqual(self.run_python("""
+waiting, go = os.pipe()
+for _ in range(20):
+    if os.fork() == 0:
+        os.read(waiting, 1)
+        vigil.Node(data_dir="data", shared=True).set(str(os.getpid()), "")
+        os._exit(0)
+os.write(go, bytes(20))
+print({os.wait()[1] for _ in range(20)})
+"""), "{0}\n")
+        self.assertEqual((self.open().redis().dbsize(), self.log().count(" starts")), (20, 1))
+
+    def test_it_inherits_nothing_and_shows_no_secret(self):
+        with open(self.directory / "file", "w", encoding="ascii") as file:
+            os.set_inheritable(file.fileno(), True)
+            self.open(group="g", node_id="a", members={"a": programs.free_addresses(1)[0]}, secret="hidden" * 4)
+        process = pathlib.Path(f"/proc/{programs.pause_host_in(self.directory)}")
+        self.assertNotIn(file.name, map(os.readlink, process.glob("fd/*")))
+        self.assertNotEqual(os.getsid(int(process.name)), os.getsid(0))
+        self.assertEqual(os.readlink(process / "cwd"), "/")
+        self.assertNotIn("hidden", (process / "cmdline").read_text() + self.log())
+
+    def test_it_closes_when_it_is_idle_or_is_asked_to(self):
+        with self.open(idle_timeout=0.2) as node:
+            node.set("idle", "v")
+        until(lambda: not hosts_in(self.directory))
+        with self.open(idle_timeout="inf") as node:
+            node.set("asked", "v")
+        vigil.stop_host(self.directory / "data")
+        with vigil.Node(data_dir=self.directory / "data") as node:
+            self.assertEqual((node.get("idle"), node.get("asked")), (b"v", b"v"))
+
+    def test_a_process_that_calls_nothing_starts_another(self):
+        node = self.open()
+        client = node.redis()
+        node.set("k", "v", ack="disk"), client.ping()
+        kill_hosts_in(self.directory)
+        until(lambda: self.log().count(" starts") == 2)
+        self.assertEqual(client.get("k"), b"v")
+
+    def test_a_forked_child_starts_another_after_its_parent_has_ended(self):
+        parent = self.start_python("""
+node = vigil.Node(data_dir="data", shared=True)
+node.set("k", "v", ack="disk")
+if os.fork() == 0:
+    sys.stdin.read()
+    print(node.get("k", timeout=60))
+""")
+        parent.wait()
+        kill_hosts_in(self.directory)
+        self.assertEqual(self.finish(parent), "b'v'\n")
+
+    def test_a_later_revision_replaces_it_and_earlier_ones_go_on(self):
+        old = self.open()
+        old.set("k", "v")
+        self.assertRaisesRegex(vigil.FailedPreconditionError, "revision", self.open, max_memory="64mb")
+        self.open(max_memory="64mb", revision=1)
+        self.assertEqual((old.get("k", timeout=60), self.open().redis().info()["maxmemory"]), (b"v", 64 << 20))
+        self.assertEqual(self.log().count(" starts"), 2)
+
+    def test_a_revision_that_cannot_start_gets_the_reason_and_the_earlier_one_returns(self):
+        old = self.open()
+        old.set("k", "v")
+        with socket.create_server(("127.0.0.1", 0)) as taken, self.assertRaisesRegex(vigil.Error, "is taken"):
+            self.open(revision=1, group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()})
+        self.assertEqual(old.get("k", timeout=60), b"v")
+
+    def test_one_in_the_foreground_replaces_it(self):
+        node = self.open()
+        node.set("k", "v")
+        (self.directory / "options").write_text("data_dir data\n")
+        host = self.start(sys.executable, "-m", "vigil", "run", "options")
+        until(lambda: not hosts_in(self.directory))
+        self.assertEqual((node.get("k", timeout=60), node.redis().info()["process_id"]), (b"v", host.pid))
+        node.close()
+        host.terminate()
+        self.finish(host)
+
+    def test_a_node_that_stores_nothing_can_be_shared(self):
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "socket_dir", vigil.Node, shared=True)
+        with vigil.Node(socket_dir=self.directory, shared=True) as node:
+            self.run_python("vigil.Node(socket_dir='.', shared=True).set('k', 'v')")
+            self.assertEqual(node.get("k"), b"v")
+            self.assertCountEqual(os.listdir(self.directory), ["OWNER", "host-log.txt", "redis.sock"])
+
+    @unittest.skipUnless(os.getuid() == 0, "only root can give a directory away")
+    def test_root_adds_no_file_to_the_directory_of_another_user(self):
+        os.chown(self.directory, 65534, 65534)
+        for shared in False, True:
+            self.assertRaisesRegex(vigil.PermissionDeniedError, "65534", vigil.Node, data_dir=self.directory, shared=shared)
+        self.assertEqual(os.listdir(self.directory), [])
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

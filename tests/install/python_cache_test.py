@@ -1,0 +1,281 @@
+"""vigil.Cache and the backends for Django, on a shared node.
+
+    python_cache_test.py LIBRARY
+"""
+
+import asyncio
+import concurrent.futures
+import importlib
+import json
+import logging
+import os
+import signal
+import socket
+import sys
+import threading
+import unittest
+
+import redis
+
+import programs
+from programs import until
+
+vigil = programs.import_vigil()
+backends = importlib.import_module("vigil.django")
+logging.getLogger("vigil").disabled = True
+
+
+def random_price(item, size="small"):
+    return [item, size, os.urandom(8).hex()]
+
+
+class CacheTest(programs.ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.threads = self.enterContext(concurrent.futures.ThreadPoolExecutor(8))
+        self.options = {"data_dir": self.directory / "data", "shared": True, "host_timeout": 60, "open_timeout": 200}
+        self.node = self.open()
+
+    def open(self, **options):
+        """Each has its own connections and its own local copy, as another process has."""
+        return self.enterContext(vigil.Node(**self.options | options))
+
+    def backend(self, kind=backends.Cache, location="site", **options):
+        cache = kind(location, {"OPTIONS": self.options | options})
+        self.addCleanup(cache.node.close)
+        return cache
+
+    def calls_of(self, command):
+        return self.node.redis().info("commandstats").get("cmdstat_" + command, {"calls": 0})["calls"]
+
+
+class Loads(CacheTest):
+    def test_callers_that_miss_together_share_one_load(self):
+        cache, loads = vigil.Cache(self.node, "c", timeout=60), []
+
+        def load():
+            loads.append(1)
+            until(lambda: self.calls_of("cache.mget") >= 4)
+            return "value"
+
+        results = self.threads.map(lambda _: cache.get("k", load), range(4))
+        self.assertEqual((list(results), loads), ([b"value"] * 4, [1]))
+
+    def test_a_loader_gets_the_missing_keys_and_sets_their_options(self):
+        cache, asked = vigil.Cache(self.node, "c", not_found_ttl=3600), []
+
+        def load(keys):
+            asked.append(sorted(keys))
+            return {"tagged": vigil.CacheEntry("t", tags=["x"]), "brief": vigil.CacheEntry(b"", ttl=0)}
+
+        cache.set("set", "s")
+        for _ in range(2):
+            self.assertEqual(cache.get_many(["set", "tagged", "none", "brief"], load), [b"s", b"t", None, b""])
+        self.assertEqual(asked, [["brief", "none", "tagged"], ["brief"]])
+        self.assertEqual(cache.get_many(["text"], lambda _: {b"text": "v"}), [b"v"])
+        cache.invalidate_tag("x")
+        self.assertEqual((cache.get_if_present("tagged"), cache.get_if_present("set")), (None, b"s"))
+        pipeline = self.node.redis().pipeline()
+        cache.clear(pipeline=pipeline)
+        self.assertEqual(cache.get_if_present("set"), b"s")
+        pipeline.execute()
+        self.assertIsNone(cache.get_if_present("set"))
+        cache.set("set", "s")
+        cache.invalidate("set")
+        self.assertIsNone(cache.get_if_present("set"))
+
+    def test_the_exception_of_a_loader_is_raised_unless_there_is_a_stale_value(self):
+        cache = vigil.Cache(self.node, "c", stale_if_error=3600)
+        self.assertRaises(redis.ResponseError, cache.get, "a", lambda: self.node.redis().execute_command("NONSENSE"))
+        self.assertRaisesRegex(vigil.Error, "is loading", cache.get, "b", lambda: cache.get("b", str))
+        self.assertRaises(SystemExit, cache.get, "c", sys.exit)
+        self.assertEqual(cache.get("c", lambda: "next"), b"next")
+        cache.set("d", "stale", ttl=0.001)
+        until(lambda: cache.get_if_present("d") is None)
+        self.assertEqual(cache.get("d", lambda: 1 / 0), b"stale")
+
+    def test_a_value_that_the_codec_cannot_read_is_a_miss(self):
+        vigil.Cache(self.node, "c").set("k", "{")
+        cache = vigil.Cache(self.node, "c", codec=json)
+        self.assertEqual((cache.get_if_present("k"), cache.get("k", lambda: [1])), (None, [1]))
+
+    def test_a_decorated_function_runs_once_for_each_set_of_arguments(self):
+        cache = vigil.Cache(self.node, "c", codec=json)
+        price = cache.memoize()(random_price)
+        self.assertEqual(first := price("tea"), price(size="small", item="tea"))
+        self.assertEqual(price("tea", "large")[1], "large")
+        cache.invalidate(price.key("tea"))
+        self.assertNotEqual(price("tea"), first)
+        self.assertRaisesRegex(TypeError, "object", price, object())
+        self.assertRaisesRegex(TypeError, "bound method", cache.memoize(), self.calls_of)
+
+    def test_tasks_share_one_load_and_take_it_over_from_a_task_that_is_cancelled(self):
+        cache, loads = vigil.Cache(self.node, "c", timeout=60, codec=json), []
+
+        @cache.memoize(key=str)
+        async def load(_):
+            loads.append(asyncio.current_task())
+            await asyncio.sleep(1000 if len(loads) == 1 else 0)
+            return len(loads)
+
+        async def run():
+            tasks = [asyncio.ensure_future(load(7)) for _ in range(50)]
+            while not loads or self.calls_of("cache.mget") < 50:
+                await asyncio.sleep(0.01)
+            loads[0].cancel()
+            return await asyncio.gather(*(task for task in tasks if task is not loads[0]))
+
+        self.assertEqual(asyncio.run(run()), [2] * 49)
+
+
+class LocalCopy(CacheTest):
+    def test_a_hot_hit_sends_nothing_and_is_counted(self):
+        cache = vigil.Cache(self.node, "c")
+        cache.set("k", "v")
+        self.assertEqual({cache.get("k", None) for _ in range(100)}, {b"v"})
+        self.assertEqual((self.calls_of("cache.peek"), cache.status()["hits"]), (1, 100))
+
+    def test_the_writer_sees_its_write_at_once_and_others_after_the_next_turn_of_the_host(self):
+        writer, reader, host = vigil.Cache(self.node, "c"), vigil.Cache(self.open(), "c"), self.node.redis()
+
+        def expect(value):
+            self.assertEqual((writer.get_if_present("k"), host.ping() and reader.get_if_present("k")), (value, value))
+
+        for invalidate in [lambda: writer.invalidate("k"), lambda: writer.invalidate_tag("t"), writer.clear] * 20:
+            for value in b"first", b"second":
+                writer.set("k", value, tags=["t"])
+                expect(value)
+            invalidate()
+            expect(None)
+
+    def test_a_signal_handler_may_use_the_cache_during_a_read(self):
+        cache = vigil.Cache(self.node, "c")
+        cache.get_if_present("k")
+        host = programs.pause_host_in(self.directory)
+        signal.signal(signal.SIGUSR1, lambda *_: (os.kill(host, signal.SIGCONT), cache.set("l", cache.get("m", str))))
+        threading.Timer(0.1, signal.pthread_kill, [threading.get_ident(), signal.SIGUSR1]).start()
+        self.assertEqual((cache.get_if_present("k"), cache.get_if_present("l")), (None, b""))
+
+    def test_it_is_bounded(self):
+        cache = vigil.Cache(self.open(local_cache_bytes=20_000), "c")
+        for key in map(str, range(30)):
+            cache.set(key, bytes(1000)), cache.get(key, None)
+        cache.get("29", None), cache.get("0", None)
+        self.assertEqual(self.calls_of("cache.peek"), 31)
+
+    def test_it_ends_with_its_host(self):
+        with vigil.Node(socket_dir=self.directory / "socket", shared=True, host_timeout=60) as node:
+            cache = vigil.Cache(node, "c")
+            cache.set("k", "v"), cache.get("k", None)
+            programs.kill_hosts_in(self.directory / "socket")
+            self.assertIsNone(cache.get_if_present("k"))
+
+
+class Outages(CacheTest):
+    def test_without_a_host_the_loader_answers_and_writes_are_kept_as_invalidations(self):
+        patient, patient_django = vigil.Cache(self.node, "c", ack="disk"), self.backend()
+        cache, django = vigil.Cache(self.open(host_timeout=0.1), "c"), self.backend(host_timeout=0.1)
+        patient_django.set_many({"set": 1, "deleted": 1, "kept": 1}, None), patient.set("k", "old", ttl=3600)
+        programs.pause_host_in(self.directory)
+        self.assertEqual(cache.get("k", lambda: "loaded"), b"loaded")
+        self.assertRaises(vigil.OutcomeUnknownError, cache.invalidate, "k")
+        self.assertEqual((django.set("set", 2), django.delete("deleted"), django.get("set"), django.get_or_set("new", 3)),
+                         (None, False, None, 3))
+        programs.kill_hosts_in(self.directory)
+        until(lambda: self.assertIsNone(django.get("set")) or django.get("kept"))
+        until(lambda: patient.get_if_present("k") is None and not patient_django.get_many(["set", "deleted"]))
+
+    def test_a_revision_that_cannot_start_gets_misses_and_replaces_the_host_only_once(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            cache = self.backend(revision=1, group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()},
+                                 open_timeout=0)
+            self.assertEqual([cache.get("k") for _ in range(3)], [None] * 3)
+            self.node.wait_until_ready(200)
+        self.assertLessEqual((self.directory / "data/host-log.txt").read_text().count("it was asked to"), 1)
+
+    def test_invalidations_outlast_a_process_that_is_killed_while_the_host_is_away(self):
+        cache, other = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("c", "other"))
+        cache.set("a key", "old"), cache.set("tagged", "old", tags=["t"]), cache.set("kept", "v"), other.set("k", "old")
+        programs.pause_host_in(self.directory)
+        self.run_python("""
+import contextlib, logging
+logging.disable()
+node = vigil.Node(data_dir="data", shared=True, host_timeout=0.05, open_timeout=0)
+cache = vigil.Cache(node, "c")
+for write in lambda: cache.invalidate("a key"), lambda: cache.invalidate_tag("t"), vigil.Cache(node, "other").clear:
+    with contextlib.suppress(vigil.OutcomeUnknownError):
+        write()
+os._exit(0)
+""")
+        programs.kill_hosts_in(self.directory)
+        until(lambda: not os.listdir(self.directory / "data/invalidations"))
+        self.assertEqual([*map(cache.get_if_present, ["a key", "tagged", "kept"]), other.get_if_present("k")],
+                         [None, None, b"v", None])
+
+    def test_a_load_ends_with_its_process_although_a_child_lives_on(self):
+        self.start_python("""
+def die():
+    if os.fork() == 0:
+        sys.stdin.read()
+    os._exit(0)
+vigil.Cache(vigil.Node(data_dir="data", shared=True, host_timeout=60), "c", abandon_load_after=3600).get("k", die)
+""").wait()
+        self.assertEqual(vigil.Cache(self.node, "c", timeout=60).get("k", lambda: "v"), b"v")
+
+    def test_an_invalidation_outlasts_a_host_that_could_not_deliver_it(self):
+        members = dict(zip("abc", programs.free_addresses(3)))
+        nodes = [self.open(group="g", node_id=name, members=members, data_dir=self.directory / name) for name in "abc"]
+        nodes[0].wait_until_ready(200)
+        caches = [vigil.Cache(node, "c", timeout=60, ttl=3600) for node in nodes]
+        caches[0].set("k", "old")
+        until(lambda: all(cache.get_if_present("k") for cache in caches))
+        name, node = next(each for each in zip("abc", nodes) if each[1].redis().role()[0] != b"master")
+        others = [self.directory / other for other in "abc" if other != name]
+        for other in others:
+            programs.pause_host_in(other)
+        self.assertRaises(vigil.OutcomeUnknownError, vigil.Cache(node, "c", timeout=0.05).invalidate, "k")
+        until(lambda: node.redis().info("commandstats")["cmdstat_cache.invalidate"]["calls"] > 1)
+        programs.kill_hosts_in(self.directory)
+        for each in nodes:
+            each.wait_until_ready(200)
+        until(lambda: not any(each.redis().execute_command("CACHE.GETIFPRESENT", "c", "k") for each in nodes))
+
+
+class Django(CacheTest):
+    def test_both_backends_keep_the_contract(self):
+        for cache in self.backend(), self.backend(backends.DurableCache):
+            for value in None, True, -7, 2**70, "7", b"", {"a": [1.5]}:
+                cache.set("k", value)
+                self.assertEqual((repr(cache.get("k", "missing")), "k" in cache), (repr(value), True))
+            self.assertRaises(TypeError, cache.incr, "k")
+            self.assertEqual([cache.add("k", 1), cache.delete("k"), cache.delete("k"), cache.touch("k"), cache.add("k", 2**60)],
+                             [False, True, False, False, True])
+            self.assertEqual((cache.incr("k", 3), cache.decr("k"), cache.incr_version("k")), (2**60 + 3, 2**60 + 2, 2))
+            self.assertRaises(ValueError, cache.incr, "k")
+            self.assertEqual(cache.set_many({"a": 1, "b": 2, "c": 3, "d": 4}, None), [])
+            cache.set("a", 5, 0), cache.touch("b", -1), cache.add("e", 5, 0), cache.touch("c", 0.05)
+            self.assertEqual((cache.get_many("abde"), cache.get_or_set("d", 5), cache.get_or_set("f", list)), ({"d": 4}, 4, []))
+            until(lambda: "c" not in cache)
+            cache.clear()
+            self.assertEqual((cache.get("d"), cache.add("d", 1)), (None, True))
+
+    def test_add_and_incr_are_atomic(self):
+        for cache in self.backend(), self.backend(backends.DurableCache):
+            self.assertEqual(sum(self.threads.map(lambda _: cache.add("n", 0), range(50))), 1)
+            self.assertCountEqual(self.threads.map(lambda _: cache.incr("n"), range(100)), range(1, 101))
+
+    def test_neither_clear_nor_eviction_removes_a_job_or_a_session(self):
+        self.options.update(data_dir=self.directory / "small", max_memory="16mb")
+        cache, sessions = self.backend(), self.backend(backends.DurableCache, "sessions")
+        jobs = cache.node.redis()
+        jobs.rpush("celery", "job"), sessions.set("alice", 1)
+        self.assertEqual(cache.set_many({number: bytes(50_000) for number in range(600)}), [])
+        self.assertLess(len(cache.get_many(range(600))), 400)
+        cache.clear()
+        self.assertEqual(sessions.get("alice"), 1)
+        sessions.clear()
+        self.assertEqual(jobs.keys(), [b"celery"])
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])

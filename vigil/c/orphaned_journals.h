@@ -1,0 +1,37 @@
+// OrphanedJournals: delivers the invalidations of attached processes that have ended before they could.
+//
+// Such a process keeps them in a file of the folder `invalidations`, and holds a POSIX lock on that
+// file while it lives (vigil/python/vigil/_journal.py). Each line has the name of a command, and
+// its arguments in Base64. A file stays until the group has confirmed all of it.
+//
+// Thread-safety: thread-compatible.
+#ifndef VIGIL_C_ORPHANED_JOURNALS_H_
+#define VIGIL_C_ORPHANED_JOURNALS_H_
+
+#include <filesystem>
+#include <set>
+#include <string>
+
+#include "vigil/node.h"
+
+namespace vigil::c {
+
+bool HasUndeliveredInvalidations(Node& node);
+
+class OrphanedJournals {
+ public:
+  // `node` outlives it. `dir` is the directory of the node's socket.
+  OrphanedJournals(Node& node, const std::string& dir);
+
+  // Call it several times a second. It takes about a millisecond for each new invalidation.
+  void Deliver();
+
+ private:
+  Node& node_;
+  const std::filesystem::path folder_;
+  std::set<std::filesystem::path> replayed_;
+};
+
+}  // namespace vigil::c
+
+#endif  // VIGIL_C_ORPHANED_JOURNALS_H_

@@ -1,0 +1,163 @@
+"""One read of a cache. The node decides who loads what; this process only runs the loader."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import dataclasses
+import inspect
+import logging
+import typing
+
+from ._arguments import Bytes, Time, to_bytes, to_ms
+from ._cache_client import CacheClient
+from ._errors import DeadlineExceededError, Error, FailedPreconditionError, OutcomeUnknownError, UnavailableError
+from ._port import HOST_AWAY, Connection, fields
+from ._waiting import refuse_coroutine
+
+# The reads whose loaders this thread or task is running.
+_outer_reads: contextvars.ContextVar[tuple[CacheRead, ...]] = contextvars.ContextVar("vigil_reads", default=())
+
+
+@dataclasses.dataclass(frozen=True)
+class CacheEntry:
+    """What a loader returns in place of a plain value, to give its entry a time to live or tags."""
+
+    value: typing.Any  # None: not found
+    ttl: Time | None = None  # replaces the cache's ttl or not_found_ttl; 0: it is not cached
+    tags: typing.Sequence[Bytes] = ()
+
+
+def entry_options(ttl, tags):
+    if isinstance(tags, (str, bytes)):
+        raise TypeError("tags must be a list of tags")
+    return [*(() if ttl is None else ("TTL", to_ms(ttl))), *(word for tag in tags for word in ("TAG", to_bytes(tag)))]
+
+
+@dataclasses.dataclass
+class CacheRead:
+    """_steps() has the logic. It yields the words of a command as a tuple, and the keys for the loader as a list.
+    run() and run_async() carry those out, and send the result or the exception back."""
+
+    client: CacheClient
+    cache: bytes
+    keys: dict[bytes, typing.Any]  # the values are the keys as the caller has given them
+    options: typing.Sequence[object]
+    timeout: float
+    encode: typing.Callable[[typing.Any], bytes]
+    _values: dict[bytes, bytes | None] = dataclasses.field(default_factory=dict)
+    _loading: typing.Collection[bytes] = ()
+    _connection: Connection | None = None  # a load belongs to its connection
+
+    def run(self, loader: typing.Callable) -> dict[bytes, bytes | None]:
+        with self._running() as steps:
+            step = next(steps, None)
+            while step is not None:
+                try:
+                    if isinstance(step, list):
+                        result = refuse_coroutine(loader(step), "use get_async or get_many_async")
+                    else:
+                        self._connection = self._connection or self.client.port.take(self.client.host_seconds)
+                        result = self._connection.call(*step, seconds=self._reply_seconds(step))
+                except Exception as error:
+                    step = steps.throw(error)
+                else:
+                    step = steps.send(result)
+        return self._values
+
+    async def run_async(self, loader: typing.Callable) -> dict[bytes, bytes | None]:
+        with self._running() as steps:
+            step = next(steps, None)
+            while step is not None:
+                try:
+                    if isinstance(step, list):
+                        result = await awaited(loader(step))
+                    else:
+                        if self._connection is None:
+                            self._connection = await self.client.port.take_async(self.client.host_seconds)
+                        result = await self._connection.call_async(*step, seconds=self._reply_seconds(step))
+                except Exception as error:
+                    step = steps.throw(error)
+                else:
+                    step = steps.send(result)
+        return self._values
+
+    @contextlib.contextmanager
+    def _running(self):
+        for outer in _outer_reads.get():
+            if (outer.client, outer.cache) == (self.client, self.cache) and self.keys.keys() & outer._loading:
+                raise FailedPreconditionError("a loader has asked the cache for a key that it is loading")
+        before = _outer_reads.set((*_outer_reads.get(), self))
+        try:
+            yield self._steps()
+        except BaseException:
+            if self._connection is not None:
+                self._connection.close()  # if the load has not ended, another caller takes it over
+            raise
+        finally:
+            self._loading = ()
+            _outer_reads.reset(before)
+        if self._connection is not None:
+            self.client.port.give_back(self._connection)
+
+    def _reply_seconds(self, words):
+        may_wait_for_others = words != ("PING",) and len(self._values) < len(self.keys)
+        return self.client.host_seconds + (2 * self.timeout if may_wait_for_others else 0)
+
+    def _steps(self):
+        asked = [name for name in self.keys if self.client.may_ask(self.cache, name)]
+        reply = (yield from self._ask("MGET", len(asked), *asked, *self.options)) if asked else {}
+        while "token" in reply:
+            try:
+                entries = yield from self._load(reply["keys"])
+            except Exception as failure:
+                reply = yield from self._fail(reply["token"], failure)
+                if not reply:
+                    raise
+            else:
+                reply = yield from self._ask("FILL", reply["token"], *entries)
+        self._values.update(zip(asked, reply.get("values", ())))
+        if missing := [name for name in self.keys if name not in self._values]:  # the host is away
+            yield from self._load(missing)
+        yield None
+
+    def _ask(self, verb, *words):
+        """Returns the fields of the reply; none if the node cannot help."""
+        try:
+            if verb == "MGET":
+                yield ("PING",)  # tells a host that hangs from a slow load of another caller
+            return fields((yield ("CACHE." + verb, self.cache, *words)))
+        except HOST_AWAY as error:
+            self.client.outbox.note_host_away(error)
+        except UnavailableError:
+            pass
+        except OutcomeUnknownError as error:
+            if "has not ended within" in str(error):  # otherwise the node is closing
+                raise DeadlineExceededError(str(error)) from None
+        return {}
+
+    def _load(self, names):
+        """Calls the loader, and returns the entries for CACHE.FILL."""
+        self._loading = names
+        loaded = yield [self.keys[name] for name in names]
+        loaded = {to_bytes(key): found for key, found in loaded.items()}  # "a" and b"a" are one key
+        words: list[object] = []
+        for name in names:
+            found = loaded.get(name)
+            entry = found if isinstance(found, CacheEntry) else CacheEntry(found)
+            value = self._values[name] = None if entry.value is None else self.encode(entry.value)
+            words += ["NOTFOUND"] if value is None else ["VALUE", value]
+            words += entry_options(entry.ttl, entry.tags)
+        return words
+
+    def _fail(self, token, failure):
+        """Returns no fields unless the node has stale values to serve."""
+        with contextlib.suppress(Error):
+            reply = yield from self._ask("FAIL", token, repr(failure).encode(errors="replace")[:1024])
+            logging.getLogger("vigil").warning("a loader of the cache %r has failed: %r", self.cache, failure)
+            return reply
+        return {}
+
+
+async def awaited(result):
+    return await result if inspect.isawaitable(result) else result

@@ -1,0 +1,98 @@
+"""The exceptions of the package."""
+
+from __future__ import annotations
+
+
+class Error(Exception):
+    """The base of all errors. `code` is that of vigil/c.h."""
+
+    code = 2
+    may_have_been_applied = False
+
+
+class OutcomeUnknownError(Error):
+    """A write has failed, but may take effect all the same. No other error means that."""
+
+    code = 4
+    may_have_been_applied = True
+
+
+class ClosedError(Error):
+    """The node is closed."""
+
+    code = 1
+
+
+class LoadError(Error):
+    """The loader of another caller has failed."""
+
+    code = 2
+
+
+class InvalidArgumentError(Error):
+    """An argument or an option is not valid."""
+
+    code = 3
+
+
+class DeadlineExceededError(Error):
+    """A read or a wait has not ended in time."""
+
+    code = 4
+
+
+class NotFoundError(Error):
+    """The job is gone, or this attempt at it is over."""
+
+    code = 5
+
+
+class PermissionDeniedError(Error):
+    """The directory is another user's, or an ACL forbids the call."""
+
+    code = 7
+
+
+class ResourceExhaustedError(Error):
+    """The memory or the disk is full, or the process lacks descriptors."""
+
+    code = 8
+
+
+class FailedPreconditionError(Error):
+    """The call cannot work in this state, so do not repeat it. The text says what to do."""
+
+    code = 9
+
+
+class AbortedError(Error):
+    """A lock is taken or was lost, or a failover has lost the write of a receipt."""
+
+    code = 10
+
+
+class StorageError(Error):
+    """The disk has failed, or the directory is damaged."""
+
+    code = 13
+
+
+class UnavailableError(Error):
+    """There is no master or no host. Nothing was applied, so it is safe to try again."""
+
+    code = 14
+
+
+_DATA_LOSS = 15
+_BY_CODE = {each.code: each for each in Error.__subclasses__() if each not in (OutcomeUnknownError, LoadError)}
+_BY_CODE[_DATA_LOSS] = StorageError
+
+
+def error_of(code: int, text: str, may_have_been_applied: bool = False) -> Error:
+    error = (OutcomeUnknownError if may_have_been_applied else _BY_CODE.get(code, Error))(text)
+    error.code = code
+    return error
+
+
+def is_transient(error: Error) -> bool:
+    return error.code in (DeadlineExceededError.code, ResourceExhaustedError.code, UnavailableError.code)

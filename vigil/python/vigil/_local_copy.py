@@ -1,0 +1,84 @@
+"""The hot entries of a node's caches, in the memory of this process (Redis' client-side caching)."""
+
+from __future__ import annotations
+
+import collections
+import threading
+import typing
+
+from ._port import Connection, Port
+from ._waiting import now
+
+# The host then sees a use of the entry, and so does not evict it. It also limits what a hung host can hide.
+_AGE_SECONDS_MAX = 10
+_ENTRY_OVERHEAD_BYTES = 300
+_ANY_ENTRY = b"\0"  # the host names this key when a tag or a whole cache is invalidated
+
+
+class LocalCopy:
+    """Values and invalidations arrive on one connection, so they cannot overtake each other. Each hit first looks
+    for input on that connection, so no thread is needed. Hold `mutex` during each call."""
+
+    def __init__(self, port: Port, bytes_max: int):
+        self.mutex = threading.RLock()  # a signal handler may use a cache
+        self._port, self._bytes_max, self._bytes = port, bytes_max, 0
+        self._connection: Connection | None = None
+        # By the cache's name, a zero and the key: the value and its expiry. The oldest is first.
+        self._entries: collections.OrderedDict[bytes, tuple[bytes, float]] = collections.OrderedDict()
+        # By the cache's name: what the node's statistics have yet to learn.
+        self.hits: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
+        self.misses: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
+
+    def find(self, cache: bytes, key: bytes) -> bytes | None:
+        """Does not wait."""
+        entry, connection = self._entries.get(cache + b"\0" + key), self._connection
+        if entry is None or connection is None or not connection.is_in_step:
+            return None
+        if connection.has_input() or now() >= entry[1]:
+            return None
+        self.hits[cache] += 1
+        return entry[0]
+
+    def fetch(self, cache: bytes, key: bytes, seconds: float) -> bytes | None:
+        """Asks the host, and takes in the invalidations that have arrived."""
+        asked = now()
+        reply = self._connect(seconds).call("CACHE.PEEK", cache, key, "HITS", self.hits.pop(cache, 0),
+                                            "MISSES", self.misses.pop(cache, 0), seconds=seconds)
+        self.drop(name := cache + b"\0" + key)
+        if reply is None:
+            return None
+        value, valid_ms = reply
+        self.hits[cache] += 1
+        if valid_ms > 0 and (size := len(name) + len(value) + _ENTRY_OVERHEAD_BYTES) <= self._bytes_max // 8:
+            self._entries[name] = value, asked + min(valid_ms / 1000, _AGE_SECONDS_MAX)
+            self._bytes += size
+            while self._entries and self._bytes > self._bytes_max:
+                self.drop(next(iter(self._entries)))
+        return value
+
+    def drop(self, name: bytes = _ANY_ENTRY) -> None:
+        if name == _ANY_ENTRY:
+            self._entries.clear()
+            self._bytes = 0
+        elif entry := self._entries.pop(name, None):
+            self._bytes -= len(name) + len(entry[0]) + _ENTRY_OVERHEAD_BYTES
+
+    def disconnect(self) -> None:
+        self.drop()
+        if self._connection is not None:
+            self._connection.close()
+
+    def _connect(self, seconds):
+        if self._connection is None or not self._connection.is_in_step or self._connection.has_ended():
+            self.disconnect()
+            connection = self._port.take(seconds)
+            connection.on_push = self._on_push
+            if self._bytes_max > 0:
+                connection.call("HELLO", 3, seconds=seconds)
+                connection.call("CLIENT", "TRACKING", "ON", seconds=seconds)
+            self._connection = connection
+        return self._connection
+
+    def _on_push(self, message):
+        for name in message[1] or [_ANY_ENTRY]:
+            self.drop(name)

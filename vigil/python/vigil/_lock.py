@@ -1,0 +1,154 @@
+"""A lock for a whole group, and leader election."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import math
+import os
+import socket
+import threading
+import time
+import typing
+import weakref
+
+from ._arguments import Bytes, Time, to_bytes, to_ms, to_seconds
+from ._errors import AbortedError, DeadlineExceededError, Error, is_transient
+from ._lease import Lease
+from ._node import Node
+from ._port import fields
+from ._waiting import BACK_OFF_SECONDS, When, in_executor, now, on_own_thread, refuse_coroutine
+
+_Result = typing.TypeVar("_Result")
+
+
+class _Exit:
+    """Lock.__exit__. A signal handler can raise an exception before the first line of any method. But a `with`
+    statement keeps this method's object for just as long as its block runs, so the renewals watch that object."""
+
+    def __get__(self, lock: Lock | None, _: object = None) -> typing.Callable[..., None]:
+        if lock is None:
+            return Lock._exit
+        method = functools.partial(Lock._exit, lock)
+        lock._next_block = weakref.ref(method)
+        return method
+
+
+class Lock:
+    """Held by at most one caller in the group, and renewed by a thread. If the holder dies, the next
+    one gets it after about `ttl`. `wait` is how long to wait for it; None: without end.
+
+    Each thread or task needs a Lock object of its own. It is not reentrant.
+    """
+
+    def __init__(self, node: Node, name: Bytes, *, ttl: Time = 10, wait: Time | None = None):
+        self._node, self._name, self._ttl, self._wait = node, to_bytes(name), ttl, wait
+        self._in_use = threading.Lock()
+        self._lease: Lease | None = None
+        self._ticket = b""
+        self._next_block: typing.Callable[[], object] = lambda: None
+        self.token = 0  # the fencing token: greater than that of every earlier holder
+
+    @property
+    def held(self) -> bool:
+        """It turns false before anybody else can get the lock, and stays so until the next acquire()."""
+        lease = self._lease
+        return lease is not None and lease.is_valid()
+
+    def acquire(self, stop: threading.Event | None = None) -> bool:
+        """Returns False if somebody else still holds the lock after the wait, or `stop` is set."""
+        if not self._in_use.acquire(blocking=False):
+            raise RuntimeError("this Lock object is in use; make one for each thread or task")
+        try:
+            end = math.inf if self._wait is None else now() + to_seconds(self._wait)
+            while not (stop and stop.is_set()):
+                try:
+                    return self._ask(max(end - now(), 0), stop)
+                except Error as error:
+                    if not is_transient(error) or now() >= end:
+                        raise
+                time.sleep(BACK_OFF_SECONDS)
+            return False
+        except BaseException:  # also a signal handler's, or gevent's Timeout
+            self._give_up()
+            raise
+        finally:
+            if self._lease is None:
+                self._in_use.release()
+
+    def _ask(self, wait, stop):
+        sent = now()
+        reply = self._node._port.call(
+            "LOCK.ACQUIRE", self._name, "TTL", to_ms(self._ttl), "WAIT", to_ms(wait),
+            "HOLDER", f"{socket.gethostname()}/{os.getpid()}",
+            wait=wait + to_seconds(self._ttl), stop=stop)  # a dead holder takes a ttl more
+        if reply is None:
+            return False
+        grant = fields(reply)
+        self._ticket, self.token = grant["ticket"], grant["token"]
+        block = self._next_block if self._next_block() else lambda: True
+        self._lease = Lease(grant["lease"] / 1000, sent,
+                            lambda: block() and self._node._port.call("LOCK.RENEW", self._name, grant["ticket"]))
+        self._lease.start()
+        if not self.held:
+            self._give_up()
+            raise DeadlineExceededError("the lock was lost before the master's answer came; raise its ttl")
+        return True
+
+    def _give_up(self):
+        """Returns whether the lock was held. The renewals end even if this is interrupted."""
+        if (lease := self._lease) is None:
+            return False
+        try:
+            held = lease.is_valid()
+        finally:
+            lease.end()
+            self._lease = None
+        try:
+            return lease.is_ours() and bool(self._node._port.call("LOCK.RELEASE", self._name, self._ticket)) and held
+        except Error:
+            return held  # the next holder waits for one ttl
+
+    def release(self) -> bool:
+        """Returns whether the lock was held until now."""
+        if self._lease is None:
+            return False
+        try:
+            return self._give_up()
+        finally:
+            self._in_use.release()
+
+    def lead(self, work: typing.Callable[[threading.Event], _Result],
+             stop: threading.Event | None = None) -> _Result | None:
+        """Calls `work` whenever this caller has got the lock. Its argument is set when the lock is lost,
+        or `stop` is set; it must then return. Ends at `stop`, or when `work` has returned unasked."""
+        while self.acquire(stop):
+            ending = When(lambda: not self.held or (stop is not None and stop.is_set()))
+            try:
+                result = None if ending.is_set() else refuse_coroutine(work(ending), "use `async with`")
+                if not ending.is_set():
+                    return result
+            finally:
+                ending.set()
+                self.release()
+        return None
+
+    def __enter__(self) -> Lock:
+        return self._enter(None)
+
+    def _enter(self, stop):
+        if not self.acquire(stop):
+            raise AbortedError("somebody else holds the lock")
+        return self
+
+    __exit__ = _Exit()
+
+    def _exit(self, failure: object, *_: object) -> None:
+        if self._lease is not None and not self.release() and failure is None:
+            raise AbortedError("the lock was lost before the end of its block")
+
+    async def __aenter__(self) -> Lock:
+        return await on_own_thread(self._enter, undo=self.release)
+
+    async def __aexit__(self, failure: object, *_: object) -> None:
+        await asyncio.shield(in_executor(self._exit, failure))

@@ -1,0 +1,41 @@
+"""The log of an embedded node."""
+
+from __future__ import annotations
+
+import logging
+import os
+import socket
+import threading
+
+
+class Log:
+    """Passes a node's log to the logger "vigil". Through a socket, because a callback from one of
+    the library's threads could meet an interpreter that is ending."""
+
+    _LEVELS = {"debug": logging.DEBUG, "notice": logging.INFO}
+
+    def __init__(self):
+        self._reader, writer = socket.socketpair()
+        writer.setblocking(False)
+        # The interpreter would close a socket at its end, when the node has not closed yet.
+        self.descriptor = writer.detach()
+        self._process = os.getpid()
+        self._thread = threading.Thread(target=self._pass_on, name="vigil-log", daemon=True)
+        self._thread.start()
+
+    def _pass_on(self):
+        with self._reader, self._reader.makefile(encoding="utf-8", errors="replace") as lines:
+            for line in lines:
+                severity, _, text = line.rstrip("\n").partition(" ")
+                logging.getLogger("vigil").log(self._LEVELS.get(severity, logging.WARNING), "%s", text)
+
+    def end(self):
+        """Passes on what was written, and nothing after it. The descriptor stays open."""
+        if self._process == os.getpid():
+            with socket.socket(fileno=os.dup(self.descriptor)) as writer:
+                writer.shutdown(socket.SHUT_WR)
+            self._thread.join(timeout=5)  # a handler of the application may hang
+
+    def close(self):
+        self.end()
+        os.close(self.descriptor)

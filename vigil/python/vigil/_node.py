@@ -1,0 +1,310 @@
+"""A node, embedded in this process or shared through a host."""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import ctypes
+import functools
+import inspect
+import multiprocessing.util
+import os
+import re
+import shutil
+import socket
+import tempfile
+import time
+import typing
+import urllib.parse
+from ctypes import c_int, c_size_t, c_void_p
+
+from . import _library as library
+from ._arguments import Ack, Bytes, Path, Time, option_line, option_text, time_text, to_bytes, to_ms, to_seconds
+from ._cache_client import CacheClient
+from ._errors import DeadlineExceededError, Error, InvalidArgumentError, error_of
+from ._log import Log
+from ._port import Port
+from ._waiting import in_executor
+
+if typing.TYPE_CHECKING:
+    from redis import Redis
+    from redis.asyncio import Redis as AsyncRedis
+
+_Default = typing.TypeVar("_Default")
+_Function = typing.TypeVar("_Function", bound=typing.Callable[..., None])
+_Period = typing.Union[Time, str]  # text such as "500ms"
+_Size = typing.Union[int, str]  # text such as "512mb"
+# Not None, which is what os.environ.get() returns for a secret or a data_dir that somebody forgot to set.
+_DEFAULT: typing.Any = ...
+_SOCKET_PATH_BYTES_MAX = 107
+_NAMES_OF_VERSION_04 = {"key_bytes_max": "max_key_bytes", "value_bytes_max": "max_value_bytes",
+                        "async_operations_max": "max_async_operations", "tls_authority_file": "tls_ca_file"}
+
+_open_nodes: set[Node] = set()
+
+
+@atexit.register
+def _before_exit():
+    """The nodes stay open for other threads, until C's exit() closes them."""
+    for node in list(_open_nodes):
+        node._caches.outbox.flush()
+        node._remove_temporary_dir()
+        if node._log is not None:
+            node._log.end()
+
+
+def _accepts_former_names(init: _Function) -> _Function:
+    @functools.wraps(init)
+    def renaming(self, **options):
+        init(self, **{_NAMES_OF_VERSION_04.get(name, name): value for name, value in options.items()})
+
+    return typing.cast(_Function, renaming)
+
+
+def stop_host(directory: Path) -> None:
+    """Closes the host of a data_dir or socket_dir, and waits for that. An attached process would start another."""
+    library.call_and_wait(library.stop_host, os.fsencode(directory))
+
+
+class Node:
+    """Open until close() or the exit. Thread-safe.
+
+    The node runs in this process. With shared=True it runs in a host process instead, which any number of processes
+    and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call waits
+    for five seconds, or for its `timeout`, and then raises Error; a host that hangs adds a second.
+    """
+
+    @_accepts_former_names
+    def __init__(
+        self,
+        *,
+        shared: bool = False,
+        local_cache_bytes: int = 16 << 20,
+        host_timeout: Time = 0.5,
+        data_dir: Path = _DEFAULT,
+        socket_dir: Path = _DEFAULT,
+        revision: int = _DEFAULT,
+        idle_timeout: _Period = _DEFAULT,
+        open_timeout: _Period = _DEFAULT,
+        group: str = _DEFAULT,
+        node_id: str = _DEFAULT,
+        members: dict[str, str] | str = _DEFAULT,
+        join: list[str] | str = _DEFAULT,
+        listen: str = _DEFAULT,
+        moved_from: str = _DEFAULT,
+        replicate_from: str = _DEFAULT,
+        autopilot: bool = _DEFAULT,
+        labels: dict[str, str] | str = _DEFAULT,
+        priority: int = _DEFAULT,
+        secret: list[str] | str = _DEFAULT,
+        tls_certificate_file: Path = _DEFAULT,
+        tls_key_file: Path = _DEFAULT,
+        tls_ca_file: Path = _DEFAULT,
+        tls_optional: bool = _DEFAULT,
+        default_ack: Ack = _DEFAULT,
+        fsync: str = _DEFAULT,
+        max_memory: _Size = _DEFAULT,
+        eviction: str = _DEFAULT,
+        databases: int = _DEFAULT,
+        max_key_bytes: _Size = _DEFAULT,
+        max_value_bytes: _Size = _DEFAULT,
+        down_after: _Period = _DEFAULT,
+        failover_timeout: _Period = _DEFAULT,
+        quorum: int = _DEFAULT,
+        fast_fail: bool = _DEFAULT,
+        unclean_election_after: _Period = _DEFAULT,
+        takeover_after: _Period = _DEFAULT,
+        isolation_timeout: _Period = _DEFAULT,
+        refuse_writes_when_isolated: bool = _DEFAULT,
+        forward_writes: bool = _DEFAULT,
+        min_replicas_to_write: int = _DEFAULT,
+        min_replicas_max_lag: _Period = _DEFAULT,
+        max_unreplicated_bytes: _Size = _DEFAULT,
+        max_unreplicated_time: _Period = _DEFAULT,
+        compress_replication: bool = _DEFAULT,
+        log_memory_bytes: _Size = _DEFAULT,
+        log_disk_bytes: _Size = _DEFAULT,
+        checkpoint_period: _Period = _DEFAULT,
+        check_period: _Period = _DEFAULT,
+        auto_repair: bool = _DEFAULT,
+        on_storage_failure: str = _DEFAULT,
+        rollback_window: _Period = _DEFAULT,
+        close_timeout: _Period = _DEFAULT,
+        slow_log_threshold: _Period = _DEFAULT,
+        slow_log_length: int = _DEFAULT,
+        max_async_operations: int = _DEFAULT,
+    ):
+        """`local_cache_bytes` limits this process' copy of hot cache entries; 0 turns it off. A cache does without
+        a host that has not answered within `host_timeout`. The other options are those of vigil_open in vigil/c.h."""
+        given = dict(locals())
+        options = {name: time_text(given[name]) if each.annotation == "_Period" else given[name]
+                   for name, each in inspect.signature(Node).parameters.items()
+                   if each.default is _DEFAULT and given[name] is not _DEFAULT}
+        if local_cache_bytes < 0 or not 0 < to_seconds(host_timeout) <= 60:
+            raise InvalidArgumentError("local_cache_bytes is 0 or more, and host_timeout from over 0 to 60 seconds")
+        self._cache_options = local_cache_bytes, to_seconds(host_timeout)
+        self._node, self._shared, self._process = c_void_p(), shared, os.getpid()
+        self._clients: dict[int, CacheClient] = {}  # by process, because a forked child needs its own connections
+        self._dir_descriptor: int | None = None
+        self._temporary_dir: str | None = None
+        if not shared and not options.keys() & {"data_dir", "socket_dir"}:
+            with contextlib.suppress(OSError):  # only redis-py needs the socket
+                options["socket_dir"] = self._temporary_dir = tempfile.mkdtemp(prefix="vigil-")
+        self._log = None if shared else Log()
+        self._open({**options, **({"log_descriptor": self._log.descriptor} if self._log else {"shared": True})})
+        directory = options.get("data_dir", options.get("socket_dir"))
+        self._dir = directory and os.path.realpath(option_text("", directory).strip())
+        _open_nodes.add(self)
+        if multiprocessing.parent_process():  # such a child ends without C's exit()
+            multiprocessing.util.Finalize(None, self.close, exitpriority=0)
+
+    def _open(self, options):
+        try:
+            lines = "".join(map(option_line, options, options.values()))
+            library.call_and_wait(library.open_node, os.fsencode(lines), self._node)
+        except (TypeError, ValueError):
+            self._release()
+            raise
+        except Error as error:
+            self._release()
+
+            def name(number):
+                return "the option " + lines.split("\n")[int(number[1]) - 1].split(" ")[0]
+            raise error_of(error.code, re.sub(r"line (\d+) of the options", name, str(error))) from None
+
+    def wait_until_ready(self, seconds: Time = 30) -> None:
+        """Waits until the node has its group's data, and is the master or is linked to it."""
+        end = time.monotonic() + to_seconds(seconds)
+        while True:  # in steps, between which Python handles Ctrl-C
+            left = max(end - time.monotonic(), 0)
+            try:
+                library.call_and_wait(library.wait_ready, self._node, round(min(left, 0.1) * 1000))
+                return
+            except DeadlineExceededError:
+                if left <= 0.1:
+                    raise
+
+    def get(self, key: Bytes, default: _Default | None = None, *, freshness: str | Time | None = None,
+            database: int | None = None, timeout: Time | None = None) -> bytes | _Default | None:
+        """Returns `default` if there is no such key. On a replica the value may be stale, unless
+        `freshness` is a receipt that set() has returned, a greatest age, or "linearizable"."""
+        key, value, size = to_bytes(key), c_void_p(), c_size_t()
+        plain = freshness is None and database is None and timeout is None
+        options = None if plain else library.options(database, timeout, freshness=freshness)
+        waits = library.uses_gevent() and (freshness is not None or self._shared)
+        call = library.call_and_wait if waits else library.call
+        if not call(library.get, self._node, options, key, len(key), value, size):
+            return default
+        try:
+            return ctypes.string_at(value, size.value)
+        finally:
+            library.free(value)
+
+    def set(self, key: Bytes, value: Bytes, ttl: Time | None = None, ack: Ack | None = None, *,
+            database: int | None = None, timeout: Time | None = None) -> str:
+        """`ack` is "memory", "disk", "quorum", "quorum-durable", or a number of replicas. Returns a
+        receipt, with which get() sees this write on any node."""
+        key, value, receipt = to_bytes(key), to_bytes(value), c_void_p()
+        library.call_and_wait(library.set_key, self._node, library.options(database, timeout, ack, ttl), key, len(key),
+                              value, len(value), receipt)
+        return library.take_text(receipt)
+
+    def delete(self, key: Bytes, ack: Ack | None = None, *, database: int | None = None,
+               timeout: Time | None = None) -> bool:
+        """Returns whether the key existed."""
+        key = to_bytes(key)
+        options = library.options(database, timeout, ack)
+        return library.call_and_wait(library.delete, self._node, options, key, len(key), None)
+
+    async def get_async(self, key: Bytes, default: _Default | None = None,
+                        **options: typing.Any) -> bytes | _Default | None:
+        """As get(). Unless that reads local memory, it runs in the loop's executor."""
+        if not self._shared and not options:
+            return self.get(key, default)
+        return await in_executor(self.get, key, default, **options)
+
+    async def set_async(self, key: Bytes, value: Bytes, **options: typing.Any) -> str:
+        return await in_executor(self.set, key, value, **options)
+
+    def metrics(self) -> str:
+        """The node's metrics, in Prometheus' format."""
+        text = c_void_p()
+        library.call_and_wait(library.metrics, self._node, text)
+        return library.take_text(text)
+
+    @property
+    def url(self) -> str:
+        """The address of the node's Redis port, such as unix:///var/lib/shop/redis.sock."""
+        path = self._socket_path()
+        if len(os.fsencode(path)) > _SOCKET_PATH_BYTES_MAX:
+            raise ValueError(f"{path} is too long for a socket, whose path has up to "
+                             f"{_SOCKET_PATH_BYTES_MAX} bytes: use a shorter data_dir, or Node.redis()")
+        return "unix://" + urllib.parse.quote(os.fsencode(path))
+
+    def connect(self, timeout: Time = 5) -> socket.socket:
+        """A socket that speaks Redis' protocol."""
+        descriptor = c_int()
+        library.call_and_wait(library.connect, self._node, min(to_ms(timeout), 2**32 - 1), descriptor)
+        return socket.socket(fileno=descriptor.value)
+
+    def redis(self, **options: typing.Any) -> Redis:
+        """A client of redis-py for this node. The options are those of its connections."""
+        from . import _redis_py
+        return _redis_py.client(self._short_socket_path(), self.connect, options)
+
+    def redis_async(self, **options: typing.Any) -> AsyncRedis:
+        """As redis(), for asyncio."""
+        from . import _redis_py
+        return _redis_py.async_client(self._short_socket_path(), self.connect, options)
+
+    def close(self) -> None:
+        """Syncs the data of an embedded node. Of a shared node, it only detaches this process."""
+        self._caches.close()
+        try:
+            library.call_and_wait(library.close, self._node)
+        except Error:
+            self._release()
+            raise
+        self._release()  # not after an interruption, since the node may still write to its log
+
+    def __enter__(self) -> Node:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    @property
+    def _caches(self) -> CacheClient:
+        if (client := self._clients.get(process := os.getpid())) is None:
+            client = CacheClient(Port(self.connect), self._dir if self._shared else None, *self._cache_options)
+            client = self._clients.setdefault(process, client)
+            self._clients = {process: client}
+        return client
+
+    @property
+    def _port(self) -> Port:
+        return self._caches.port
+
+    def _socket_path(self):
+        if not self._dir:
+            raise ValueError("there is no temporary directory for the node's socket; give it a socket_dir")
+        return self._dir + "/redis.sock"
+
+    def _short_socket_path(self):
+        if len(os.fsencode(self._socket_path())) <= _SOCKET_PATH_BYTES_MAX:
+            return self._socket_path()
+        # It is never closed: a client could outlive the node, and must not reach another directory.
+        if self._dir_descriptor is None:
+            self._dir_descriptor = os.open(os.path.dirname(self._socket_path()), os.O_PATH)
+        return f"/proc/self/fd/{self._dir_descriptor}/redis.sock"
+
+    def _remove_temporary_dir(self):
+        if self._temporary_dir and self._process == os.getpid():
+            shutil.rmtree(self._temporary_dir, ignore_errors=True)
+
+    def _release(self):
+        _open_nodes.discard(self)
+        self._remove_temporary_dir()
+        log, self._log = self._log, None
+        if log is not None:
+            log.close()

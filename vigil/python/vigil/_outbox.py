@@ -1,0 +1,125 @@
+"""Keeps the invalidations of this process that the group has not confirmed."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import re
+import threading
+import time
+import typing
+
+from ._errors import ClosedError, Error, UnavailableError, is_transient
+from ._journal import Journal
+from ._port import HOST_AWAY, REPLY_SECONDS, Port
+from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
+
+_KEPT_MAX = 2000  # beyond this, their caches are cleared, because they would take seconds to hand over
+_ACK_MS = 20  # the host keeps an invalidation that takes longer
+_EXIT_SECONDS = 10
+_log = logging.getLogger("vigil")
+
+# The words of a command: its name, the cache, and perhaps a key or a tag.
+Invalidation = typing.Tuple[bytes, ...]
+OF_KEY, OF_TAG, OF_CACHE = b"CACHE.INVALIDATE", b"CACHE.INVALIDATETAG", b"CACHE.CLEAR"
+
+
+class Outbox:
+    """While the host is away, or anything is kept, a thread tries to reach the host, and hands the invalidations
+    over. It forgets them when the host has delivered them, so they outlast that host. Thread-safe."""
+
+    def __init__(self, port: Port, directory: str | None):
+        self._journal = Journal(directory)
+        self.is_host_away = False  # so no call waits for it
+        self._port, self._mutex = port, threading.RLock()
+        # The value tells a repetition from the invalidation that is being sent.
+        self._unsent: dict[Invalidation, object] = {}
+        self._at_host: set[Invalidation] = set()
+        self._thread: threading.Thread | None = None
+
+    def hides(self, cache: bytes, key: bytes) -> bool:
+        """Whether the host may have a value that this process has invalidated."""
+        if not self._unsent:
+            return False
+        # This process does not know which entries have a tag.
+        return any(name == cache and (kind != OF_KEY or rest == [key]) for kind, name, *rest in self._unsent.copy())
+
+    def note_host_away(self, error: Error) -> None:
+        with self._mutex:
+            self.is_host_away = True
+            self._take_back()
+            self._start(error)
+
+    def keep(self, invalidation: Invalidation, error: BaseException) -> None:
+        with self._mutex:
+            if invalidation not in self._unsent and invalidation not in self._at_host:
+                self._journal.append(invalidation)
+            self._unsent[invalidation] = object()
+            if len(self._unsent) + len(self._at_host) > _KEPT_MAX:
+                self._take_back()
+                self._unsent = {(OF_CACHE, each[1]): object() for each in self._unsent}
+                self._journal.replace(self._unsent)
+            self._start(error)
+
+    def flush(self) -> None:
+        """Before the end of the process: waits for a host, unless the journal has everything."""
+        if not When(lambda: self._journal.is_complete or not self._unsent).wait(_EXIT_SECONDS):
+            _log.error("%d invalidations are lost, because there is no host; clear their caches", len(self._unsent))
+
+    def close(self) -> None:
+        with self._mutex:
+            self._journal.leave_to_host()
+
+    def _take_back(self):
+        while self._at_host:
+            self._unsent[self._at_host.pop()] = object()
+
+    def _start(self, error):
+        if self._thread is None or not self._thread.is_alive():
+            self._thread = threading.Thread(target=self._run, args=[str(error)], name="vigil-outbox", daemon=True)
+            self._thread.start()
+
+    def _run(self, reason):
+        # The caller may hold a mutex, and a handler of the log may use a cache.
+        _log.warning("the caches have trouble with the node, and keep their invalidations meanwhile: %s", reason)
+        while True:
+            try:
+                with contextlib.closing(self._port.take(1)) as connection:
+                    return self._deliver(connection)
+            except ClosedError:
+                return None
+            except Error:
+                with self._mutex:
+                    self._take_back()
+                time.sleep(BACK_OFF_SECONDS)
+
+    def _deliver(self, connection):
+        if connection.call("COMMAND", "INFO", "CACHE.PEEK", seconds=REPLY_SECONDS) == [None]:
+            raise UnavailableError("a process of version 0.4 still has the directory")
+        while not self._port.is_closed:
+            for invalidation, version in self._unsent.copy().items():
+                self._send(connection, invalidation, version)
+            status = connection.call("INFO", "caches", seconds=REPLY_SECONDS)
+            with self._mutex:
+                self.is_host_away = False
+                if not re.search(rb"undelivered_invalidations=[1-9]", status):
+                    self._at_host.clear()
+                    self._journal.replace(self._unsent)
+                if not self._unsent and not self._at_host:
+                    self._thread = None
+                    return
+            When(lambda: self._unsent or connection.has_input()).wait(10 * POLL_SECONDS)
+
+    def _send(self, connection, invalidation, version):
+        is_pending = False
+        try:
+            connection.call(*invalidation, "TIMEOUT", 1 if self._at_host else _ACK_MS, seconds=REPLY_SECONDS)
+        except HOST_AWAY:
+            raise
+        except Error as error:
+            is_pending = is_transient(error)
+        with self._mutex:
+            if is_pending:
+                self._at_host.add(invalidation)
+            if self._unsent.get(invalidation) is version:
+                del self._unsent[invalidation]

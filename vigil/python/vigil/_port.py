@@ -1,0 +1,273 @@
+"""Connections to the node's Redis port, for the recipes and the cache (docs/redis.md).
+
+They do without redis-py, which has no public way to cancel a wait, or to look for a push message.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import collections
+import contextlib
+import os
+import select
+import socket
+import sys
+import threading
+import typing
+import weakref
+
+from . import _errors as errors
+from ._arguments import to_bytes
+from ._library import uses_gevent
+from ._waiting import POLL_SECONDS, When, in_executor, now
+
+REPLY_SECONDS = 10  # twice the port's time-out for a write
+_CONNECT_SECONDS = 5
+_IDLE_MAX = 16
+_WORD_BYTES_MAX = 64 << 20  # no node takes more
+# By the first word of an error reply.
+_ERRORS = {
+    "LOADFAILED": errors.LoadError,
+    "LOADING": errors.UnavailableError,
+    "NOJOB": errors.NotFoundError,
+    "NOPERM": errors.PermissionDeniedError,
+    "NOREPLICAS": errors.UnavailableError,
+    "OOM": errors.ResourceExhaustedError,
+    "READONLY": errors.FailedPreconditionError,
+    "TIMEOUT": errors.OutcomeUnknownError,
+    "TRYAGAIN": errors.UnavailableError,
+}
+
+
+class NoHostError(errors.UnavailableError):
+    """No host has got the command."""
+
+
+class NoReplyError(errors.OutcomeUnknownError):
+    """The host has got the command, and then has ended or hung."""
+
+
+HOST_AWAY = NoHostError, NoReplyError
+_connections: weakref.WeakSet[Connection] = weakref.WeakSet()
+
+
+def _close_inherited_connections():
+    """Otherwise the loads and waits of a parent that has died would last as long as its children."""
+    for connection in list(_connections):
+        connection.close()
+
+
+os.register_at_fork(after_in_child=_close_inherited_connections)
+
+
+def fields(reply):
+    return {name.decode().replace("-", "_"): value for name, value in zip(reply[::2], reply[1::2])}
+
+
+def _encode(words):
+    words = [str(each).encode() if isinstance(each, (int, float)) else to_bytes(each) for each in words]
+    if max(map(len, words)) > _WORD_BYTES_MAX:
+        raise errors.InvalidArgumentError("the key or the value exceeds 64 MiB")
+    return b"".join([b"*%d\r\n" % len(words), *(b"$%d\r\n%b\r\n" % (len(each), each) for each in words)])
+
+
+def _error_of(text):
+    if text.startswith("ERR unknown command"):  # a process of version 0.4 still has the directory
+        return NoHostError(text)
+    if text.startswith("MISCONF"):
+        return errors.error_of(errors.StorageError.code, text, may_have_been_applied=True)
+    return _ERRORS.get(text.partition(" ")[0], errors.InvalidArgumentError)(text)
+
+
+class Connection:
+    """For one caller at a time. It never sends a command twice. Its generators yield the poll event that they wait
+    for, so that blocking and asynchronous calls share them."""
+
+    def __init__(self, connected: socket.socket):
+        self._socket, self._input = connected, bytearray()
+        _connections.add(self)
+        connected.setblocking(False)
+        # This one never waits. gevent's is slow, and does not report the end of a connection.
+        poll = sys.modules["gevent.monkey"].get_original("select", "poll") if uses_gevent() else select.poll
+        self._readable = poll()
+        self._readable.register(connected, select.POLLIN)
+        self.on_push: typing.Callable[[list], None] = lambda _: None
+        self.is_in_step = True  # otherwise the next command could get the last one's reply
+
+    def close(self) -> None:
+        self.is_in_step = False
+        self._socket.close()
+
+    __del__ = close
+
+    def has_input(self) -> bool:
+        """Whether a push message has arrived, or the connection has ended."""
+        return bool(self._input or self._readable.poll(0))
+
+    def has_ended(self) -> bool:
+        return any(events & select.POLLHUP for _, events in self._readable.poll(0))
+
+    def call(self, *words: object, seconds: float, stop: threading.Event | None = None) -> typing.Any:
+        """Once `stop` is set, it returns None, unless the reply is on its way."""
+        steps, end, has_stopped = self._exchange(words), now() + seconds, False
+        try:
+            while True:
+                waiting = select.poll()
+                waiting.register(self._socket, next(steps))
+                while not waiting.poll(1000 * max(min(end - now(), POLL_SECONDS if stop else 1), 0)):
+                    if now() >= end:
+                        raise NoReplyError("the node has not answered in time; the outcome is unknown")
+                    if stop is not None and stop.is_set() and not has_stopped:
+                        # The port then sends its reply, or gives back what it has taken.
+                        has_stopped, end = True, min(end, now() + REPLY_SECONDS)
+                        self._socket.shutdown(socket.SHUT_WR)
+        except StopIteration as done:
+            return done.value
+        except HOST_AWAY:
+            if not has_stopped:
+                raise
+            return None
+        finally:
+            self.is_in_step &= not has_stopped
+
+    async def call_async(self, *words: object, seconds: float) -> typing.Any:
+        loop, steps, end = asyncio.get_running_loop(), self._exchange(words), now() + seconds
+        descriptor, is_late = self._socket.fileno(), False
+        while True:
+            try:
+                event = next(steps)
+            except StopIteration as done:
+                return done.value
+            if is_late:  # only after a last look, because another task may have blocked the loop
+                raise NoReplyError("the node has not answered in time; the outcome is unknown")
+            ready = asyncio.Event()
+            timer = loop.call_later(end - now(), ready.set)
+            (loop.add_reader if event == select.POLLIN else loop.add_writer)(descriptor, ready.set)
+            try:
+                await ready.wait()
+            finally:
+                timer.cancel()
+                (loop.remove_reader if event == select.POLLIN else loop.remove_writer)(descriptor)
+            is_late = now() >= end
+
+    def _exchange(self, words):
+        rest = memoryview(_encode(words))
+        self.is_in_step = False
+        while rest:
+            try:
+                rest = rest[self._socket.send(rest, socket.MSG_NOSIGNAL):]
+            except BlockingIOError:
+                yield select.POLLOUT
+            except ConnectionError:  # a part of a command is never run
+                raise NoHostError("the node has closed the connection; nothing was applied") from None
+        yield select.POLLIN
+        reply = yield from self._read()
+        self.is_in_step = True
+        if isinstance(reply, errors.Error):
+            raise reply
+        return reply
+
+    def _read(self):
+        """Returns the next value of RESP2 or RESP3 that is no push message. A map is a flat list."""
+        while True:
+            while (end := self._input.find(b"\r\n")) < 0:
+                yield from self._receive()
+            kind, text = chr(self._input[0]), bytes(self._input[1:end])
+            del self._input[:end + 2]
+            if kind in "+-":
+                return text if kind == "+" else _error_of(text.decode(errors="replace"))
+            if kind == ":":
+                return int(text)
+            if kind == "_" or (size := int(text)) < 0:
+                return None
+            if kind == "$":
+                while len(self._input) < size + 2:
+                    yield from self._receive()
+                value = bytes(self._input[:size])
+                del self._input[:size + 2]
+                return value
+            items = []
+            for _ in range(2 * size if kind == "%" else size):
+                items.append((yield from self._read()))
+            if kind != ">":
+                return items
+            self.on_push(items)
+
+    def _receive(self):
+        try:
+            received = self._socket.recv(1 << 16)
+        except BlockingIOError:
+            yield select.POLLIN
+            return
+        except ConnectionError:
+            received = b""
+        if not received:
+            raise NoReplyError("the node has closed the connection before its answer; the outcome is unknown")
+        self._input += received
+
+
+class Port:
+    """A pool of connections, for one process. Thread-safe."""
+
+    def __init__(self, connect: typing.Callable[[float], socket.socket], ack: object = None):
+        self._connect, self._ack = connect, ack
+        self._by_ack: dict[object, Port] = {}
+        self._idle: collections.deque[Connection] = collections.deque(maxlen=_IDLE_MAX)
+        self.is_closed = False
+
+    def close(self) -> None:
+        self.is_closed = True
+        self._idle.clear()
+        while self._by_ack:
+            self._by_ack.popitem()[1].close()
+
+    def with_ack(self, ack: object) -> Port:
+        """The pool whose writes wait for `ack`."""
+        return self._by_ack.get(ack) or self._by_ack.setdefault(ack, Port(self._connect, ack))
+
+    def take(self, seconds: float) -> Connection:
+        try:
+            if (connection := self._take_idle()) is None:
+                connection = Connection(self._connect(seconds))
+                if self._ack is not None:
+                    connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
+            return connection
+        except errors.Error as error:
+            if not errors.is_transient(error):
+                raise
+            raise NoHostError(str(error)) from None
+
+    async def take_async(self, seconds: float) -> Connection:
+        return self._take_idle() or await in_executor(self.take, seconds)
+
+    def _take_idle(self):
+        with contextlib.suppress(IndexError):
+            while (connection := self._idle.pop()).has_input():  # its host has ended
+                connection.close()
+            return connection
+
+    def give_back(self, connection: Connection) -> None:
+        if connection.is_in_step and not self.is_closed:
+            self._idle.append(connection)
+        else:
+            connection.close()
+
+    def call(self, *words: object, wait: float = 0, stop: threading.Event | None = None,
+             pipeline: typing.Any = None) -> typing.Any:
+        """`wait`: the seconds that the command may take, beyond those of any command. With a `pipeline` of redis-py,
+        it adds the command to that transaction, and returns True."""
+        if pipeline is not None:
+            if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
+                raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
+            pipeline.execute_command(*words)
+            return True
+        if wait:  # a shared node's host would not end the wait when this process closes the node
+            stop = When(lambda given=stop: self.is_closed or (given is not None and given.is_set()))
+        connection = self.take(_CONNECT_SECONDS)
+        try:
+            reply = connection.call(*words, seconds=wait + REPLY_SECONDS, stop=stop)
+        finally:
+            self.give_back(connection)
+        if reply is None and self.is_closed:
+            raise errors.ClosedError("the node is closed")
+        return reply

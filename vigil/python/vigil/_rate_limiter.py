@@ -1,0 +1,37 @@
+"""A rate limit for a whole group."""
+
+from __future__ import annotations
+
+import dataclasses
+
+from ._arguments import Bytes, Time, to_bytes, to_ms
+from ._node import Node
+from ._port import fields
+from ._waiting import in_executor
+
+
+@dataclasses.dataclass(frozen=True)
+class Decision:
+    """True if the call is allowed."""
+
+    allowed: bool
+    remaining: int  # in this window
+    retry_after: float  # seconds until the window ends; 0 if allowed
+
+    def __bool__(self) -> bool:
+        return self.allowed
+
+
+class RateLimiter:
+    """Allows each key `limit` calls in a `window`, in the whole group. Thread-safe."""
+
+    def __init__(self, node: Node, name: Bytes, *, limit: int, window: Time):
+        self._node, self._name, self._limit, self._window = node, to_bytes(name), limit, window
+
+    def take(self, key: Bytes, cost: int = 1) -> Decision:
+        taken = fields(self._node._port.call("RATE.TAKE", self._name, to_bytes(key), self._limit,
+                                             to_ms(self._window), "COST", cost))
+        return Decision(bool(taken["allowed"]), taken["remaining"], taken["retry_after"] / 1000)
+
+    async def take_async(self, key: Bytes, cost: int = 1) -> Decision:
+        return await in_executor(self.take, key, cost)
