@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/seeded_hash.h"
 #include "engine/types/members.h"
 
 namespace vigil::engine {
@@ -112,7 +113,7 @@ void IntersectSets(SetOperands sets, Tree::Visitor visit) {
 }
 
 void UniteSets(SetOperands sets, Tree::Visitor visit) {
-  std::unordered_set<std::string_view> seen;
+  std::unordered_set<std::string_view, SeededHash> seen;
   bool more = true;
   for (size_t i = 0; more && i < sets.size(); ++i) {
     SetTree(*sets[i]).Visit([&](const Element& member) {
@@ -124,7 +125,7 @@ void UniteSets(SetOperands sets, Tree::Visitor visit) {
 // Each of the other sets is read or probed, whichever takes fewer steps.
 void SubtractSets(SetOperands sets, Tree::Visitor visit) {
   const Tree first = SetTree(*sets[0]);
-  std::unordered_set<std::string_view> excluded;
+  std::unordered_set<std::string_view, SeededHash> excluded;
   std::vector<Tree> probed;
   for (size_t i = 1; i < sets.size(); ++i) {
     if (const Tree other = SetTree(*sets[i]); other.size() >= first.size()) {

@@ -105,6 +105,8 @@ NOT_IN_THE_LIBRARY = [
     ("it is corrupt after a failed allocation (use a standard container)",
      ("vigil/redis/dispatch/command_table.", "vigil/redis/acl/request."),
      r"\babsl::((flat|node)_hash|btree)_\w+"),
+    ("outsiders can make its keys collide (use SeededHash)", (),
+     r"\bstd::unordered_\w+<std::string(?![^;]*SeededHash)"),
     ("it ends the process if an allocation fails (use Sprintf)", TOOLS,
      r"\babsl::Str(Append)?Format\b"),
     ("the process belongs to the application", (*TOOLS, "vigil/c/host.cc"),

@@ -59,6 +59,7 @@ SEEDED = {
         ("replication/core.cc", "int fd = ::open(path, 0);\n", 1),
     ],
     "library-manners": [
+        ("engine/log/log.cc", "std::unordered_set<std::string_view> seen;\n", 1),
         ("vigil/node.cc", "std::mutex mu;\n", 1),
         ("replication/rpc/grpc_replication.cc", "absl::Mutex mu;\n", 1),
         ("vigil/node.cc", "std::thread t;\n", 1),

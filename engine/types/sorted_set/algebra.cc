@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "engine/base/seeded_hash.h"
 #include "engine/types/sorted_set/sorted_set.h"
 
 namespace vigil::engine {
@@ -94,17 +95,25 @@ class ScoredCombination {
   }
 
   void Unite(SortedSet::Visitor visit) const {
-    std::unordered_map<std::string_view, double> scores;
+    std::unordered_map<std::string_view, size_t, SeededHash> places;
+    // In the order of their first occurrence, so that the record does not depend on the seed.
+    std::vector<SortedSet::Entry> united;
     for (const ScoredOperand& operand : operands_) {
       operand.Visit([&](const SortedSet::Entry& entry) {
         const double score = Defined(entry.score * operand.weight);
-        const auto [known, is_new] = scores.try_emplace(entry.member, score);
-        if (!is_new) known->second = Merge(known->second, score);
+        const auto [known, is_new] =
+            places.try_emplace(entry.member, united.size());
+        if (is_new) {
+          united.push_back({score, entry.member});
+        } else {
+          double& merged = united[known->second].score;
+          merged = Merge(merged, score);
+        }
         return true;
       });
     }
-    for (const auto& [member, score] : scores) {
-      if (!visit({score, member})) return;
+    for (const SortedSet::Entry& entry : united) {
+      if (!visit(entry)) return;
     }
   }
 

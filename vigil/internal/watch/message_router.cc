@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/seeded_hash.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/callback_gate.h"
 
@@ -61,7 +62,8 @@ struct MessageRouter::State {
 
   const ChangeStream::Facts facts;
   Mutex mu;
-  std::unordered_map<std::string, Subscribers> channels ABSL_GUARDED_BY(mu);
+  std::unordered_map<std::string, Subscribers, SeededHash> channels
+      ABSL_GUARDED_BY(mu);
   Subscription stream ABSL_GUARDED_BY(mu);
   // How many have begun. One that is ending must not deliver what the next does.
   uint64_t streams ABSL_GUARDED_BY(mu) = 0;

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/seeded_hash.h"
 
 namespace vigil::redis {
 namespace {
@@ -41,7 +42,7 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
                              const rdb::Libraries& added,
                              TransactionHost& host) {
   Loaded libraries;
-  std::unordered_map<std::string, Entry> functions;
+  std::unordered_map<std::string, Entry, SeededHash> functions;
   const auto add = [&](const std::string& name, const std::string& source) {
     auto& library = libraries[name];
     absl::Status status;
@@ -81,7 +82,7 @@ absl::Status Catalog::Append(Transaction& data, const std::string& name,
                              std::string_view source, TransactionHost& host) {
   std::shared_ptr<const lua::Library> library;
   if (absl::Status s = Load(name, source, host, library); !s.ok()) return s;
-  std::unordered_map<std::string, Entry> functions;
+  std::unordered_map<std::string, Entry, SeededHash> functions;
   for (const lua::Function& function : library->functions) {
     const std::string lower = absl::AsciiStrToLower(function.name);
     if (functions_.contains(lower)) return NameIsTaken(function);

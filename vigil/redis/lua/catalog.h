@@ -15,6 +15,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "engine/base/seeded_hash.h"
 #include "vigil/redis/lua/transaction_host.h"
 #include "vigil/redis/rdb/libraries.h"
 
@@ -56,8 +57,9 @@ class Catalog {
 
   lua::Interpreter& interpreter_;
   Loaded libraries_;
-  std::unordered_map<std::string, Entry> functions_;  // in lower case
-  std::optional<std::string> checksum_;               // of the store's value
+  std::unordered_map<std::string, Entry, SeededHash>
+      functions_;                        // in lower case
+  std::optional<std::string> checksum_;  // of the store's value
   uint64_t loads_ = 0;
 };
 

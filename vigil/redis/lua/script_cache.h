@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "engine/base/seeded_hash.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/redis/lua/script.h"
 
@@ -42,7 +43,7 @@ class ScriptCache {
   const size_t bytes_max_;
   mutable Mutex mutex_;
   Scripts scripts_ ABSL_GUARDED_BY(mutex_);
-  std::unordered_map<std::string, Scripts::iterator> by_sha_
+  std::unordered_map<std::string, Scripts::iterator, SeededHash> by_sha_
       ABSL_GUARDED_BY(mutex_);
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t added_ ABSL_GUARDED_BY(mutex_) = 0;

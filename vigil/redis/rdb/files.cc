@@ -13,6 +13,7 @@
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "engine/base/reason.h"
+#include "engine/base/seeded_hash.h"
 #include "vigil/backup.h"
 #include "vigil/client.h"
 #include "vigil/internal/access.h"
@@ -103,7 +104,7 @@ absl::Status AddKeys(Store& store, int database,
 
 absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   // A scan may repeat a key, and Redis refuses a file that does.
-  std::unordered_set<std::string> seen;
+  std::unordered_set<std::string, SeededHash> seen;
   absl::Status added;
   const absl::Status scanned = store.Scan(
       {.count = 100, .database = database}, [&](std::vector<std::string> keys) {

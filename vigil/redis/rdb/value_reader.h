@@ -8,6 +8,7 @@
 #include <string>
 #include <unordered_set>
 
+#include "engine/base/seeded_hash.h"
 #include "vigil/redis/rdb/format.h"
 #include "vigil/redis/rdb/input.h"
 #include "vigil/redis/rdb/packed.h"
@@ -64,7 +65,7 @@ class ValueReader {
   Visitor& visitor_;
   Elements elements_;  // of the next piece
   size_t element_bytes_ = 0;
-  std::unordered_set<std::string> names_;
+  std::unordered_set<std::string, SeededHash> names_;
   size_t name_bytes_ = 0;
   bool emitted_ = false;
   std::string unsupported_;  // the reason, if it is
