@@ -109,6 +109,17 @@ TEST_F(RedisQueue, APopThatWaitsTakesNothingOnceItsClientHasLeft) {
   EXPECT_EQ(FieldsOf(waiter.Next())["attempt"], "1");
 }
 
+TEST_F(RedisQueue, APopThatWaitsGetsNothingOnceItsUserHasLostTheQueue) {
+  client_("acl setuser worker on >secret ~q +@all");
+  TestClient worker(service_);
+  worker("auth worker secret");
+  worker.Send("queue.pop q wait 60000\r\n");
+  client_("acl setuser worker resetkeys");
+  client_("queue.push q data");
+  EXPECT_THAT(worker.Next(), StartsWith("-NOPERM"));
+  EXPECT_EQ(FieldsOf(client_("queue.pop q wait 60000"))["attempt"], "1");
+}
+
 TEST_F(RedisQueue, InExecItsWritesCountWithTheOthersOrNotAtAll) {
   Configure([](auto& options) { options.notify_keyspace_events = "KEAn"; });
   EXPECT_EQ(Exec(client_, {"set doc 1", "queue.push q doc id a"}),

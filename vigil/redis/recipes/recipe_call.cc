@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "engine/base/reason.h"
 #include "vigil/reason.h"
+#include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/resp/text.h"
 
 namespace vigil::redis {
@@ -75,6 +76,18 @@ bool AdmitWrite(Call& call) {
   return call.session().options().forward_writes ||
          call.service().node()->role().role == NodeRole::kMaster ||
          Reject(call, kReadOnlyError);
+}
+
+std::function<bool()> RightsCheckOf(Call& call) {
+  return [&service = call.service(), &command = call.command,
+          login = call.session().state().login,
+          words = std::vector<std::string>(call.arguments.begin(),
+                                           call.arguments.end())]() mutable {
+    if (service.users().IsCurrent(login)) return true;
+    const std::vector<std::string_view> views(words.begin(), words.end());
+    return service.users().Renew(login) &&
+           !CheckRights(*login.user, command, views);
+  };
 }
 
 std::string RecipeErrorOf(const absl::Status& status) {

@@ -72,11 +72,15 @@ void Await(Call& call, const Deferred<T>& deferred, ReplyToResult reply_to) {
     done(begun.status());
 }
 
+// Returns a test of whether the client may still run the command. Call that within an answer.
+std::function<bool()> RightsCheckOf(Call& call);
+
 // Runs a call that waits to take something. It is cancelled when the client leaves or is
 // unblocked; what it has taken by then goes to `give_back`. The error `nothing` is a null reply.
 template <typename T, typename Write, typename GiveBack>
 void AwaitTaking(Call& call, const Deferred<T>& deferred,
                  absl::StatusCode nothing, Write write, GiveBack give_back) {
+  const std::function<bool()> is_still_allowed = RightsCheckOf(call);
   const auto done = [=, answer = call.session().Defer(absl::InfiniteFuture(),
                                                       &Reply::NullArray)](
                         absl::StatusOr<T> taken) {
@@ -89,7 +93,10 @@ void AwaitTaking(Call& call, const Deferred<T>& deferred,
           if (*left) give_back(**left);
           delete left;
         });
-    answer([unsent, write](Reply& reply) {
+    answer([unsent, write, is_still_allowed](Reply& reply) {
+      if (!is_still_allowed())
+        return reply.Error(
+            "NOPERM this user has lost the permission during the wait");
       write(reply, *std::exchange(*unsent, std::nullopt));
     });
   };
