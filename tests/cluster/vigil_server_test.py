@@ -163,6 +163,11 @@ class OneServer(Test):
         (copy.folder / "redis.conf").write_text("\n".join(lines))
         copy.start().ready()
 
+    def test_a_password_does_not_stay_in_the_process_list(self):
+        server = self.server(password="a-password").start().ready()
+        with open(f"/proc/{server.child.pid}/cmdline", encoding="utf-8") as shown:
+            self.assertEqual(shown.read().rstrip("\0").split("\0")[-2:], ["--port", str(server.port)])
+
 
 class DataThatAreThere(Test):
     def test_no_start_beside_a_backup_that_was_copied_in_but_beside_a_neighbours(self):

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 #include <iostream>
+#include <span>
 #include <string>
 #include <system_error>
 #include <vector>
@@ -103,6 +104,22 @@ void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #endif
 }
 
+// Other users can read a process' arguments. Many directives can hold a password, so as in Redis,
+// only those stay that tell servers apart.
+void HideDirectives(std::span<char*> arguments) {
+  bool hides = false;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string_view word = arguments[i];
+    if (word == "--port" || word == "--tls-port") {
+      ++i;
+      continue;
+    }
+    hides |= word.starts_with("--");
+    if (hides && word != "--sentinel")
+      std::fill_n(arguments[i], word.size(), '\0');
+  }
+}
+
 int Refuse(const absl::Status& why) {
   std::cerr << "vigil-server: " << why.message() << "\n";
   return 1;
@@ -177,6 +194,8 @@ int main(int argc, char** argv) {
   mallopt(M_MMAP_THRESHOLD, 2 << 20);
   mallopt(M_TRIM_THRESHOLD, 4 << 20);
 #endif
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  vigil::redis::HideDirectives({argv + 1, argv + argc});
   return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
-                            {argv + 1, argv + argc});
+                            arguments);
 }
