@@ -7,6 +7,7 @@
 // pod joins them, and gets its vote from the autopilot. The data are in ./NAME.
 //
 //   VIGIL_SECRET  the members' secret
+//   READ_ONLY_SECRET  if it is set, a secret for monitoring
 //   MAX_MEMORY    as in "512mb"
 //   FOUNDED       if it is set, the founders join, too, and never form a group again
 #include <signal.h>
@@ -67,6 +68,9 @@ int main(int argc, char** argv) {
   options.eviction = vigil::Eviction::kNoEviction;  // unless it is a cache
   options.data_dir = options.node_id;
   options.security.secrets.push_back(secret);
+  if (const char* monitoring = std::getenv("READ_ONLY_SECRET"))
+    options.security.clients.push_back(
+        {monitoring, vigil::ClientAccess::kReadOnly});
   auto opened = vigil::Node::Open(options);
   if (!opened.ok()) {
     std::cerr << opened.status() << "\n";

@@ -101,6 +101,7 @@ void vigil_options_destroy(vigil_options* options);
  *   autopilot yes                               secret TEXT (a line for each)
  *   tls_certificate_file, tls_key_file and tls_ca_file PATH
  *   tls_optional yes
+ *   read_only_secret, read_write_secret and admin_secret TEXT: for clients (a line for each)
  *   log_descriptor 5    gets the node's log, in lines that begin with "debug ", "notice " or
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.

@@ -75,6 +75,15 @@ Allowed ParseOption(const std::string& name, const std::string& text,
     return option_text::Parse(text, (tls ? *tls : tls.emplace()).optional);
   if (name == "secret")
     return option_text::Parse(text, options.security.secrets.emplace_back());
+  constexpr std::pair<const char*, ClientAccess> kClientSecrets[] = {
+      {"read_only_secret", ClientAccess::kReadOnly},
+      {"read_write_secret", ClientAccess::kReadWrite},
+      {"admin_secret", ClientAccess::kAdmin}};
+  for (const auto& [its_name, access] : kClientSecrets) {
+    if (name != its_name) continue;
+    options.security.clients.push_back({text, access});
+    return std::nullopt;
+  }
   if (name == "members") return ParseMembers(text, options);
   if (name == "autopilot") return ParseAutopilot(text, options);
   if (name == "log_descriptor") return ParseLogDescriptor(text, options);
@@ -204,7 +213,12 @@ absl::Status CheckSameOptions(const std::string& owners_lines,
       differences.push_back(
           absl::StrCat(name, " '", text, "', not '", texts.at(name), "'"));
   }
-  if (owners->security.secrets != others->security.secrets)
+  const auto is_same = [](const ClientSecret& a, const ClientSecret& b) {
+    return a.secret == b.secret && a.access == b.access;
+  };
+  if (owners->security.secrets != others->security.secrets ||
+      !std::ranges::equal(owners->security.clients, others->security.clients,
+                          is_same))
     differences.push_back("other secrets");
   if (owners->security.tls != others->security.tls)
     differences.push_back("other options for TLS");

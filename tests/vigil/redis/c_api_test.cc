@@ -168,6 +168,19 @@ TEST(OptionLines, TheNamesOfVersion04MeanTheSame) {
   EXPECT_EQ(options.on_storage_failure, OnStorageFailure::kContinueInMemory);
 }
 
+TEST(OptionLines, GiveClientsTheirSecrets) {
+  const auto clients =
+      ParseOptionLines(
+          "read_only_secret a\nread_write_secret b\nadmin_secret c")
+          ->security.clients;
+  using testing::FieldsAre;
+  EXPECT_THAT(clients,
+              testing::ElementsAre(FieldsAre("a", ClientAccess::kReadOnly),
+                                   FieldsAre("b", ClientAccess::kReadWrite),
+                                   FieldsAre("c", ClientAccess::kAdmin)));
+  EXPECT_FALSE(CheckSameOptions("read_only_secret a", "admin_secret a").ok());
+}
+
 TEST(OptionLines, AWrongLineIsNamedButNotShown) {
   for (const char* line : {"secret=hush", "secrets hush", "max_memory hush",
                            "members hush", "data_dir"}) {

@@ -1,6 +1,7 @@
 # Three pods of an application that embeds Vigil: examples/pod.cc. Put in your images, then:
 #
-#   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
+#   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32) \
+#     --from-literal=read-only-secret=$(openssl rand -hex 32)
 #   kubectl apply -f statefulset.yaml
 #
 # docs/installing.md says what to do after the first start, and how to scale.
@@ -67,6 +68,8 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
+            - name: READ_ONLY_SECRET
+              valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}
             # Vigil takes up to 1.25 times this + 88 MiB (docs/operations.md, "Memory"), which is
             # 728 MiB. The rest of the limit below is for the code and your application.
             - {name: MAX_MEMORY, value: 512mb}
@@ -96,7 +99,7 @@ spec:
             - --port=9121
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
+            - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}}
           resources: {requests: {cpu: 10m, memory: 128Mi}, limits: {memory: 128Mi}}
           ports: [{name: metrics, containerPort: 9121}]
           securityContext:

@@ -46,7 +46,7 @@ def option_text(name, value):
 
 
 def option_line(name, value):
-    if name == "secret" and isinstance(value, (list, tuple)) and value:
+    if name.endswith("secret") and isinstance(value, (list, tuple)) and value:
         return "".join(option_line(name, each) for each in value)
     return f"{name} {option_text(name, value)}\n"
 
