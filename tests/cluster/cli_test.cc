@@ -234,6 +234,23 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
   EXPECT_EQ(survivor.KeyCount().value(), 9u);
 }
 
+TEST_F(Cli, KeepsTheLastBackupsAndRemovesNoneAfterAFailure) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  ASSERT_TRUE(group.master().Set("k", "v").ok());
+  const std::filesystem::path folder = folder_.path() + "/backups";
+  const auto oldest = folder / "backup-2001-01-01T000000.000Z",
+             older = folder / "backup-2002-01-01T000000.000Z",
+             foreign = folder / "backup-by-hand";
+  for (const auto& each : {oldest, older, foreign}) create_directories(each);
+  EXPECT_THAT(Run({"backup", relative(folder), "--keep", "1", "--node", "a"}),
+              Ends(2, "absolute"));
+  EXPECT_TRUE(exists(oldest));
+  EXPECT_THAT(Run({"backup", folder, "--keep", "2", "--node", "a"}),
+              AllOf(Ends(0, "intact"), Ends(0, "kept as")));
+  EXPECT_TRUE(!exists(oldest) && exists(older) && exists(foreign));
+}
+
 TEST_F(Cli, BacksUpVerifiesAndRestores) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);

@@ -190,7 +190,8 @@ class Debian(DebianTest):
             self.expect_the_man_page_has_all_of_the_help(usr, "vigil-server")
             self.expect_the_samples_make_a_monitored_server(usr)
             self.assertCountEqual(os.listdir(usr / "lib/systemd/system"),
-                                  ["vigil-server.service", "vigil-sentinel.service"])
+                                  ["vigil-server.service", "vigil-sentinel.service",
+                                   "vigil-backup.service", "vigil-backup.timer"])
 
 
 class Lintian(DebianTest):

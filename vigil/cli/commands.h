@@ -39,6 +39,7 @@ struct Arguments {
   std::optional<RdbVersion> rdb_version;
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
+  uint32_t keep = 0;
   std::string bind = "127.0.0.1";
   uint16_t port = 7080;
 

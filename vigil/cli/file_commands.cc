@@ -1,11 +1,15 @@
 // The commands for checks and backups, and for the files of dropped writes.
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <future>
 #include <iostream>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "engine/base/durable_file.h"
 #include "engine/concurrency/thread.h"
 #include "vigil/backup.h"
 #include "vigil/cli/commands.h"
@@ -14,6 +18,8 @@
 
 namespace vigil::cli {
 namespace {
+
+namespace fs = std::filesystem;
 
 TaskOptions WorkOf(const Arguments& arguments) {
   return {.timeout = arguments.timeout.value_or(TaskOptions{}.timeout)};
@@ -125,6 +131,55 @@ auto WithRemoteProgress(Client& client, const std::string& node,
   return result.get();
 }
 
+constexpr char kDatedBackup[] = "backup-%Y-%m-%dT%H%M%E3SZ";
+
+absl::Status FileError(const fs::path& path, const std::error_code& error) {
+  return absl::InternalError(path.string() + ": " + error.message());
+}
+
+// `newest` stays even if the clock was set back.
+absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
+  std::set<fs::path, std::greater<>> others;
+  std::error_code error;
+  for (const auto& each : fs::directory_iterator(newest.parent_path(), error)) {
+    const std::string name = each.path().filename();
+    if (absl::Time made; name != newest.filename() &&
+                         absl::ParseTime(kDatedBackup, name, &made, nullptr) &&
+                         name.starts_with("backup-"))
+      others.insert(each.path());
+  }
+  if (error) return FileError(newest.parent_path(), error);
+  size_t count = 1;
+  for (const fs::path& other : others) {
+    if (++count <= keep) continue;
+    fs::remove_all(other, error);
+    if (error) return FileError(other, error);
+    std::cout << "removed " << other.string() << "\n";
+  }
+  return absl::OkStatus();
+}
+
+// A backup gets its dated name only when it is verified, so a bad one never displaces a good one.
+Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
+  if (std::error_code none; !fs::is_directory(arguments.path, none))
+    return absl::FailedPreconditionError(
+        arguments.path +
+        " is not a directory; create it, and run this command on the node's "
+        "machine");
+  const fs::path dated =
+      fs::path(arguments.path) /
+      absl::FormatTime(kDatedBackup, absl::Now(), absl::UTCTimeZone());
+  Arguments single = arguments;
+  single.keep = 0;
+  single.path = dated.string() + ".unverified";
+  Answer done = MakeBackup(client, single);
+  if (done.ok()) done = Verify(single);
+  if (done.ok()) done = Yes(RenameDurably(single.path, dated));
+  if (!done.ok()) return done;
+  std::cout << "kept as " << dated.string() << "\n";
+  return Yes(RemoveOlderBackups(dated, arguments.keep));
+}
+
 }  // namespace
 
 Answer CheckCopies(Client& client, const Arguments& arguments) {
@@ -154,6 +209,7 @@ Answer CheckCopies(Client& client, const Arguments& arguments) {
 }
 
 Answer MakeBackup(Client& client, const Arguments& arguments) {
+  if (arguments.keep > 0) return MakeDatedBackup(client, arguments);
   const absl::StatusOr<NodeStatus> chosen = client.status(arguments.node);
   if (!chosen.ok()) return chosen.status();
   const std::string& node = chosen->server.node_id;

@@ -451,6 +451,12 @@ class CommandLine {
                     "A new directory on the node's machine; absolute")
         ->required();
     backup.add_option("--node", a_.node, "Default: the master");
+    backup
+        .add_option("--keep", a_.keep,
+                    "Make a dated backup within DIR, verify it, and keep only "
+                    "so many. Run it on the node's machine")
+        ->check(CLI::PositiveNumber)
+        ->needs("--node");
     Add(app_, "verify", "Check every byte of a backup on this machine",
         [this] { return Verify(a_); })
         .add_option("DIR", a_.path)

@@ -119,6 +119,7 @@ if(VIGIL_BUILD_TOOLS AND VIGIL_BUILD_REDIS)
   install(DIRECTORY samples DESTINATION ${CMAKE_INSTALL_DATADIR}/vigil ${programs})
   # systemd looks in lib/, whatever the folder for libraries is.
   install(FILES systemd/vigil-server.service systemd/vigil-sentinel.service
+    systemd/vigil-backup.service systemd/vigil-backup.timer
     DESTINATION lib/systemd/system ${programs})
   install(FILES systemd/vigil.conf DESTINATION lib/sysusers.d ${programs})
 endif()
