@@ -67,6 +67,7 @@ bool CachePath::LacksQuorum() const {
 // --- Writes
 
 void CachePath::Send(const Command& command, Done<internal::Outcome> done) {
+  if (is_dead_) return;
   Execute(command, [done = std::make_shared<Done<internal::Outcome>>(std::move(
                         done))](absl::StatusOr<internal::Outcome> outcome) {
     (*done)(std::move(outcome));

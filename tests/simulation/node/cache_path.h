@@ -41,6 +41,8 @@ class CachePath final : public CacheBackend {
   const std::shared_ptr<CacheService>& service() const { return service_; }
   // Tells the engine the group's protocol, as LivePolicy does.
   void OnRoleChanged();
+  // The loads of a dead process are destroyed later, and must not give up their claims then.
+  void OnDied() { is_dead_ = true; }
   // Sees each command of Begin(). It returns what to call with the receipt, if there will be one.
   std::function<std::function<void(const Receipt&)>(const Command&)> on_begin;
 
@@ -78,6 +80,7 @@ class CachePath final : public CacheBackend {
   void Execute(const Command& command, const Answered& done);
 
   const Surroundings with_;
+  bool is_dead_ = false;
   const std::shared_ptr<CacheService> service_;
   std::vector<std::function<void()>> last_tasks_;  // posted while it ends
 };

@@ -196,6 +196,7 @@ void Process::Die(const std::string& why) {
   world_.checks.writes.OnCrash(machine_, member().branch());
   life_.reset();
   disk_->Kill();
+  if (parts_->caches) caches().OnDied();
   world_.streams.Died(member());
   calls_.Listen(machine_, nullptr);
   forward_calls_.Listen(machine_, nullptr);
