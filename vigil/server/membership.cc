@@ -175,6 +175,24 @@ void Membership::Tick() {
   }
 }
 
+bool Membership::Sleep(absl::Duration time) {
+  const MonoTime end = SystemClock().Mono() + time;
+  while (service_->refusal() == Reason::kNoReplicas &&
+         SystemClock().Mono() < end) {
+    bool expects_vote = false;
+    {
+      const MutexLock lock(mutex_);
+      if (driver_->wants_reopen()) break;
+      const ServerFacts own = driver_->Refresh(SystemClock().Mono());
+      if (!own.is_master()) break;
+      expects_vote = std::ssize(own.replicas) >= own.voters();
+    }
+    if (!process_.Sleep(absl::Milliseconds(expects_vote ? 1 : 20)))
+      return false;
+  }
+  return process_.Sleep(end - SystemClock().Mono());
+}
+
 void Membership::Review() {
   std::set<std::string> claimers;
   {

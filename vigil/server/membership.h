@@ -42,6 +42,8 @@ class Membership final : private PlacementDriver::Host {
   void Attach(Service& service);
   // Call it several times a second. May wait for other servers.
   void Tick();
+  // As Process::Sleep. A master that waits for voters takes writes as soon as it has them.
+  bool Sleep(absl::Duration time);
   // As ServerHost::replicaof.
   absl::Status ReplicaOf(const std::optional<Endpoint>& master);
   // Publishes replica-announce-ip and -port of `changed`.

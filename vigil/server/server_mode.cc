@@ -199,7 +199,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
     demotion.Watch(service, membership);
     membership.Tick();
     saves.tick(service);
-  } while (!membership.wants_reopen() && process.Sleep(kTickPeriod));
+  } while (!membership.wants_reopen() && membership.Sleep(kTickPeriod));
   service.Drain(process.stopping().stop_requested()
                     ? Service::Connections::kClose
                     : Service::Connections::kHandOff);
