@@ -322,7 +322,8 @@ def edge_include(_tree, source):
 # Rules, with their trees and drafts, see the locked shards and the time only through these.
 RULE_FOLDERS = ("engine/draft/", "engine/tree/", "engine/types/")
 SHELLS_OF_RULES = {"engine/draft/lock_plan", "engine/draft/rule_run", "engine/draft/workspace",
-                   "engine/types/rule"}
+                   "engine/types/rule",
+                   "engine/base/seeded_hash"}  # a rule must not depend on the order of such a table
 
 
 def pure_core(_tree, source):
