@@ -117,9 +117,10 @@ class Gunicorn(ShopTest):
         for (key, name), site in zip(sessions.items(), itertools.cycle(sites)):
             self.assertEqual(until(lambda: site.ask("/name/" + key)), name)
         for site in sites:
-            with redis.Redis(unix_socket_path=f"{self.directory}/{site.options['data_dir']}/redis.sock") as host:
-                # A host that has such invalidations would wait for its peers.
-                until(lambda: not host.info("caches").get("cache0", {}).get("undelivered_invalidations"))
+            host = redis.Redis(unix_socket_path=f"{self.directory}/{site.options['data_dir']}/redis.sock")
+            # A host that has such invalidations would wait for its peers.
+            until(lambda: not host.info("caches").get("cache0", {}).get("undelivered_invalidations"))
+            host.connection_pool.disconnect()
         for site in sites:
             self.kill(site.arbiter)
         until(lambda: not programs.hosts_in(self.directory))

@@ -262,7 +262,8 @@ void CacheClients::ChangeSource(Application& application) {
        .timeout = kCacheTimeout},
       static_cast<int64_t>(engine::CacheUpdateKind::kIncrement), 0);
   update.AddKey({ref.cache->clear_key, {engine::kCacheDatabase}});
-  if (world_.random.Uniform(4) == 0)
+  if (world_.random.Uniform(4) == 0 &&
+      application.process.caches().CheckDeliverable().ok())
     application.process.caches().Send(update.command(), [](const auto&) {});
   const uint64_t kind = world_.random.Uniform(12);
   const std::string name =
