@@ -142,7 +142,8 @@ class CacheInVirtualTime : public testing::Test {
     const auto call = std::make_shared<CacheCall>(
         std::make_shared<CacheRef>(Ref()),
         CacheCall::Request{
-            [result](size_t, std::string& bytes) {
+            [this, result](size_t, std::string& bytes) {
+              if (parses_ && !parses_(bytes)) return false;
               *result = bytes;
               return true;
             },
@@ -191,6 +192,7 @@ class CacheInVirtualTime : public testing::Test {
   CacheStatus status() const { return service_->StatusOf(*cache_); }
 
   CacheOptions options_{.ttl = absl::Minutes(1)};
+  std::function<bool(const std::string&)> parses_;
   VirtualNode node_;
   const std::shared_ptr<CacheService> service_ =
       std::make_shared<CacheService>(node_, 1);
@@ -241,6 +243,22 @@ TEST_P(CacheInAnOutage,
 
 INSTANTIATE_TEST_SUITE_P(, CacheInAnOutage, testing::ValuesIn(kOutages),
                          [](const auto& outage) { return outage.param.name; });
+
+TEST_F(CacheInVirtualTime,
+       AReadFindsTheFillThatHasJustReplacedAnUnparsableValue) {
+  Get();
+  node_.Pass(absl::Milliseconds(50));
+  node_.AnswerAll();
+  parses_ = [](const std::string& value) { return value != "load 1"; };
+  EXPECT_EQ(Get(), "load 2");
+  node_.Pass(absl::Milliseconds(50));
+  ASSERT_EQ(node_.messages.size(), 1u);
+  parses_ = [this](const std::string& value) {
+    node_.AnswerAll();
+    return value != "load 1";
+  };
+  EXPECT_EQ(Get(), "load 2");
+}
 
 TEST_F(CacheInVirtualTime, PendingFillsKeepTheirBoundAndAreSentAfterTheOutage) {
   node_.is_connected = false;

@@ -208,8 +208,7 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
                 : key.has_waited                       ? NamedCache::kMiss
                                                        : NamedCache::kHit))
         return;
-      (decision.is_pending ? key.read.skips_pending : key.read.skips_stored) =
-          true;
+      key.read.unparsable.push_back(decision.entry);
       key.state = State::kToObserve;
       return;
     case CacheDecision::kMiss:

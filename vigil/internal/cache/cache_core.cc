@@ -25,6 +25,15 @@ uint64_t HashOfCacheKey(std::string_view key) {
   return engine::MarkId::Of(key).hash;
 }
 
+// Another process may keep replacing the value with others that do not parse. The read then ignores
+// all values, so that it ends.
+bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
+  return std::ssize(read.unparsable) >= kRepeatsMax ||
+         std::ranges::any_of(read.unparsable, [&](const SharedEntry& failed) {
+           return failed->kind == entry.kind && failed->value == entry.value;
+         });
+}
+
 }  // namespace
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits,
@@ -123,13 +132,14 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash,
   const auto is_hidden = [&](uint64_t mark) {  // rule 6
     return invalidations_.IsMissingAt(mark, seen.end);
   };
-  if (seen.stored && !read.skips_stored &&
+  if (seen.stored && !IsUnparsable(read, *seen.stored) &&
       !Marks{hash, read.cache.hash, seen.stored->tags}.AnyOf(is_hidden))
     found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
 
   const Fill* const fill = pending_.Find(read.query.key);
   if ((found.entry == nullptr || found.entry->fresh_until <= now) &&
-      fill != nullptr && !read.skips_pending && now < fill->entry->expires_at &&
+      fill != nullptr && !IsUnparsable(read, *fill->entry) &&
+      now < fill->entry->expires_at &&
       IsCurrent(fill->stamp, {hash, read.cache.hash, fill->entry->tags},
                 seen)) {
     found.entry = fill->entry;

@@ -62,9 +62,8 @@ struct KeyRead {
   CacheQuery query;
   uint64_t caller = 0;  // for Load::callers
   bool may_load = true;
-  // The caller could not parse the one or the other.
-  bool skips_stored = false;
-  bool skips_pending = false;
+  // The entries whose values the caller could not parse. The read treats these values as missing.
+  std::vector<SharedEntry> unparsable = {};
 
   // These belong to the core: its sequence at the first Prepare and at the last one, and how often
   // it has asked for another observation.
