@@ -7,8 +7,8 @@ Each bug is a choice at run time (seeded.h), so one program has them all. Writes
 the copies, under the paths that they have in ROOT, and seeded_bugs.cc, which lists the
 bugs of the first file: those that the simulation must find.
 
-A bug whose text is not found exactly once is an error: who changes the sources looks at
-the bug, too. Blanks count for nothing, so clang-format may break lines as it likes.
+A bug whose text is not found exactly once is an error: whoever changes the sources must
+look at the bug, too. The match ignores blanks and comments in the sources.
 """
 import pathlib
 import re
@@ -71,8 +71,8 @@ def parse(path):
 
 def place(text, change):
     """Where the old text of a change stands: (begin, end)."""
-    tokens = ' '.join(change.old).split()
-    found = list(re.finditer(r'\s+'.join(map(re.escape, tokens)), text))
+    tokens = re.findall(r'\w+|\S', ' '.join(change.old))
+    found = list(re.finditer(r'(?:\s|//.*\n)*'.join(map(re.escape, tokens)), text))
     if len(found) != 1:
         fail(change.line, f'is in {change.path} {len(found)} times, not once')
     return found[0].span()
