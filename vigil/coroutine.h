@@ -52,8 +52,13 @@ class [[nodiscard]] Awaiter {
     const AsyncOperation begun = call_.Then(
         [this, coroutine, resume = resume_](absl::StatusOr<T> result) {
           result_ = std::move(result);
-          if (met_.exchange(true))
-            resume ? resume(coroutine) : coroutine.resume();
+          if (met_.exchange(true)) {
+            if (resume) {
+              resume(coroutine);
+            } else {
+              coroutine.resume();
+            }
+          }
         });
     if (!begun.accepted()) {
       result_ = begun.status();

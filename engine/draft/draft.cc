@@ -144,8 +144,11 @@ size_t Draft::SizeOf(const KeyRef& key) {
   change.effect.value_type = type;
   change.effect.value = {};
   change.size = value.size();
-  IsBorrowed(value) ? void(change.effect.value = value)
-                    : Log(change, std::identity(), value);
+  if (IsBorrowed(value)) {
+    change.effect.value = value;
+  } else {
+    Log(change, std::identity(), value);
+  }
   Count(change, kComes);
 }
 
@@ -170,7 +173,11 @@ void Draft::Delete(const KeyRef& key) {
 [[gnu::noinline]] void Draft::SetTimer(const KeyRef& key, const Head& head) {
   const PageKey name(head.id, 0);
   const KeyRef timer = locks_.Find(PageDatabaseOf(key.database), name);
-  head.due == WallTime{} ? Delete(timer) : Put(timer, key.key, head.due);
+  if (head.due == WallTime{}) {
+    Delete(timer);
+  } else {
+    Put(timer, key.key, head.due);
+  }
 }
 
 [[gnu::flatten]] void Draft::Edit(const KeyRef& key, const Patch::Edit& edit,

@@ -41,8 +41,11 @@ void Cell::Replace(const Content& content) {
   char* const out = mutable_value();
   const bool is_wide = wide();
   SetVersion(content.database, content.version);
-  is_wide ? Store<4>(content.value_bytes(), sizes + 4)
-          : Store<2>(content.value_bytes(), sizes + 1);
+  if (is_wide) {
+    Store<4>(content.value_bytes(), sizes + 4);
+  } else {
+    Store<2>(content.value_bytes(), sizes + 1);
+  }
   if (content.expires_at != WallTime{})
     Store<8>(static_cast<uint64_t>(content.expires_at.ms),
              sizes + (is_wide ? kWideSizes : kNarrowSizes));

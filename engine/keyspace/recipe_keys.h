@@ -22,7 +22,11 @@ struct RecipeKeys {
       counter_bytes += (comes ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
     } else if (key.starts_with(internal::kQueuePrefix) ||
                key.starts_with(internal::kLockPrefix)) {
-      comes ? void(names.emplace(key)) : void(names.erase(std::string(key)));
+      if (comes) {
+        names.emplace(key);
+      } else {
+        names.erase(std::string(key));
+      }
     }
   }
 

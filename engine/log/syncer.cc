@@ -21,7 +21,11 @@ absl::Status Syncer::SyncNow() {
   if (absl::Status s = blobs_.WriteAll(); !s.ok()) return s;
   const Log::Mark mark = log_.persisted_mark();
   const absl::Status synced = storage_.SyncLog();
-  synced.ok() ? log_.MarkDurable(mark) : log_.Fail(synced);
+  if (synced.ok()) {
+    log_.MarkDurable(mark);
+  } else {
+    log_.Fail(synced);
+  }
   return synced;
 }
 
@@ -29,7 +33,11 @@ absl::Status Syncer::SyncForWaiters() {
   if (absl::Status s = blobs_.WriteAll(); !s.ok()) return s;
   const Log::Mark mark = log_.BeginSync();
   const absl::Status synced = storage_.SyncLog();
-  synced.ok() ? log_.EndSync(mark) : log_.Fail(synced);
+  if (synced.ok()) {
+    log_.EndSync(mark);
+  } else {
+    log_.Fail(synced);
+  }
   return synced;
 }
 

@@ -39,8 +39,13 @@ namespace vigil::engine {
 std::string Head::Orphan() const {
   std::string pages;
   const auto add = [&](uint64_t page) { AppendVarint(page, pages); };
-  for (const Root& root : roots)
-    root.page != 0 ? add(root.page) : ForEachChild(root.leaf, add);
+  for (const Root& root : roots) {
+    if (root.page != 0) {
+      add(root.page);
+    } else {
+      ForEachChild(root.leaf, add);
+    }
+  }
   return pages;
 }
 

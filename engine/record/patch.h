@@ -89,7 +89,11 @@ class Patch {
   }
   // Likewise, for reports: a patch without edits has one empty one.
   void ForEachChange(Visitor visit) const {
-    edits_.empty() ? visit({}) : ForEachEdit(visit);
+    if (edits_.empty()) {
+      visit({});
+    } else {
+      ForEachEdit(visit);
+    }
   }
   size_t SizeAfter(size_t size) const {
     ForEachEdit([&](const Edit& edit) { size = edit.SizeAfter(size); });

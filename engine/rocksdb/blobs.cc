@@ -119,8 +119,13 @@ bool BlobCursor::ReadParts() {
 }
 
 void BlobCursor::Settle(bool forward) {
-  while (it_->Valid() && IsPart(it_->key()))
-    forward ? it_->Next() : it_->Prev();
+  while (it_->Valid() && IsPart(it_->key())) {
+    if (forward) {
+      it_->Next();
+    } else {
+      it_->Prev();
+    }
+  }
   status_ = schema::ToStatus(it_->status());
   valid_ = status_.ok() && it_->Valid() && it_->key().compare(begin_) >= 0 &&
            it_->key().compare(end_) < 0;

@@ -122,7 +122,11 @@ absl::Status ReadSnapshot(
   const auto it = db.Iterate(db.state(), options);
   for (uint64_t number = begin; number < end; ++number) {
     const std::string key = schema::SnapshotKey(generation, number);
-    number == begin ? it->Seek(key) : it->Next();
+    if (number == begin) {
+      it->Seek(key);
+    } else {
+      it->Next();
+    }
     if (!it->status().ok()) return schema::ToStatus(it->status());
     if (!it->Valid() || it->key() != key)
       return absl::DataLossError(

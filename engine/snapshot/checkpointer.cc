@@ -32,7 +32,11 @@ void Checkpointer::Stop() {
 void Checkpointer::Tick() {
   const bool due =
       SystemClock().Mono() >= next_look_.load() && CheckMayWrite().ok();
-  due ? worker_.Wake() : worker_.Retry();
+  if (due) {
+    worker_.Wake();
+  } else {
+    worker_.Retry();
+  }
 }
 
 Checkpointer::Suspension Checkpointer::Suspend() {

@@ -77,7 +77,11 @@ class OperationTimer {
 
   // For reads: whether the key was found.
   void Found(bool found) {
-    found ? stats_.operations.CountHits() : stats_.operations.CountMisses();
+    if (found) {
+      stats_.operations.CountHits();
+    } else {
+      stats_.operations.CountMisses();
+    }
   }
   // To be called when a short operation meets something that may take long, before
   // it begins.

@@ -220,8 +220,11 @@ absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
   Draft& draft = workspace.draft();
   if (write.PlainRecord(draft) != nullptr || draft.empty())
     return absl::OkStatus();
-  draft.logged_bytes() < LogRing::kChunkBytes ? draft.Encode()
-                                              : draft.EncodeWithGaps();
+  if (draft.logged_bytes() < LogRing::kChunkBytes) {
+    draft.Encode();
+  } else {
+    draft.EncodeWithGaps();
+  }
   const internal::Outcome* const outcome =
       write.dedup == nullptr ? nullptr : write.dedup->outcome;
   const size_t kept = outcome && outcome->popped ? outcome->tuple.size() : 0;

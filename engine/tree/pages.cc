@@ -102,9 +102,13 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
   With(page, [&, &draft = run_.draft()](const KeyRef& key) {
     const size_t before = draft.SizeOf(key);
     head.page_bytes += bytes.size() - before;
-    bytes.empty() ? draft.Delete(key)
-    : before == 0 ? draft.Put(key, bytes)
-                  : draft.Rewrite(key, bytes, {});
+    if (bytes.empty()) {
+      draft.Delete(key);
+    } else if (before == 0) {
+      draft.Put(key, bytes);
+    } else {
+      draft.Rewrite(key, bytes, {});
+    }
   });
 }
 

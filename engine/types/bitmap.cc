@@ -91,7 +91,11 @@ void BitmapFind(Invocation& op, const KeyState& key) {
   while (bit <= span.last && span[bit] != wanted)
     bit += span.WordAt(bit) == without ? 64 : 1;
   const bool finds_padding = !wanted && !span.has_end && !span.empty();
-  bit <= span.last || finds_padding ? op.out.Add(true, bit) : op.out.Add(false);
+  if (bit <= span.last || finds_padding) {
+    op.out.Add(true, bit);
+  } else {
+    op.out.Add(false);
+  }
 }
 
 void StoreBitmap(Invocation& op, std::string_view bytes) {
@@ -206,7 +210,11 @@ void BitmapFields(Invocation& op, const KeyState& key) {
       return op.Fail(
           absl::InvalidArgumentError("GetFields cannot change a field"));
     const std::optional<int64_t> result = field.ApplyTo(bytes);
-    writes ? op.out.Item(result) : op.out.Item(*result);
+    if (writes) {
+      op.out.Item(result);
+    } else {
+      op.out.Item(*result);
+    }
   }
   op.out.End();
   if (!writes) return;

@@ -138,7 +138,11 @@ void HashIncrementDecimal(Invocation& op, Fields& hash) {
       as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
   if (!sum) return;
   hash.Put(field, *sum, present.expires_at);
-  as_text ? op.out.Add(*sum) : op.out.Add(ToDouble(*sum));
+  if (as_text) {
+    op.out.Add(*sum);
+  } else {
+    op.out.Add(ToDouble(*sum));
+  }
 }
 
 // --- Expiry

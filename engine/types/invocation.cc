@@ -26,7 +26,13 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
       writes ? workspace.limits().record_bytes_max : workspace.ResultBytesMax(),
       nested);
   if (writes && workspace.read_only()) return workspace.ReadOnlyError();
-  if (workspace.status().ok()) writes ? op.RunAndSave() : op.RunRule();
+  if (workspace.status().ok()) {
+    if (writes) {
+      op.RunAndSave();
+    } else {
+      op.RunRule();
+    }
+  }
   if (op.ok()) return absl::OkStatus();
   if (call.rule->has(Rule::kOnMaster)) workspace.Fail(op.status());
   // That of the workspace is likely to be the cause of the rule's.

@@ -85,8 +85,11 @@ void KeyCopy(Invocation& op) {
   const bool copies = source.exists && (replaces || !op.Find(op.key(1)).exists);
   op.out.Add(copies);
   if (!copies) return;
-  source.type == ValueType::kString ? CopyString(op, source, moves)
-                                    : CopyCollection(op, source, moves);
+  if (source.type == ValueType::kString) {
+    CopyString(op, source, moves);
+  } else {
+    CopyCollection(op, source, moves);
+  }
 }
 
 constexpr Rule kKeyRules[] = {

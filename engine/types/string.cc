@@ -64,9 +64,11 @@ void StringIncrementDecimal(Invocation& op) {
       as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
   if (!sum) return;
   op.Set(key, *sum, present->expires_at);
-  as_text
-      ? op.out.Add(*sum)
-      : op.out.Add(OperationResult{.applied = true, .real = ToDouble(*sum)});
+  if (as_text) {
+    op.out.Add(*sum);
+  } else {
+    op.out.Add(OperationResult{.applied = true, .real = ToDouble(*sum)});
+  }
 }
 
 // ─▶ true, the new size
@@ -143,7 +145,11 @@ std::vector<CommonRun> CommonRuns(std::string_view a, std::string_view b) {
       if (!in_run) runs.push_back({});
       runs.back() = {--i, --j, runs.back().size + 1};
     } else {
-      cell(i - 1, j) > cell(i, j - 1) ? --i : --j;
+      if (cell(i - 1, j) > cell(i, j - 1)) {
+        --i;
+      } else {
+        --j;
+      }
     }
     in_run = same;
   }

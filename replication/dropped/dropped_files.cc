@@ -120,7 +120,11 @@ void DroppedFiles::Recover() {
   for (size_t i = 0; i < items_.size(); ++i) {
     if (!items_[i].settled) continue;
     const auto losses = FindLosses(i, {});
-    losses.ok() ? Report(items_[i], *losses) : Warn(losses.status());
+    if (losses.ok()) {
+      Report(items_[i], *losses);
+    } else {
+      Warn(losses.status());
+    }
   }
 }
 
@@ -150,7 +154,11 @@ absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
     return s;
   };
   const auto write = [&](std::string_view part) {
-    file ? file->Append(part) : void(bytes.append(part));
+    if (file) {
+      file->Append(part);
+    } else {
+      bytes.append(part);
+    }
   };
   write(EncodeDroppedTail(item.tail));
   for (uint64_t next = from; next <= last;) {

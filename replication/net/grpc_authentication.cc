@@ -228,7 +228,11 @@ void RequestPass(UnaryCaller& caller, PassReceived done) {
       kChallengePath, out.SerializeAsString(), /*pass=*/{},
       [&caller, nonce, done = std::move(done)](const UnaryResult& result) {
         const auto in = ParseAs<v1::ChallengeReply>(result.reply);
-        in.ok() ? SendProof(caller, nonce, *in, done) : done(in.status());
+        if (in.ok()) {
+          SendProof(caller, nonce, *in, done);
+        } else {
+          done(in.status());
+        }
       });
 }
 

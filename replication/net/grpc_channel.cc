@@ -147,7 +147,11 @@ void UnaryChannel::Begin(Pending& call) {
   // gRPC would connect again, to a peer that has proved nothing.
   if (!connection.IsIn(GRPC_CHANNEL_READY)) call.peer->SetPass({});
   const std::string pass = call.peer->GetPass();
-  pass.empty() ? Authenticate(call) : Send(call, pass);
+  if (pass.empty()) {
+    Authenticate(call);
+  } else {
+    Send(call, pass);
+  }
 }
 
 void UnaryChannel::Authenticate(Pending& call) {
@@ -171,7 +175,11 @@ void UnaryChannel::Send(Pending& call, const std::string& pass) {
             !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
             call.peer->connection.security().requires_authentication() &&
             call.authentications_left > 0;
-        again ? Authenticate(call) : End(call, std::move(result));
+        if (again) {
+          Authenticate(call);
+        } else {
+          End(call, std::move(result));
+        }
       });
 }
 

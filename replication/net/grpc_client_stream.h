@@ -94,7 +94,11 @@ class GrpcClientStream {
     if (!connection_.security().requires_authentication()) return Open({});
     RequestPass(authentication_,
                 [this](const absl::StatusOr<std::string>& pass) {
-                  pass.ok() ? Open(*pass) : End(pass.status());
+                  if (pass.ok()) {
+                    Open(*pass);
+                  } else {
+                    End(pass.status());
+                  }
                 });
   }
 

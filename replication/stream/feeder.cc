@@ -67,7 +67,11 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
     turn_.Unlock();
   }
   if (progress == FeedSource::kEnded) Close();
-  progress == FeedSource::kLevel ? SendIfDue() : FlushNow();
+  if (progress == FeedSource::kLevel) {
+    SendIfDue();
+  } else {
+    FlushNow();
+  }
   return sent;
 }
 

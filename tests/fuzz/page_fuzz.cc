@@ -17,8 +17,11 @@ constexpr TreeOrder kOrders[] = {TreeOrder::kRank, TreeOrder::kKey,
 void Grow(engine::Tree& tree, TreeOrder order, size_t elements) {
   for (size_t i = 0; i < elements; ++i) {
     const std::string text(3 + 2 * i, static_cast<char>('a' + elements - i));
-    order == TreeOrder::kRank ? tree.Insert(tree.size() / 2, text)
-                              : void(tree.Put(text, text));
+    if (order == TreeOrder::kRank) {
+      tree.Insert(tree.size() / 2, text);
+    } else {
+      tree.Put(text, text);
+    }
   }
 }
 

@@ -85,8 +85,11 @@ void Switchboard::SetFaults(const std::string& a, const std::string& b,
 void Switchboard::Carry(const std::string& from, const std::string& to,
                         Executor& thread, std::function<void()> task) {
   const absl::Duration delay = ways_[std::minmax(from, to)].delay;
-  delay > absl::ZeroDuration() ? thread.PostAfter(delay, std::move(task))
-                               : thread.Post(std::move(task));
+  if (delay > absl::ZeroDuration()) {
+    thread.PostAfter(delay, std::move(task));
+  } else {
+    thread.Post(std::move(task));
+  }
 }
 
 void Switchboard::Deliver(uint64_t call, const Request& request,

@@ -180,7 +180,11 @@ class Jobs {
     data_.Put(job.id, data);
     hash_.Report({.name = job.id, .value = data});
     job.rerun = push;
-    job.place.stage == kRunning ? Move(job, job.place) : StartOver(job);
+    if (job.place.stage == kRunning) {
+      Move(job, job.place);
+    } else {
+      StartOver(job);
+    }
   }
   // REQUIRES: it has a rerun.
   void StartOver(JobState& job) {
@@ -301,7 +305,13 @@ void QueuePop(Invocation& op, Jobs& jobs) {
 // attempt ─▶
 void QueueDone(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = ReadAttempt(op, jobs);
-  if (job) job->rerun ? jobs.StartOver(*job) : jobs.Remove(*job);
+  if (job) {
+    if (job->rerun) {
+      jobs.StartOver(*job);
+    } else {
+      jobs.Remove(*job);
+    }
+  }
 }
 
 // attempt, error, delay ─▶
@@ -348,7 +358,11 @@ void QueueRedrive(Invocation& op, Jobs& jobs) {
     std::optional<JobState> job = id ? jobs.Find(*id) : jobs.First(kDead);
     if (!job || job->place.stage != kDead) break;
     job->attempts = 0;
-    removes ? jobs.Remove(*job) : jobs.Enqueue(*job, 0);
+    if (removes) {
+      jobs.Remove(*job);
+    } else {
+      jobs.Enqueue(*job, 0);
+    }
   }
   op.out.Add(count, jobs.Count(kDead));
 }

@@ -67,7 +67,13 @@ class ScoredCombination {
 
   // In no order.
   void Visit(SortedSet::Visitor visit) const {
-    if (!operands_.empty()) operation_ == kUnion ? Unite(visit) : Filter(visit);
+    if (!operands_.empty()) {
+      if (operation_ == kUnion) {
+        Unite(visit);
+      } else {
+        Filter(visit);
+      }
+    }
   }
 
   std::vector<SortedSet::Entry> Sorted() const {

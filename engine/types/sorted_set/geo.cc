@@ -116,8 +116,11 @@ void GeoPositions(Invocation& op, SortedSet& set) {
     op.out.Item(score.has_value());
     if (!score) continue;
     const Coordinates point = Coordinates::Of(*score);
-    as_text ? op.out.Add(point.Geohash())
-            : op.out.Add(point.longitude, point.latitude);
+    if (as_text) {
+      op.out.Add(point.Geohash());
+    } else {
+      op.out.Add(point.longitude, point.latitude);
+    }
   }
   op.out.End();
 }

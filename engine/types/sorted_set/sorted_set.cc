@@ -101,8 +101,11 @@ void SortedSet::Put(const Entry& entry, std::optional<double> former) {
   const std::string key = OrderKey(OrdinalOf(entry.score), entry.member);
   order_.Put(key);
   if (!index_.empty()) {
-    former ? void(index_.Put(entry.member, IndexValueIn(key)))
-           : index_.Append(entry.member, IndexValueIn(key));
+    if (former) {
+      index_.Put(entry.member, IndexValueIn(key));
+    } else {
+      index_.Append(entry.member, IndexValueIn(key));
+    }
   } else if (order_.paged()) {
     order_.Visit([&](const Element& element) {
       return index_.Put(MemberIn(element.key), IndexValueIn(element.key));

@@ -134,7 +134,11 @@ void StreamRead(Invocation& op) {
     const auto stream = Stream::Open(op, i);
     if (!stream) return;
     stream->VisitAfter(EntryId::Read(op.in), count, [&](const Element& entry) {
-      with_keys ? op.out.Item(stream->key()) : op.out.Item();
+      if (with_keys) {
+        op.out.Item(stream->key());
+      } else {
+        op.out.Item();
+      }
       return stream->WriteEntry(entry, op.out);
     });
   }

@@ -140,7 +140,11 @@ void GroupRead(Invocation& op, ConsumerGroup& group) {
     const uint64_t consumer = recipient.Number();
     group.Advance(EntryId::OfKey(entry.key));
     if (keep_pending) group.PutPending({group.last_id, consumer, op.now()});
-    with_keys ? op.out.Item(stream.key()) : op.out.Item();
+    if (with_keys) {
+      op.out.Item(stream.key());
+    } else {
+      op.out.Item();
+    }
     return stream.WriteEntry(entry, op.out);
   });
 }

@@ -143,8 +143,11 @@ absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string& dir,
   const auto writes = [&] { return Write(group.MasterPort()); };
   if (absl::Status s = Await("write", writes); !s.ok()) return s;
   const absl::Time last = absl::Now();
-  stop == Stop::kKill ? group.first_master().Kill()
-                      : group.first_master().Pause();
+  if (stop == Stop::kKill) {
+    group.first_master().Kill();
+  } else {
+    group.first_master().Pause();
+  }
   const auto writes_elsewhere = [&] {
     const int port = group.MasterPort();
     return port != ports->front() && Write(port);

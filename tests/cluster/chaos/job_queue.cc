@@ -75,7 +75,11 @@ void ReportJob(const std::string& queue, uint64_t number, const char* what) {
 }  // namespace
 
 void JobQueue::Step() {
-  pushed_ > popped_ + kJobsKept ? Pop() : Push();
+  if (pushed_ > popped_ + kJobsKept) {
+    Pop();
+  } else {
+    Push();
+  }
   CheckAnyQueue();
 }
 

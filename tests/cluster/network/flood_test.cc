@@ -118,8 +118,11 @@ class Http2Peer {
   }
   // The node may close the connection at any time.
   void Send(const std::string& bytes) {
-    ssl_ ? SSL_write(ssl_.get(), bytes.data(), static_cast<int>(bytes.size()))
-         : send(peer_.fd(), bytes.data(), bytes.size(), 0);
+    if (ssl_) {
+      SSL_write(ssl_.get(), bytes.data(), static_cast<int>(bytes.size()));
+    } else {
+      send(peer_.fd(), bytes.data(), bytes.size(), 0);
+    }
   }
 
   // OpenSSL writes to a closed connection, even when it reads.

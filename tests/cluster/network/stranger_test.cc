@@ -73,13 +73,19 @@ void Fill(const FieldDescriptor* field, Message* message) {
     }
     case FieldDescriptor::CPPTYPE_STRING: {
       const std::string value = field->name() == "group" ? "test" : "b";
-      many ? r->AddString(message, field, value)
-           : r->SetString(message, field, value);
+      if (many) {
+        r->AddString(message, field, value);
+      } else {
+        r->SetString(message, field, value);
+      }
       return;
     }
     case FieldDescriptor::CPPTYPE_UINT64:
-      many ? r->AddUInt64(message, field, 1000)
-           : r->SetUInt64(message, field, 1000);
+      if (many) {
+        r->AddUInt64(message, field, 1000);
+      } else {
+        r->SetUInt64(message, field, 1000);
+      }
       return;
     case FieldDescriptor::CPPTYPE_UINT32:
       if (!many) r->SetUInt32(message, field, 1);

@@ -22,7 +22,11 @@ TEST(Scheduler, AStepRunsAtItsTimeAndAfterAWakeThatCameDuringIt) {
     if (++steps == 1)
       return time = SystemClock().Mono() + absl::Milliseconds(5);
     EXPECT_GE(SystemClock().Mono(), time);
-    steps == 2 ? job.Wake() : third.set_value();
+    if (steps == 2) {
+      job.Wake();
+    } else {
+      third.set_value();
+    }
     return Scheduler::kIdle;
   });
   ASSERT_TRUE(job.Start().ok());

@@ -42,7 +42,11 @@ class DraftTest : public testing::Test, private Clock {
     const std::string bytes = Bytes(20) + "!";
     const Patch::Edit edit{random_.Uniform(value.size() + 1), bytes};
     edit.ApplyTo(value);
-    kind == 2 ? draft.Rewrite(key, value, {}) : draft.Edit(key, edit);
+    if (kind == 2) {
+      draft.Rewrite(key, value, {});
+    } else {
+      draft.Edit(key, edit);
+    }
   }
   static Values Read(Workspace& workspace) {
     Values values;

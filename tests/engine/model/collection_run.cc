@@ -276,8 +276,11 @@ void CollectionRun::Crash() {
   const bool kill = random_.Uniform(2) == 0;
   const uint64_t kept =
       kill ? engine_->persisted_index() : engine_->durable_index();
-  kill ? disk_->Kill()
-       : disk_->PowerCut(random_.Uniform(disk_->unsynced_writes() + 1));
+  if (kill) {
+    disk_->Kill();
+  } else {
+    disk_->PowerCut(random_.Uniform(disk_->unsynced_writes() + 1));
+  }
   Open();
   const uint64_t last = engine_->last_index();
   if (last < kept) Check("crash", "records are lost");

@@ -82,8 +82,11 @@ class ExternalReplicaRun final : private ModelReplica::Model {
     const bool kill = random_.Uniform(2) == 0;
     const uint64_t kept =
         kill ? engine_->persisted_index() : engine_->durable_index();
-    kill ? disk_->Kill()
-         : disk_->PowerCut(random_.Uniform(disk_->unsynced_writes() + 1));
+    if (kill) {
+      disk_->Kill();
+    } else {
+      disk_->PowerCut(random_.Uniform(disk_->unsynced_writes() + 1));
+    }
     Open();
     replica_.MasterReturns(engine_->last_index());
     return engine_->last_index() < kept ? "records are lost" : "";

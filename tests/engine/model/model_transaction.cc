@@ -78,7 +78,11 @@ absl::Status ModelTransaction::Run(Subject& subject) {
 std::string ModelTransaction::End(const absl::Status& outcome) {
   const bool too_large =
       model_.may_be_too_large() && ReasonIn(outcome) == Reason::kTooLarge;
-  outcome.ok() ? model_.Commit() : model_.Abort();
+  if (outcome.ok()) {
+    model_.Commit();
+  } else {
+    model_.Abort();
+  }
   if (too_large) return "";
   const absl::StatusCode expected =
       ending_ == Ending::kCommit   ? absl::StatusCode::kOk

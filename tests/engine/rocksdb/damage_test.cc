@@ -299,7 +299,11 @@ TEST(RocksDbDamage, OfALogWithoutAMarkIsReported) {
     SCOPED_TRACE(damaged);
     const CopiedDirectory copy = running.Copy();
     const fs::path mark = copy.path() + "/SYNCED";
-    damaged ? Overwrite(mark, "noise") : static_cast<void>(fs::remove(mark));
+    if (damaged) {
+      Overwrite(mark, "noise");
+    } else {
+      fs::remove(mark);
+    }
     const CopiedDirectory intact(copy.path());
     const fs::path wal = copy.wal();
     const std::string bytes = FlipBits(wal, running.synced_bytes() / 2);

@@ -53,7 +53,11 @@ class StoredPages {
   }
   void Set(uint64_t number, std::string_view page) {
     WithPage(number, [&](Draft& draft, const KeyRef& key) {
-      page.empty() ? draft.Delete(key) : draft.Put(key, page);
+      if (page.empty()) {
+        draft.Delete(key);
+      } else {
+        draft.Put(key, page);
+      }
     });
   }
   size_t size() const { return bench_.cells(); }

@@ -142,8 +142,13 @@ TEST_P(TreeTest, AScanSeesAllThatStayWhilePagesSplitAndMerge) {
         unseen.erase(std::string(each.key));
       });
       ++calls;
-      for (int i = 0; i < 100; ++i)
-        calls / 10 % 2 == 0 ? tree.Put(Text()) : tree.Erase(Text());
+      for (int i = 0; i < 100; ++i) {
+        if (calls / 10 % 2 == 0) {
+          tree.Put(Text());
+        } else {
+          tree.Erase(Text());
+        }
+      }
     } while (cursor != 0);
     EXPECT_GT(calls, 5);
     EXPECT_EQ(unseen.size(), 0u);

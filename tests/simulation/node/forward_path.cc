@@ -109,8 +109,11 @@ void ForwardPath::Execute(ForwardCore::Send& send) {
   const auto answered =
       [this, number = send.batch](absl::StatusOr<ForwardAnswer> answer) {
         Step([this, number, answer = std::move(answer)](MonoTime now) {
-          answer.ok() ? core_.OnAnswer(*answer, now)
-                      : core_.OnBroken(number, answer.status(), now);
+          if (answer.ok()) {
+            core_.OnAnswer(*answer, now);
+          } else {
+            core_.OnBroken(number, answer.status(), now);
+          }
         });
       };
   with_.calls.Call(with_.host.machine(), with_.machine_at(send.route.address),

@@ -399,7 +399,11 @@ TEST_P(Deployment, AWipedMasterFollowsASingleOldReplicaThatNoSentinelKnows) {
 
 TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
   Deploy();
-  Toss() ? a().Terminate() : a().Kill();
+  if (Toss()) {
+    a().Terminate();
+  } else {
+    a().Kill();
+  }
   Run(3);
   ASSERT_TRUE(b().Set("new") || c().Set("new"));
   b().Terminate();
@@ -479,8 +483,13 @@ TEST_P(Caches, KeepTheirDataWhileOneServerRuns) {
   for (int i = 0; i < 6; ++i) {
     Server& spared = Any();
     for (Server* server : all()) {
-      if (server != &spared && Toss())
-        Toss() ? server->Kill() : server->Terminate();
+      if (server != &spared && Toss()) {
+        if (Toss()) {
+          server->Kill();
+        } else {
+          server->Terminate();
+        }
+      }
     }
     RunUpTo(8);
     StartAll();

@@ -13,10 +13,15 @@ void RecipeClients::Start() {
         Process& process =
             *processes_[world_.random.Uniform(processes_.size())];
         const uint64_t kind = world_.random.Uniform(8);
-        if (process.alive() && !process.paused())
-          kind < 3   ? Contend(process)
-          : kind < 5 ? Push(process, std::to_string(++numbers_))
-                     : Work(process);
+        if (process.alive() && !process.paused()) {
+          if (kind < 3) {
+            Contend(process);
+          } else if (kind < 5) {
+            Push(process, std::to_string(++numbers_));
+          } else {
+            Work(process);
+          }
+        }
         Start();
       });
 }

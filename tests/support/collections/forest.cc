@@ -29,7 +29,11 @@ class ForestWalk {
       case ValueType::kSet:
       case ValueType::kHash:
         value.elements = ReadTree(0, TreeOrder::kHash);
-        head_.metadata.empty() ? ReadExpiries(value) : ReadJobs(value);
+        if (head_.metadata.empty()) {
+          ReadExpiries(value);
+        } else {
+          ReadJobs(value);
+        }
         break;
       case ValueType::kSortedSet:
         ReadSortedSet(value);

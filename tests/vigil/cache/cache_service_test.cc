@@ -328,7 +328,11 @@ TEST_P(CacheInvalidation, ALaterCallerDoesNotGetTheValueOfAnEarlierLoad) {
     node_.Pass(absl::Minutes(2));
     const size_t load = loads_.size();
     const Result earlier = BeginGet();
-    is_own ? InvalidateInVain(key()) : InvalidateOnAnotherNode(key());
+    if (is_own) {
+      InvalidateInVain(key());
+    } else {
+      InvalidateOnAnotherNode(key());
+    }
     const Result later = BeginGet(), last = BeginGet();
     EndLoad(load, "old", tagged_);
     EXPECT_EQ(*earlier, "old");

@@ -119,8 +119,13 @@ TEST_F(Handles, AChangeStreamReportsElementsAndNoPage) {
   std::vector<Change> seen;
   std::promise<void> ended;
   auto watch = node_->Watch({}, [&](const ChangeBatch& batch) {
-    for (const Change& change : batch.changes)
-      change.key == "end" ? ended.set_value() : seen.push_back(change);
+    for (const Change& change : batch.changes) {
+      if (change.key == "end") {
+        ended.set_value();
+      } else {
+        seen.push_back(change);
+      }
+    }
   });
   const std::string large(3000, 'v');
   ASSERT_TRUE(

@@ -330,7 +330,11 @@ TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
     const auto server = RedisServer::Start(*node, {.port = 0}).value();
     SocketClient subscriber(server->port());
     subscriber("subscribe c");
-    destroyed ? node.reset() : node->Close().IgnoreError();
+    if (destroyed) {
+      node.reset();
+    } else {
+      node->Close().IgnoreError();
+    }
     EXPECT_EQ(subscriber.Next(), "closed");
     EXPECT_EQ(SocketClient(server->port())("get k"),
               "-ERR the node of this port is closed\r\n");

@@ -73,7 +73,11 @@ TEST(BlockingTask, IsCancelledByItsHandleAndByTheCallersToken) {
     const auto task = disk.Begin({.stop = stop.get_token()}, absl::OkStatus());
     std::thread other([&] {
       disk.entered.get_future().wait();
-      by_token ? static_cast<void>(stop.request_stop()) : task->Cancel();
+      if (by_token) {
+        stop.request_stop();
+      } else {
+        task->Cancel();
+      }
     });
     EXPECT_TRUE(absl::IsCancelled(task->Await()));
     other.join();

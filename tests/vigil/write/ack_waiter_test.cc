@@ -61,7 +61,11 @@ TEST_F(AckWaiterTest, SixtyFourWritesAreServedAsOneGroup) {
     for (int i = 1; i <= 64; ++i) Await(ack, from + i, i);
     const uint64_t before = waiter_.polls();
     (ack == Ack::kDisk ? durable_ : committed_) = from + 64;
-    ack == Ack::kDisk ? disk_.Notify() : waiter_.Moved();
+    if (ack == Ack::kDisk) {
+      disk_.Notify();
+    } else {
+      waiter_.Moved();
+    }
     const auto answers = answers_.Await(result + 64);
     ASSERT_EQ(answers.size(), result + 64);
     for (size_t i = 0; i < 64; ++i) {

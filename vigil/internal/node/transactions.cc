@@ -305,7 +305,11 @@ class Transactions::AsyncUpdate final
   }
   void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
     const auto result = loop_.After(*proposal_, outcome, dry_run_.left());
-    result ? Finish(*result) : BackOff();
+    if (result) {
+      Finish(*result);
+    } else {
+      BackOff();
+    }
   }
   // It is too short to need cancelling.
   void BackOff() {
@@ -317,7 +321,11 @@ class Transactions::AsyncUpdate final
     if (!pause.accepted()) Finish(pause.status());
   }
   void OnPause(const absl::StatusOr<bool>& ended) {
-    ended.ok() ? Attempt() : Finish(ended.status());
+    if (ended.ok()) {
+      Attempt();
+    } else {
+      Finish(ended.status());
+    }
   }
   void Await(const AsyncOperation& step) {
     if (!step.accepted()) return Finish(step.status());

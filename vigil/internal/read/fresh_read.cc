@@ -115,7 +115,11 @@ void FreshRead::CatchUp() {
 void FreshRead::OnCaughtUp(const ReadAnswer& answer) {
   const bool commits = answer.outcome == ReadOutcome::kConfirmed &&
                        request_.freshness.level == Freshness::kLinearizable;
-  commits ? AwaitCommit(answer.epoch) : OnRecord(answer);
+  if (commits) {
+    AwaitCommit(answer.epoch);
+  } else {
+    OnRecord(answer);
+  }
 }
 
 void FreshRead::OnRecord(const ReadAnswer& answer) {

@@ -114,7 +114,11 @@ uint64_t FreshReader::Add(FreshRead::Request request) {
     stopped = stopped_;
   }
   // Cancel() ends the read in a step, as every other end does.
-  stopped ? added->Cancel(Closing()) : added->Begin();
+  if (stopped) {
+    added->Cancel(Closing());
+  } else {
+    added->Begin();
+  }
   return number;
 }
 

@@ -48,8 +48,11 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
   parts_.turns->Begin(command, step,
                       [this, call, bytes](absl::StatusOr<bool> ready) {
                         awaiting_bytes_ -= bytes;
-                        ready.ok() ? calls_.Answer(call, AwaitReply{*ready})
-                                   : calls_.Answer(call, ready.status());
+                        if (ready.ok()) {
+                          calls_.Answer(call, AwaitReply{*ready});
+                        } else {
+                          calls_.Answer(call, ready.status());
+                        }
                       });
   return true;
 }

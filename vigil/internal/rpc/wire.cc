@@ -128,8 +128,11 @@ class Encoder {
   void Put(const std::string& from) {
     std::string sent =
         field_->type() == Field::TYPE_STRING ? AsUtf8(from) : from;
-    field_->is_repeated() ? how_.AddString(to_, field_, std::move(sent))
-                          : how_.SetString(to_, field_, std::move(sent));
+    if (field_->is_repeated()) {
+      how_.AddString(to_, field_, std::move(sent));
+    } else {
+      how_.SetString(to_, field_, std::move(sent));
+    }
   }
   void Put(absl::Duration from) {
     if (from == absl::InfiniteDuration()) return;

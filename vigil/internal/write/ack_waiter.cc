@@ -115,9 +115,11 @@ void AckWaiter::Poll() {
     ++polls_;
     // The progress is read under the lock, so after every Add().
     for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) {
-      each.delivery == AckDelivery::kInline
-          ? Call(each)
-          : answers_.push_back(std::move(each));
+      if (each.delivery == AckDelivery::kInline) {
+        Call(each);
+      } else {
+        answers_.push_back(std::move(each));
+      }
     }
   }
   waited_for_ = !queue_.empty();

@@ -105,7 +105,11 @@ void Ping(Call& call) {
   if (call.size() > 2) return call.reply.Error(WrongArityError("ping"));
   if (call.reply.protocol() == 2 && call.from_subscriber())
     return call.reply.Bulks({"pong", call.size() == 2 ? call[1] : ""});
-  call.size() == 2 ? call.reply.Bulk(call[1]) : call.reply.Status("PONG");
+  if (call.size() == 2) {
+    call.reply.Bulk(call[1]);
+  } else {
+    call.reply.Status("PONG");
+  }
 }
 
 void Echo(Call& call) { call.reply.Bulk(call[1]); }
@@ -229,10 +233,18 @@ void ClientKill(Call& call) {
   for (const auto& client : clients) {
     const bool me = client.get() == &call.session().mailbox();
     if (me && skip_me) continue;
-    me ? call.session().client().CloseAfterReply() : client->Kill();
+    if (me) {
+      call.session().client().CloseAfterReply();
+    } else {
+      client->Kill();
+    }
     ++killed;
   }
-  by_address ? call.reply.Ok() : call.reply.Integer(killed);
+  if (by_address) {
+    call.reply.Ok();
+  } else {
+    call.reply.Integer(killed);
+  }
 }
 
 void ClientUnblock(Call& call) {
@@ -300,7 +312,11 @@ void ClientId(Call& call) {
 
 void ClientGetName(Call& call) {
   const std::string& name = call.session().state().name;
-  name.empty() ? call.reply.Null() : call.reply.Bulk(name);
+  if (name.empty()) {
+    call.reply.Null();
+  } else {
+    call.reply.Bulk(name);
+  }
 }
 
 void ClientSetName(Call& call) {
@@ -372,7 +388,11 @@ void ClientFreshness(Call& call) {
 // Not in Redis.
 void ClientReceipt(Call& call) {
   const Receipt& last = call.session().state().last_write;
-  last.index == 0 ? call.reply.Null() : call.reply.Bulk(last.ToString());
+  if (last.index == 0) {
+    call.reply.Null();
+  } else {
+    call.reply.Bulk(last.ToString());
+  }
 }
 
 }  // namespace

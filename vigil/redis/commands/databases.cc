@@ -31,7 +31,11 @@ void DbSize(Call& call) {
 
 void RandomKey(Call& call) {
   const auto key = call.data().RandomKey({call.database()});
-  key ? call.reply.Bulk(*key) : call.reply.Null();
+  if (key) {
+    call.reply.Bulk(*key);
+  } else {
+    call.reply.Null();
+  }
 }
 
 // ScanOptions take an empty pattern for none. In Redis it matches the empty key.

@@ -226,8 +226,13 @@ void CommandDocs(Call& call) {
 void CommandInfo(Call& call) {
   const std::vector<const RedisCommand*> commands = NamedCommands(call);
   call.reply.Array(commands.size());
-  for (const RedisCommand* each : commands)
-    each ? Describe(*each, call.reply) : call.reply.Null();
+  for (const RedisCommand* each : commands) {
+    if (each) {
+      Describe(*each, call.reply);
+    } else {
+      call.reply.Null();
+    }
+  }
 }
 
 void CommandCount(Call& call) {

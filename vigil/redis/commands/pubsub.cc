@@ -23,7 +23,11 @@ void ConfirmSubscription(Session& session, const RedisCommand& command,
   const auto& all = session.state().subscriptions;
   reply.Push(3);
   reply.Bulk(command.name);
-  name ? reply.Bulk(*name) : reply.Null();
+  if (name) {
+    reply.Bulk(*name);
+  } else {
+    reply.Null();
+  }
   reply.Integer(topic == kShardChannel
                     ? std::ssize(all[kShardChannel])
                     : std::ssize(all[kChannel]) + std::ssize(all[kPattern]));

@@ -157,7 +157,11 @@ void ConfigSet(State& state, Call& call) {
   call.session().Offload(
       call.reply, [&state, &service = call.service(), pairs]() -> WriteReply {
         return [error = SetAll(state, service, pairs)](Reply& reply) {
-          error.empty() ? reply.Ok() : reply.Error(error);
+          if (error.empty()) {
+            reply.Ok();
+          } else {
+            reply.Error(error);
+          }
         };
       });
 }

@@ -53,8 +53,11 @@ inline void Statistics::Count(
   Row& row = known != nullptr ? *known : *NewRow(slot);
   for (const auto& [cell, amount] : amounts) {
     std::atomic<uint64_t>& count = row[cell];
-    slot < kThreadSlots ? count.store(count.load(kRelaxed) + amount, kRelaxed)
-                        : void(count.fetch_add(amount, kRelaxed));
+    if (slot < kThreadSlots) {
+      count.store(count.load(kRelaxed) + amount, kRelaxed);
+    } else {
+      count.fetch_add(amount, kRelaxed);
+    }
   }
 }
 

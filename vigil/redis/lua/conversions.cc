@@ -33,8 +33,16 @@ void PushAggregate(lua_State* L, char type, int64_t size,
                    std::string_view& input) {
   lua_newtable(L);
   for (int64_t i = 1; i <= size; ++i) {
-    type == '*' ? lua_pushinteger(L, i) : PushNext(L, input);
-    type == '~' ? lua_pushboolean(L, true) : PushNext(L, input);
+    if (type == '*') {
+      lua_pushinteger(L, i);
+    } else {
+      PushNext(L, input);
+    }
+    if (type == '~') {
+      lua_pushboolean(L, true);
+    } else {
+      PushNext(L, input);
+    }
     lua_rawset(L, -3);
   }
   if (type != '*') PushTagged(L, type == '%' ? "map" : "set");
@@ -156,11 +164,19 @@ class ValueWriter {
       Budget::Of(L_).Check(L_);
       ++size;
     }
-    map ? reply_.Map(size) : reply_.Set(size);
+    if (map) {
+      reply_.Map(size);
+    } else {
+      reply_.Set(size);
+    }
     for (lua_pushnil(L_); lua_next(L_, entries) != 0;) {
       lua_pushvalue(L_, -2);
       Write(depth);
-      map ? Write(depth) : lua_pop(L_, 1);
+      if (map) {
+        Write(depth);
+      } else {
+        lua_pop(L_, 1);
+      }
     }
   }
 

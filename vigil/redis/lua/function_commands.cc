@@ -35,7 +35,11 @@ void WriteLibrary(const std::string& name, const lua::Library& library,
     reply.Map(3);
     reply.Field("name", function.name);
     reply.Bulk("description");
-    function.description ? reply.Bulk(*function.description) : reply.Null();
+    if (function.description) {
+      reply.Bulk(*function.description);
+    } else {
+      reply.Null();
+    }
     reply.Bulk("flags");
     reply.Set(std::popcount(function.flags));
     for (const auto& [flag, text] : lua::kScriptFlags) {

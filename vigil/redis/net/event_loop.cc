@@ -162,8 +162,11 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     };
     const std::span<char> space = session_->input().Space();
     const asio::mutable_buffer buffer(space.data(), space.size());
-    tls_ ? tls_->async_read_some(buffer, std::move(done))
-         : socket_.async_read_some(buffer, std::move(done));
+    if (tls_) {
+      tls_->async_read_some(buffer, std::move(done));
+    } else {
+      socket_.async_read_some(buffer, std::move(done));
+    }
   }
 
   void Write() {
@@ -174,12 +177,19 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
       writing_ = false;
       session_->output().Sent(size);
       loop_.service_.statistics().Add(Counter::kOutputBytes, size);
-      error ? Close() : Step();
+      if (error) {
+        Close();
+      } else {
+        Step();
+      }
     };
     const asio::const_buffer buffer(bytes.data(), bytes.size());
     writing_ = true;
-    tls_ ? tls_->async_write_some(buffer, std::move(done))
-         : socket_.async_write_some(buffer, std::move(done));
+    if (tls_) {
+      tls_->async_write_some(buffer, std::move(done));
+    } else {
+      socket_.async_write_some(buffer, std::move(done));
+    }
   }
 
   // A deadline that moves away, as the idle one does with each command, leaves the
@@ -231,9 +241,13 @@ std::vector<MovedClient> EventLoop::Stop() {
   std::vector<std::shared_ptr<Connection>> detached;
   asio::post(io_, [this, &detached] {
     stopping_ = true;
-    for (const auto& connection : std::exchange(connections_, {}))
-      connection->Detach() ? detached.push_back(connection)
-                           : connection->Close();
+    for (const auto& connection : std::exchange(connections_, {})) {
+      if (connection->Detach()) {
+        detached.push_back(connection);
+      } else {
+        connection->Close();
+      }
+    }
     work_.reset();
   });
   thread_.reset();

@@ -38,21 +38,27 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
     // Or OpenSSL would ask for a pass phrase on the application's terminal.
     context.set_password_callback(
         [](size_t, Tls::password_purpose) { return std::string(); });
-    !tls.certificate_file.empty()
-        ? context.use_certificate_chain_file(tls.certificate_file)
-        : context.use_certificate_chain(asio::buffer(tls.certificate_pem));
+    if (!tls.certificate_file.empty()) {
+      context.use_certificate_chain_file(tls.certificate_file);
+    } else {
+      context.use_certificate_chain(asio::buffer(tls.certificate_pem));
+    }
     part = "key";
-    !tls.key_file.empty()
-        ? context.use_private_key_file(tls.key_file, Tls::pem)
-        : context.use_private_key(asio::buffer(tls.key_pem), Tls::pem);
+    if (!tls.key_file.empty()) {
+      context.use_private_key_file(tls.key_file, Tls::pem);
+    } else {
+      context.use_private_key(asio::buffer(tls.key_pem), Tls::pem);
+    }
     if (SSL_CTX_check_private_key(context.native_handle()) != 1)
       return absl::InvalidArgumentError(
           "tls: the key is not that of the certificate");
     if (!tls.client_certificates) return context;
     part = "authority";
-    !tls.ca_file.empty()
-        ? context.load_verify_file(tls.ca_file)
-        : context.add_certificate_authority(asio::buffer(tls.ca_pem));
+    if (!tls.ca_file.empty()) {
+      context.load_verify_file(tls.ca_file);
+    } else {
+      context.add_certificate_authority(asio::buffer(tls.ca_pem));
+    }
     if (!tls.ca_directory.empty()) context.add_verify_path(tls.ca_directory);
     context.set_verify_mode(asio::ssl::verify_peer |
                             asio::ssl::verify_fail_if_no_peer_cert);

@@ -35,7 +35,11 @@ void Invalidate(const Tracking::Tracker& tracker,
   }
   if (info.protocol == 2) reply.Bulk("message");
   reply.Bulk(info.protocol == 2 ? "__redis__:invalidate" : "invalidate");
-  keys.empty() ? reply.Null() : reply.Bulks(keys);
+  if (keys.empty()) {
+    reply.Null();
+  } else {
+    reply.Bulks(keys);
+  }
   receiver.Push(encoded, tracker.max_output_bytes);
 }
 

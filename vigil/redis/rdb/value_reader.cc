@@ -32,7 +32,11 @@ bool ValueReader::Read(Encoding encoding, int version) {
   const bool foreign = version == kValkeyVersion
                            ? encoding > Encoding::kValkeyExpiringHash
                            : encoding == Encoding::kValkeyExpiringHash;
-  foreign ? FailAsUnknown(encoding) : ReadValue(encoding);
+  if (foreign) {
+    FailAsUnknown(encoding);
+  } else {
+    ReadValue(encoding);
+  }
   EmitElements();
   if (!in_.ok()) return false;
   if (!Admit(0)) {
@@ -161,7 +165,11 @@ void ValueReader::SkipArray() {
   for (; count > 0 && in_.ok(); --count) {
     in_.Length();  // the index
     const uint64_t tag = in_.Length();
-    tag == kInteger || tag == kDouble ? in_.Bytes(8) : in_.String();
+    if (tag == kInteger || tag == kDouble) {
+      in_.Bytes(8);
+    } else {
+      in_.String();
+    }
   }
 }
 

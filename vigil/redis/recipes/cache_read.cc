@@ -174,7 +174,11 @@ void CacheRead::HandleEvent(Reply& reply) {
     if (!asked_.empty()) return AskCache();
     status = absl::OkStatus();
   }
-  status.ok() ? ReplyValues(reply) : reply.Error(CacheErrorOf(status));
+  if (status.ok()) {
+    ReplyValues(reply);
+  } else {
+    reply.Error(CacheErrorOf(status));
+  }
   std::erase(session_.state().cache_reads, shared_from_this());
 }
 
@@ -186,7 +190,11 @@ void CacheRead::ReplyValues(Reply& reply) const {
   }
   for (const std::string& key : keys_) {
     const std::optional<std::string>& value = values_.at(key);
-    value ? reply.Bulk(*value) : reply.Null();
+    if (value) {
+      reply.Bulk(*value);
+    } else {
+      reply.Null();
+    }
   }
 }
 

@@ -56,8 +56,11 @@ std::string RecipeErrorOf(const absl::Status& status);
 template <typename T, typename Write>
 WriteReply ReplyTo(absl::StatusOr<T> result, Write write) {
   return [result = std::move(result), write](Reply& reply) {
-    result.ok() ? write(reply, *result)
-                : reply.Error(RecipeErrorOf(result.status()));
+    if (result.ok()) {
+      write(reply, *result);
+    } else {
+      reply.Error(RecipeErrorOf(result.status()));
+    }
   };
 }
 

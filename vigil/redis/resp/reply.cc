@@ -59,11 +59,19 @@ void Reply::Bool(bool value) {
 
 void Reply::Double(double value) {
   const std::string text = FormatDouble(value);
-  protocol_ == 2 ? Bulk(text) : Line(',', text);
+  if (protocol_ == 2) {
+    Bulk(text);
+  } else {
+    Line(',', text);
+  }
 }
 
 void Reply::BigNumber(std::string_view digits) {
-  protocol_ == 2 ? Bulk(digits) : Line('(', digits);
+  if (protocol_ == 2) {
+    Bulk(digits);
+  } else {
+    Line('(', digits);
+  }
 }
 
 void Reply::Verbatim(std::string_view text, std::string_view format) {

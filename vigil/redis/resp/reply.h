@@ -62,7 +62,11 @@ class Reply {
   }
   void Field(std::string_view name, std::optional<int64_t> number) {
     Bulk(name);
-    number ? Integer(*number) : Null();
+    if (number) {
+      Integer(*number);
+    } else {
+      Null();
+    }
   }
 
   // Replies that are encoded already.

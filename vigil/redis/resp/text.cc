@@ -42,7 +42,11 @@ std::optional<std::string> TakeWord(std::string_view& rest) {
     rest.remove_prefix(1);
     if (quote == 0) {
       if (c == ' ' || c == '\n' || c == '\r' || c == '\t') break;
-      c == '"' || c == '\'' ? void(quote = c) : word.push_back(c);
+      if (c == '"' || c == '\'') {
+        quote = c;
+      } else {
+        word.push_back(c);
+      }
     } else if (c == quote) {
       if (!rest.empty() && !IsSpace(rest[0])) return std::nullopt;
       return word;

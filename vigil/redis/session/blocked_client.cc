@@ -50,8 +50,11 @@ void BlockedClient::RunAgain(Reply& reply) {
   const RedisCommand& command = command_->command();
   const Arguments arguments = command_->arguments();
   const std::string error = RightsRefusal(client_, command, arguments);
-  error.empty() ? pipeline_.ExecuteAgain(command, arguments)
-                : reply.Error(error);
+  if (error.empty()) {
+    pipeline_.ExecuteAgain(command, arguments);
+  } else {
+    reply.Error(error);
+  }
 }
 
 WriteReply BlockedClient::Recall() {

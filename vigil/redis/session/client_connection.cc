@@ -60,7 +60,11 @@ ClientConnection::ClientConnection(Service& service, Peer peer,
   state_.login = service_.users().Anonymous();
   info_.connected_at = info_.active_at = now;
   PublishInfo();
-  from ? TakeOver(*from) : Admit();
+  if (from) {
+    TakeOver(*from);
+  } else {
+    Admit();
+  }
 }
 
 ClientConnection::~ClientConnection() {
@@ -130,7 +134,11 @@ void ClientConnection::RenewLogin() {
   if (service_.users().Renew(state_.login) && MayKeepSubscriptions(state_))
     return;
   // A subscriber must not get what was pushed since.
-  state_.is_subscriber() ? Close() : CloseAfterReply();
+  if (state_.is_subscriber()) {
+    Close();
+  } else {
+    CloseAfterReply();
+  }
 }
 
 void ClientConnection::Reset() {

@@ -44,7 +44,11 @@ void JobRunner::Exec(Reply& reply) {
   const std::optional<RunResult> result =
       RunNow(job->context, plan, ModeOf(*job),
              [&] { job->Run(CommandQueue::Values::kBorrowed); });
-  result ? Finish(*job, *result, reply) : RunElsewhere(job, reply);
+  if (result) {
+    Finish(*job, *result, reply);
+  } else {
+    RunElsewhere(job, reply);
+  }
 }
 
 void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
@@ -55,7 +59,11 @@ void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
                       absl::StatusOr<CallResult> called) {
     resume([this, job, answer = std::move(called)](Reply& later) {
       const std::optional<RunResult> result = TakeAnswer(*job, answer);
-      result ? Finish(*job, *result, later) : RunOnWorker(job, later);
+      if (result) {
+        Finish(*job, *result, later);
+      } else {
+        RunOnWorker(job, later);
+      }
     });
   };
   forwarded_ = Forward(*job, ModeOf(*job).ack, client_.options().write_timeout,

@@ -106,7 +106,11 @@ class Session {
   // returns writes the reply. It must own what it uses, except the service and its
   // node. Within EXEC it runs at once, and writes to `reply`.
   void Offload(Reply& reply, std::function<WriteReply()> work) {
-    may_wait() ? suspension_.Offload(reply, std::move(work)) : work()(reply);
+    if (may_wait()) {
+      suspension_.Offload(reply, std::move(work));
+    } else {
+      work()(reply);
+    }
   }
   // Ends a Defer() that has an `on_timeout`: by that, or by an error.
   void Unblock(bool with_error) { Resume(blocked_.Unblock(with_error)); }

@@ -41,7 +41,13 @@ bool CheckUnlessMissing(Call& call, const absl::StatusOr<T>& result) {
 
 void ReplyOptionalBulks(Reply& reply, const auto& values) {
   reply.Array(values.size());
-  for (const auto& value : values) value ? reply.Bulk(*value) : reply.Null();
+  for (const auto& value : values) {
+    if (value) {
+      reply.Bulk(*value);
+    } else {
+      reply.Null();
+    }
+  }
 }
 
 // Runs `store`, which replaces `key` and returns its new size. Replies and notifies.

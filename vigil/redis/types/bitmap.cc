@@ -186,8 +186,13 @@ void BitFields(Call& call) {
   if (results->value.changed)
     call.Notify(EventClass::kString, "setbit", call[1]);
   call.reply.Array(fields->size());
-  for (const std::optional<int64_t>& number : results->value.numbers)
-    number ? call.reply.Integer(*number) : call.reply.Null();
+  for (const std::optional<int64_t>& number : results->value.numbers) {
+    if (number) {
+      call.reply.Integer(*number);
+    } else {
+      call.reply.Null();
+    }
+  }
 }
 
 }  // namespace

@@ -70,8 +70,13 @@ void GeoPos(Call& call) {
       call.data().Geo(call.Key(1)).Positions(call.arguments.subspan(2));
   if (!call.Check(points)) return;
   call.reply.Array(points->size());
-  for (const auto& point : *points)
-    point ? GeoReplyPoint(call, *point) : call.reply.NullArray();
+  for (const auto& point : *points) {
+    if (point) {
+      GeoReplyPoint(call, *point);
+    } else {
+      call.reply.NullArray();
+    }
+  }
 }
 
 void GeoHash(Call& call) {
@@ -86,7 +91,11 @@ void GeoDist(Call& call) {
   if (!unit) return;
   const auto meters = call.data().Geo(call.Key(1)).Distance(call[2], call[3]);
   if (!CheckUnlessMissing(call, meters)) return;
-  meters.ok() ? GeoReplyDistance(call, *meters / *unit) : call.reply.Null();
+  if (meters.ok()) {
+    GeoReplyDistance(call, *meters / *unit);
+  } else {
+    call.reply.Null();
+  }
 }
 
 enum class GeoSyntax { kRadius, kRadiusByMember, kSearch };

@@ -27,8 +27,11 @@ void HSet(Call& call) {
   const auto added = HashOf(call).SetMany(fields);
   if (!call.Check(added)) return;
   call.Notify(EventClass::kHash, "hset", call[1]);
-  replies_ok ? call.reply.Ok()
-             : call.reply.Integer(static_cast<int64_t>(added->value));
+  if (replies_ok) {
+    call.reply.Ok();
+  } else {
+    call.reply.Integer(static_cast<int64_t>(added->value));
+  }
 }
 
 void HSetNx(Call& call) {
@@ -70,8 +73,13 @@ void HIncrByFloat(Call& call) {
 
 void HGet(Call& call) {
   const auto value = HashOf(call).Get(call[2]);
-  if (CheckUnlessMissing(call, value))
-    value.ok() ? call.reply.Bulk(*value) : call.reply.Null();
+  if (CheckUnlessMissing(call, value)) {
+    if (value.ok()) {
+      call.reply.Bulk(*value);
+    } else {
+      call.reply.Null();
+    }
+  }
 }
 
 void HMGet(Call& call) {

@@ -107,7 +107,11 @@ void Rename(Call& call) {
     call.Notify(EventClass::kGeneric, "rename_from", call[1]);
     call.Notify(EventClass::kGeneric, "rename_to", call[2]);
   }
-  if_absent ? call.reply.Integer(renamed->applied) : call.reply.Ok();
+  if (if_absent) {
+    call.reply.Integer(renamed->applied);
+  } else {
+    call.reply.Ok();
+  }
 }
 
 void Copy(Call& call) {

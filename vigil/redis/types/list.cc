@@ -182,8 +182,11 @@ void LPop(Call& call) {
   if (!popped) return;
   if (popped->values.empty() && popped->remaining == 0)
     return counted ? call.reply.NullArray() : call.reply.Null();
-  counted ? call.reply.Bulks(popped->values)
-          : call.reply.Bulk(popped->values[0]);
+  if (counted) {
+    call.reply.Bulks(popped->values);
+  } else {
+    call.reply.Bulk(popped->values[0]);
+  }
 }
 
 template <ListEnd kEnd>

@@ -111,7 +111,11 @@ void ReplySampleOfNames(Call& call,
                         const absl::StatusOr<std::vector<std::string>>& names) {
   if (!call.Check(names)) return;
   if (call.size() > 2) return call.reply.Bulks(*names);
-  names->empty() ? call.reply.Null() : call.reply.Bulk(names->front());
+  if (names->empty()) {
+    call.reply.Null();
+  } else {
+    call.reply.Bulk(names->front());
+  }
 }
 
 std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,

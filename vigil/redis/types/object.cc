@@ -89,7 +89,11 @@ void ObjectEncoding(Call& call) {
 }
 
 void ObjectRefCount(Call& call) {
-  call.Inspect(call[2]) ? call.reply.Integer(1) : call.reply.Null();
+  if (call.Inspect(call[2])) {
+    call.reply.Integer(1);
+  } else {
+    call.reply.Null();
+  }
 }
 
 void ObjectIdleTime(Call& call) {

@@ -56,7 +56,11 @@ void SPop(Call& call) {
   const std::vector<std::string>& members = popped->value;
   if (!members.empty()) NotifyRemoval(call, EventClass::kSet, "spop", call[1]);
   if (call.size() == 3) return ReplyAsSet(call, members);
-  members.empty() ? call.reply.Null() : call.reply.Bulk(members[0]);
+  if (members.empty()) {
+    call.reply.Null();
+  } else {
+    call.reply.Bulk(members[0]);
+  }
 }
 
 void SCard(Call& call) { ReplyCount(call, SetOf(call).Size()); }

@@ -22,7 +22,11 @@ SortedSetHandle<> ZSet(Call& call) {
 }
 
 void ZReplyScore(Call& call, std::optional<double> score) {
-  score ? call.reply.Double(*score) : call.reply.Null();
+  if (score) {
+    call.reply.Double(*score);
+  } else {
+    call.reply.Null();
+  }
 }
 
 void ZReplyPairs(Call& call, const std::vector<ScoredMember>& members,
@@ -100,8 +104,13 @@ void ZCard(Call& call) { ReplyCount(call, ZSet(call).Size()); }
 
 void ZScore(Call& call) {
   const auto score = ZSet(call).Score(call[2]);
-  if (CheckUnlessMissing(call, score))
-    score.ok() ? ZReplyScore(call, *score) : call.reply.Null();
+  if (CheckUnlessMissing(call, score)) {
+    if (score.ok()) {
+      ZReplyScore(call, *score);
+    } else {
+      call.reply.Null();
+    }
+  }
 }
 
 void ZMScore(Call& call) {
@@ -134,7 +143,11 @@ void ZRandMember(Call& call) {
   const auto drawn = ZSet(call).Sample(*options);
   if (call.size() > 2) return ZReplyMembers(call, drawn, call.size() == 4);
   if (!call.Check(drawn)) return;
-  drawn->empty() ? call.reply.Null() : call.reply.Bulk(drawn->front().member);
+  if (drawn->empty()) {
+    call.reply.Null();
+  } else {
+    call.reply.Bulk(drawn->front().member);
+  }
 }
 
 void ZScan(Call& call) {

@@ -16,8 +16,11 @@ namespace vigil::redis {
 namespace {
 
 void ReplyValue(Reply& reply, const std::optional<ValueView>& value) {
-  value && value->type == ValueType::kString ? reply.Bulk(value->data)
-                                             : reply.Null();
+  if (value && value->type == ValueType::kString) {
+    reply.Bulk(value->data);
+  } else {
+    reply.Null();
+  }
 }
 
 // Of the key of argument 1; 0 if there is none. nullopt: it has replied with an error.
@@ -123,7 +126,13 @@ void Set(Call& call) {
   const auto options = ParseStringOptions(call, 3, OptionsOf::kSet);
   if (!options) return;
   const auto applied = Store(call, call[1], call[2], *options);
-  if (applied && !options->get) *applied ? call.reply.Ok() : call.reply.Null();
+  if (applied && !options->get) {
+    if (*applied) {
+      call.reply.Ok();
+    } else {
+      call.reply.Null();
+    }
+  }
 }
 
 void SetNx(Call& call) {
@@ -201,7 +210,11 @@ void MSet(Call& call) {
   if (call.size() % 2 == 0)
     return call.reply.Error(WrongArityError(call.command.name));
   const bool stored = StoreAll(call, call.arguments.subspan(1), {when});
-  stored&& when == When::kAlways ? call.reply.Ok() : call.reply.Integer(stored);
+  if (stored && when == When::kAlways) {
+    call.reply.Ok();
+  } else {
+    call.reply.Integer(stored);
+  }
 }
 
 void MSetEx(Call& call) {

@@ -81,8 +81,11 @@ class Encoder {
   }
 
   void String(std::string_view text) {
-    text.size() < 32 ? Byte(kFixString + text.size())
-                     : Narrowest(kString8, 1, text.size());
+    if (text.size() < 32) {
+      Byte(kFixString + text.size());
+    } else {
+      Narrowest(kString8, 1, text.size());
+    }
     out_.Append(text);
   }
 
@@ -100,14 +103,22 @@ class Encoder {
           key >= 1 && key == std::trunc(key) ? std::max(last, key) : HUGE_VAL;
     }
     if (last == count) {
-      count < 16 ? Byte(kFixArray + count) : Narrowest(kArray16, 2, count);
+      if (count < 16) {
+        Byte(kFixArray + count);
+      } else {
+        Narrowest(kArray16, 2, count);
+      }
       for (int i = 1; i <= count; ++i, lua_pop(L_, 1)) {
         lua_rawgeti(L_, table, i);
         Value(top + 1, depth);
       }
       return;
     }
-    count < 16 ? Byte(kFixMap + count) : Narrowest(kMap16, 2, count);
+    if (count < 16) {
+      Byte(kFixMap + count);
+    } else {
+      Narrowest(kMap16, 2, count);
+    }
     for (lua_pushnil(L_); lua_next(L_, table) != 0; lua_pop(L_, 1)) {
       Value(top + 1, depth);
       Value(top + 2, depth);

@@ -36,7 +36,11 @@ void MakeReadOnly(lua_State* L, int facade) {
   lua_pushvalue(L, contents);
   lua_setfield(L, -2, "__index");
   Define(L, "__newindex", RefuseWrite);
-  facade == 0 ? lua_pushboolean(L, false) : lua_pushvalue(L, facade);
+  if (facade == 0) {
+    lua_pushboolean(L, false);
+  } else {
+    lua_pushvalue(L, facade);
+  }
   lua_setfield(L, -2, "__metatable");
   lua_setmetatable(L, -2);
   lua_replace(L, contents);

@@ -88,7 +88,11 @@ void AddTemplate(lua_State* L, Matcher& matcher, luaL_Buffer* out) {
       luaL_addchar(out, c);
       continue;
     }
-    c == '0' ? Push(L, matcher.match()) : matcher.PushCapture(c - '1');
+    if (c == '0') {
+      Push(L, matcher.match());
+    } else {
+      matcher.PushCapture(c - '1');
+    }
     matcher.Charge(kStepsPerString + lua_objlen(L, -1));
     luaL_addvalue(out);
   }

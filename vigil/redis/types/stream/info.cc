@@ -128,7 +128,11 @@ void XInfoStream(Call& call) {
   for (const bool last : {false, true}) {
     out.reply.Bulk(last ? "last-entry" : "first-entry");
     const auto end = out.ValueOf(stream.Range({.count = 1, .reverse = last}));
-    end.empty() ? out.reply.Null() : ReplyStreamEntry(out.reply, end[0]);
+    if (end.empty()) {
+      out.reply.Null();
+    } else {
+      ReplyStreamEntry(out.reply, end[0]);
+    }
   }
 }
 
@@ -183,8 +187,13 @@ void AddPendingSummary(XInfoReply& out, const ConsumerGroupHandle<>& group) {
   const ConsumerGroupInfo info = out.ValueOf(group.Info());
   out.reply.Array(4);
   out.reply.Integer(info.pending);
-  for (const StreamId id : {info.first_pending_id, info.last_pending_id})
-    info.pending == 0 ? out.reply.Null() : out.reply.Bulk(id.ToString());
+  for (const StreamId id : {info.first_pending_id, info.last_pending_id}) {
+    if (info.pending == 0) {
+      out.reply.Null();
+    } else {
+      out.reply.Bulk(id.ToString());
+    }
+  }
   if (info.pending == 0) return out.reply.NullArray();
   std::vector<ConsumerInfo> consumers = out.ValueOf(group.Consumers());
   std::erase_if(consumers, [](const auto& each) { return each.pending == 0; });

@@ -84,7 +84,11 @@ class XReadReply {
   void Send() const {
     Reply& reply = call_.reply;
     if (empty()) return reply.NullArray();
-    reply.protocol() == 2 ? reply.Array(streams_) : reply.Map(streams_);
+    if (reply.protocol() == 2) {
+      reply.Array(streams_);
+    } else {
+      reply.Map(streams_);
+    }
     reply.Raw(body_);
   }
 
